@@ -1,36 +1,36 @@
 /**
- * The one timer of the links. Requests may time out twenty times a second, and checking all peers
- * each time would cost too much, so that check has a deadline of its own.
+ * Manages the single timer of the links. Request timeouts may fire it twenty times a second.
+ * Checking all peers that often would be too expensive, so that check has its own deadline.
  */
 export class Alarm {
   private readonly wakeAfter: (delayMs: number) => void
   private fireAt = Number.POSITIVE_INFINITY
   private watchAt = Number.POSITIVE_INFINITY
 
-  /** @param wakeAfter sets the timer, in place of what it was set to */
+  /** @param wakeAfter sets the timer, replacing its previous delay */
   constructor(wakeAfter: (delayMs: number) => void) {
     this.wakeAfter = wakeAfter
   }
 
-  /** The timer fires within this time. */
+  /** Makes sure that the timer fires within `delayMs`. */
   fireAfter(now: number, delayMs: number): void {
     if (this.fireAt <= now + delayMs) return
     this.fireAt = now + delayMs
     this.wakeAfter(delayMs)
   }
 
-  /** All peers are checked within this time. */
+  /** Makes sure that the check of all peers runs within `delayMs`. */
   watchAfter(now: number, delayMs: number): void {
     this.watchAt = Math.min(this.watchAt, now + delayMs)
     this.fireAfter(now, delayMs)
   }
 
-  /** How long the check of all peers is overdue. */
+  /** How long the check of all peers is overdue, or 0 if it is not. */
   lateMs(now: number): number {
     return Math.max(0, now - this.watchAt)
   }
 
-  /** The timer has fired. Returns whether all peers are due to be checked. */
+  /** Call this when the timer fires. Returns whether the check of all peers is due. */
   fired(now: number): boolean {
     this.fireAt = Number.POSITIVE_INFINITY
     const isDue = now >= this.watchAt

@@ -1,14 +1,14 @@
 import type { LinkLimits } from './limits.ts'
 
-/** A part of the memory that the host has set aside. */
+/** A share of the memory that the application's process has set aside for the links. */
 export interface Budget {
-  /** What it may grow to. */
+  /** The maximum size of this share. */
   readonly maxBytes: number
-  /** How much more it can get now. */
+  /** How many more bytes can be used right now. */
   readonly room: number
-  /** Counts a structure that knows its own size. */
+  /** Counts a data structure against the budget. `read` returns its current size in bytes. */
   track(read: () => number): void
-  /** Records that something was refused for lack of room. */
+  /** Records that something was refused or dropped because the budget was exhausted. */
   refuse(): void
 }
 
@@ -26,12 +26,14 @@ const unlimited: Budget = {
 
 export const noBudgets: LinkBudgets = { log: unlimited, subscriptions: unlimited }
 
-/** About what a publisher's topic, a peer's subscription and our progress with a peer take. */
+/**
+ * The approximate heap size of a published topic, a peer's subscription, and a `Progress` record.
+ */
 export const TOPIC_BYTES = 450
 export const PEER_SUBSCRIPTION_BYTES = 200
 export const PROGRESS_BYTES = 150
 
-/** Lowers the limits that would not fit a small heap. */
+/** Returns the limits, lowered where they would exceed the budgets of a small heap. */
 export function fitted(limits: LinkLimits, { log, subscriptions }: LinkBudgets): LinkLimits {
   return {
     ...limits,

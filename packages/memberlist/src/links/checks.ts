@@ -4,9 +4,11 @@ import { type LinkLimits, linkLimits } from './limits.ts'
 import type { OutgoingRequest } from './requests/types.ts'
 import type { Publication } from './topics/topic.ts'
 
-// A peer closes the link for a frame beyond its limits, so each limit is checked at the call.
+// A peer closes the link when a frame exceeds its limits, so we check each limit before sending.
 
-/** The most that the type, numbers and lengths of a request or a response take in version 1. */
+/**
+ * The maximum size of the type, numbers and lengths in a request or response frame of version 1.
+ */
 export const HEAD_BYTES = 20
 
 /** @throws MemberlistError ERR_TOO_LARGE */
@@ -19,7 +21,8 @@ export function checkRequest(
   checkSize('Headers', headers, limits.headersBytes)
   if (typeof data === 'string') checkSize('A request', data, limits.requestBytes)
   else if (data.length > limits.requestBytes) {
-    // The largest value of a map comes with a prefix, for which a frame has room.
+    // Bytes may exceed `requestBytes` as long as they fit into a frame, because the replicated map
+    // adds a prefix to its largest value.
     const names = Buffer.byteLength(handler) + Buffer.byteLength(key)
     checkSize('A request', data, limits.frameBytes - HEAD_BYTES - names)
   }
@@ -32,7 +35,7 @@ export function checkPublication(
 ): void {
   checkName('The name of a topic', topic)
   checkSize('Headers', headers, limits.headersBytes)
-  // A JSON message stands in brackets.
+  // Allow two more bytes for the array brackets around a JSON message.
   checkSize('A publication', data, limits.publicationBytes + 2)
 }
 

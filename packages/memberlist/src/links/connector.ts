@@ -4,75 +4,88 @@ import type { Pipe } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
 import { Connection, type DialAttempt, Link, Peer } from './link.ts'
 
-/** Our highest version of the frames. A link uses the lower of both sides' highest. */
+/**
+ * The highest version of the link protocol that we support. A link uses the highest common version.
+ */
 const VERSION = 5
-/** For this long from our first dial on, ours takes precedence over the peer's. */
+/**
+ * If both sides dial at once, the smaller name's dial wins for this long after its first attempt.
+ */
 const OUR_TURN_MS = 1_000
-/** A check that is this late has waited for a blocked thread. */
+/** If the periodic check runs this late, we assume that our thread was blocked. */
 const BLOCKED_MS = 100
-/** A process that works in long steps needs fewer than this to connect, encrypt and greet. */
+/** Connecting, encrypting and greeting take a busy process fewer event loop turns than this. */
 const DIAL_STEPS = 7
-/** So many stalled links in a row, each within this time of the last, are no accident. */
+/** We warn after this many stalled links in a row, each within `apartMs` of the previous one. */
 const STALLS = { count: 3, apartMs: 300_000 }
 
 export interface ConnectorOptions {
   readonly name: string
-  /** 8 random bytes in hex, drawn when the process starts. */
+  /** Identifies this process: 8 random bytes in hex, generated at startup. */
   readonly instanceId: string
-  /** From 0 up to 1. */
+  /** Returns a random number from 0 up to, but not including, 1. */
   readonly random: () => number
   readonly limits: LinkLimits
-  /** The highest version to speak; tests set an earlier one. */
+  /** The highest protocol version to use. Tests set it to imitate an earlier release. */
   readonly version?: number
 }
 
-/** What the connector asks and tells the rest of the links. */
+/** The connector's callbacks into the rest of the links. */
 export interface ConnectorHooks {
-  /** To be answered by `dialled` or `dialFailed`. */
+  /** Opens a connection to a peer. Report the result with `dialled` or `dialFailed`. */
   dial(attempt: DialAttempt): void
-  /** Whether we have something to send to that peer, or to resume from it. */
+  /**
+   * Whether we need a link to this peer, to send it something or to resume receiving its messages.
+   */
   isNeeded(peer: Peer): boolean
-  /** There is something to do in `tick` by then. */
+  /** Requests a call of `tick` within `delayMs`. */
   wakeAfter(now: number, delayMs: number): void
   opened(now: number, link: Link): void
   closed(now: number, link: Link): void
-  /** The other end has closed a connection that was passed to `awaitExit`. */
+  /** Reports that an exiting peer has closed the connection that `awaitExit` kept open. */
   exited(peer: Peer, instanceId: string): void
-  /** Gossip reports it as gone, and it has no link. */
+  /** Reports a peer that has no link, and that gossip lists as failed or left. */
   lost(now: number, peer: Peer): void
-  /** There are more peers than links, so from now on they take turns. Called once. */
+  /** Reports, once, that there are more peers than `limits.links`, so that they now take turns. */
   crowded(): void
-  /** Its links keep stalling although new ones open. Called once, until that has stopped. */
+  /**
+   * Reports that links to this peer keep stalling although new ones open. Called once per episode.
+   */
   stalling(peer: Peer): void
 }
 
 /**
- * One link for each peer, opened by the side that first needs it.
+ * Maintains one link to each peer. The side that first needs the link opens it, with a handshake
+ * that we call the greeting:
  *
- *   dialler    sends `hello`, opens at `welcome`, and then sends `subscriptions`
- *   acceptor   answers `hello` with `welcome`, and opens at `subscriptions`
+ * 1. The dialling side sends `hello`.
+ * 2. The accepting side replies with `welcome`, which opens the link for the dialling side.
+ * 3. The dialling side sends `subscriptions`, which opens the link for the accepting side.
  *
- * The acceptor waits for `subscriptions` because a process that has died cannot send it: a late `hello` of
- * one would otherwise take the place of its successor. When both dial at once, the one whose name is
- * smaller goes first. Whichever connection opens closes all others with that peer.
+ * The third step shows that the dialling process is still alive. Without it, a delayed `hello` from
+ * a dead process could replace the link to its successor. When both sides dial at once, the one
+ * with the smaller name wins. The connection that opens closes all others to the same peer.
  *
- * Beside a link that is overdue, a second connection is dialled. It replaces the link only if the peer
- * answers there and still not on the link. A peer whose thread was blocked answers on both.
+ * If a link is overdue, which means that a probe on it went unanswered, we dial a second
+ * connection. That replaces the link only if the peer answers on it while the old link stays
+ * silent. A peer whose thread was merely blocked answers on both.
  */
 export class Connector {
   readonly peers = new Map<string, Peer>()
   isLeaving = false
-  /** Our `bye` asks the peers to wait for the end of this process. */
+  /** Whether our `bye` asks the peers to wait for this process to exit. */
   isExiting = false
-  /** The connections that `awaitExit` keeps, and until when. Bound: `limits.links`. */
+  /** The connections that `awaitExit` keeps open, with their deadlines. At most `limits.links`. */
   readonly exiting = new Map<Connection, number>()
   private isCrowded = false
   private readonly options: ConnectorOptions
   private readonly hooks: ConnectorHooks
-  /** Incoming connections that are still in the greeting. Bound: what the listener lets in. */
+  /**
+   * The incoming connections that have not finished the greeting. The listener limits their number.
+   */
   private readonly greeting = new Set<Connection>()
 
-  /** Peers that we are dialling. Bound: `limits.attempts`. */
+  /** The peers that we are dialling, at most `limits.attempts`. */
   private readonly attempts = new Set<Peer>()
 
   constructor(options: ConnectorOptions, hooks: ConnectorHooks) {
@@ -88,7 +101,10 @@ export class Connector {
     return peer
   }
 
-  /** Peers that are gone are kept for a while, since most come back. Returns whether it is forgotten. */
+  /**
+   * Forgets a peer that has been gone for `absentMs`, and returns whether it did. The delay is
+   * there because most peers come back.
+   */
   forgetIfGone(now: number, peer: Peer): boolean {
     if (peer.isPresent || peer.link !== undefined || peer.attempt !== undefined) return false
     const silentMs = now - Math.max(peer.notedAt, peer.lastReceivedAt)
@@ -106,7 +122,7 @@ export class Connector {
     this.hooks.dial(peer.attempt)
   }
 
-  /** Something came on the peer's link, so that needs no replacement. */
+  /** Handles a frame on the peer's existing link, which makes a replacement link unnecessary. */
   answered(now: number, peer: Peer): void {
     peer.answered()
     peer.attempt?.connection?.pipe.close()
@@ -138,7 +154,9 @@ export class Connector {
     return connection
   }
 
-  /** Takes a frame on a connection that is not open yet. Returns false if it is out of place. */
+  /**
+   * Handles a frame on a connection that is not a link yet. Returns false to refuse the connection.
+   */
   greeted(now: number, connection: Connection, frame: Frame): boolean {
     const { peer } = connection
     if (frame.type === 'hello' && peer === undefined && this.greeting.has(connection)) {
@@ -160,7 +178,7 @@ export class Connector {
     return true
   }
 
-  /** The connection has ended, whichever side closed it. */
+  /** Handles the end of a connection, whichever side closed it. */
   closed(now: number, connection: Connection): void {
     this.greeting.delete(connection)
     const { peer } = connection
@@ -171,14 +189,17 @@ export class Connector {
     this.drop(now, peer.link)
   }
 
-  /** Keeps the connection open when its link is dropped, because only the peer's kernel may close it. */
+  /**
+   * Keeps a departing peer's connection open, so that its closing shows that the process has
+   * exited.
+   */
   awaitExit(now: number, { connection }: Link): void {
     const { exitMs, links } = this.options.limits
     if (this.exiting.size < links) this.exiting.set(connection, now + exitMs)
   }
 
   close(now: number, connection: Connection): void {
-    // An end that we cause says nothing about the other process.
+    // If we close the connection ourselves, that is no evidence that the peer has exited.
     this.exiting.delete(connection)
     connection.pipe.close()
     this.closed(now, connection)
@@ -190,7 +211,11 @@ export class Connector {
     this.close(now, connection)
   }
 
-  /** @param isOverLimit one side has reached a limit, so the next dial waits for the longest time */
+  /**
+   * Closes a link, and schedules the next dial.
+   * @param isOverLimit whether either side has reached a limit; the next dial then waits the
+   * maximum time
+   */
   drop(now: number, link: Link, isOverLimit = false): void {
     const { peer } = link
     this.end(now, link)
@@ -198,14 +223,16 @@ export class Connector {
     if (isOverLimit) peer.retries = Number.POSITIVE_INFINITY
     if (peer.attempt === undefined) this.retryLater(now, peer)
     if (isOverLimit) {
-      // Taking turns is no failure.
+      // Closing a link to make room for other peers does not count as a failure.
       peer.failingSince = undefined
       peer.answered()
     }
     if (!peer.isPresent) this.hooks.lost(now, peer)
   }
 
-  /** A dial's timeout starts again after our own thread was blocked, but only so often. */
+  /**
+   * Restarts the timeouts of running dials after our thread was blocked, up to `DIAL_STEPS` times.
+   */
   noteDelay(now: number, lateMs: number): void {
     if (lateMs < BLOCKED_MS) return
     for (const { attempt } of this.attempts) {
@@ -234,7 +261,9 @@ export class Connector {
     }
   }
 
-  /** A peer in trouble is dialled without a need, since only that can show that it is back. */
+  /**
+   * A failing peer is dialled even with nothing to send, since only a dial shows that it is back.
+   */
   private needsConnection(peer: Peer): boolean {
     if (peer.link !== undefined) return peer.isOverdue
     return peer.failingSince !== undefined || this.hooks.isNeeded(peer)
@@ -242,14 +271,16 @@ export class Connector {
 
   private welcome(now: number, connection: Connection, hello: FrameOf<'hello'>): boolean {
     const { name, instanceId, version = VERSION } = this.options
-    // The address belongs to another process than the peer thinks.
+    // Refuse a `hello` that is meant for another member or comes from ourselves, or if we are
+    // leaving.
     if (hello.to !== name || hello.from === name || this.isLeaving) return false
     const peer = this.peer(hello.from)
     peer.notedAt = now
     const { attempt } = peer
     if (attempt !== undefined && name < peer.name) {
       if (this.isOurTurn(now, attempt)) return false
-      // It gets through and we do not: a firewall lets nobody in at its end, or it is busy.
+      // The peer's dial gets through and ours does not, so give up ours. The peer may be busy, or
+      // behind a firewall that blocks incoming connections.
       this.endAttempt(now, peer)
       attempt.connection?.pipe.close()
     }
@@ -260,14 +291,18 @@ export class Connector {
     return true
   }
 
-  /** A busy process keeps its turn, because the peer gives up its own dial too soon for it. */
+  /**
+   * Whether our dial wins over the peer's simultaneous one. It also wins while our process is busy,
+   * because the peer's dial would time out before we could complete it.
+   */
   private isOurTurn(now: number, { peer, since, blocks, opensAt }: DialAttempt): boolean {
     const isBusy = blocks > 0 && blocks < DIAL_STEPS
     return isBusy || opensAt !== undefined || now - (peer.awaitedSince ?? since) < OUR_TURN_MS
   }
 
   private open(now: number, connection: Connection, peer: Peer): void {
-    // A replacement that was being greeted during the goodbye would deliver the whole log again.
+    // This process has already said goodbye. A replacement link that was still in its greeting at
+    // that time would deliver its whole log again.
     if (connection.instanceId === peer.departedInstanceId) {
       this.close(now, connection)
       return
@@ -278,14 +313,14 @@ export class Connector {
     this.endAttempt(now, peer)
     if (ours !== connection) ours?.pipe.close()
     const former = peer.link
-    // Callbacks for the end of the former link must not cause another dial.
+    // Prevent the callbacks for the old link's end from starting another dial.
     peer.retryAt = Number.POSITIVE_INFINITY
     if (former !== undefined) this.end(now, former)
     peer.answered()
     peer.retryAt = now
     peer.link = new Link(connection, peer, now, this.options.limits)
     if (former?.instanceId === connection.instanceId) {
-      // The greeting of a replacement includes a wait.
+      // Keep the old round-trip time, since a replacement's greeting includes a deliberate wait.
       peer.link.roundTripMs = former.roundTripMs
       this.countStall(now, peer)
     }
@@ -293,7 +328,10 @@ export class Connector {
     this.hooks.opened(now, peer.link)
   }
 
-  /** Where only large packets are lost, every greeting succeeds, so the peer never seems unreachable. */
+  /**
+   * Counts links that were replaced after stalling. If a network drops only large packets, every
+   * greeting succeeds, so the peer would otherwise never be reported.
+   */
   private countStall(now: number, peer: Peer): void {
     const { count, at } = peer.stalls
     peer.stalls = { count: now - at < STALLS.apartMs ? count + 1 : 1, at: now }
@@ -321,7 +359,7 @@ export class Connector {
   private endAttempt(now: number, peer: Peer): void {
     peer.attempt = undefined
     const wereAll = this.attempts.size >= this.options.limits.attempts
-    // Others may have waited for it.
+    // Other peers may have been waiting for a free dial slot.
     if (this.attempts.delete(peer) && wereAll) this.hooks.wakeAfter(now, 0)
   }
 

@@ -1,31 +1,31 @@
 import { Buffer } from 'node:buffer'
 
-/** Bytes, and a number that tells the application how to read them. */
+/** A payload in bytes. `form` is a number that tells the application how they are encoded. */
 export interface Bytes {
   readonly form: number
   readonly data: Uint8Array
 }
 
 /**
- * The data of a request or response that is to be sent. A string is the JSON text of one value, and
- * the form is then ignored. Such values travel in one array and are parsed together.
+ * The payload of an outgoing request or response. A string is the JSON text of one value, and
+ * `form` is then ignored. The JSON values of one frame are sent as one array, and parsed together.
  */
 export interface OutgoingContent {
   readonly form: number
   readonly data: Uint8Array | string
 }
 
-/** With the form `PARSED` the content is `value`, and with any other it is `data`. */
+/** A received payload. It is in `value` if `form` is `PARSED`, and otherwise in `data`. */
 export interface Content extends Bytes {
   readonly value?: unknown
 }
 
-/** The form of bytes that hold a JSON array. */
+/** The `form` of a payload whose bytes are a JSON array. */
 export const JSON_ARRAY = 0
 export const PARSED = -1
 export const NO_BYTES = new Uint8Array(0)
 
-/** For peers before version 3, and for applications that read bytes. */
+/** Converts a payload to bytes, for peers before version 3 and for applications that read bytes. */
 export function toBytes({ form, data, value }: OutgoingContent & Pick<Content, 'value'>): Bytes {
   if (form === PARSED) return { form: JSON_ARRAY, data: Buffer.from(arrayText(value)) }
   return typeof data === 'string'
@@ -37,12 +37,14 @@ function arrayText(value: unknown): string {
   try {
     return JSON.stringify([value])
   } catch {
-    // A peer can send what is nested too deeply to be written again.
+    // A value from a peer can be nested too deeply for `JSON.stringify`.
     return '[]'
   }
 }
 
-/** Returns undefined unless the bytes from `start` on are a JSON array of that length. */
+/**
+ * Parses the bytes from `start` as a JSON array of `length` values. Returns undefined otherwise.
+ */
 export function parseArray(
   bytes: Uint8Array,
   start: number,

@@ -12,46 +12,57 @@ import {
 import { type Request, responseOutcomes } from './requests/types.ts'
 import { decodeRuns, RUNS_TYPE, type Run } from './topics/codec.ts'
 
+// The frames that a link carries, and their encoding:
+//
 // frame     length u32 big-endian (of type and body) | type u8 | body
 //
 // Integers are unsigned varints in their shortest form, and text is preceded by its length. New fields
-// are added at the end of a body, and readers skip what they do not know.
+// are added at the end of a body, and a reader ignores any bytes after the fields that it knows.
 
-/** `protocol`: a frame was malformed or out of place. `limit`: the peer exceeded a limit. */
+/**
+ * Why a link is closed. `protocol` means an invalid or unexpected frame, `limit` an exceeded limit.
+ */
 export const byeReasons = ['leaving', 'protocol', 'limit'] as const
 
-/** Tells a publisher of a subscription, and how far it has got. */
+/** Informs a publisher of a subscription, and of the messages that the subscriber already has. */
 export interface Announcement {
   readonly topic: string
-  /** A later subscription to the same topic has another id. */
+  /** The subscription's id. A later subscription to the same topic has a different id. */
   readonly id: number
-  /** The last number that it got from this instance of the publisher. Undefined if none. */
+  /**
+   * The number of the last message received from this process of the publisher, if there was one.
+   */
   readonly have: number | undefined
   /** The age of the subscription. */
   readonly elapsedMs: number
 }
 
-/** The body of each type of frame. An instance id is 8 bytes, in hex. */
+/** The body of each type of frame. An instance id identifies a process, with 8 bytes in hex. */
 interface Bodies {
   hello: { from: string; to: string; instanceId: string; version: number }
   welcome: { instanceId: string; version: number }
-  /** The first frame of both sides on every link. */
+  /** The first frame that each side sends after the greeting. */
   subscriptions: { announcements: readonly Announcement[]; hasMore: boolean }
   subscribe: { announcement: Announcement }
   unsubscribe: { subscriptionId: number }
   position: {
     topicId: number
     subscriptionId: number
-    /** The messages that follow have greater numbers. */
+    /** The topic's messages continue after this sequence number. */
     number: number
-    /** The age of the message with that number. Undefined if there is none. */
+    /**
+     * The age of the message with this sequence number, or undefined if there is no such message.
+     */
     ageMs: number | undefined
   }
-  /** Up to version 2 these three carry one item each. Probes use the last two in every version. */
+  /**
+   * Up to version 2, each run, request and response has its own frame. Probes use single request
+   * and response frames in every version.
+   */
   run: Run
   request: Request
   response: ReceivedResponse
-  /** From version 3 on. They have encoders of their own. */
+  /** From version 3 on, a frame carries many items. These three frames have their own encoders. */
   runs: { runs: readonly Run[] }
   requests: { requests: readonly Request[] }
   responses: { responses: readonly ReceivedResponse[] }
@@ -60,20 +71,27 @@ interface Bodies {
   direct: { data: Uint8Array }
   /** A piece of a large frame. */
   part: {
-    /** The parts of one lane arrive in order. */
+    /** The lane that carries the large frame. The parts in one lane arrive in order. */
     lane: number
-    /** Bytes of the frame that are still to come. With 0 and no data, the frame is cancelled. */
+    /**
+     * How many bytes of the large frame are still to come. 0 without any data cancels the frame.
+     */
     left: number
     data: Uint8Array
   }
-  /** Acknowledges parts, so that as many bytes may follow in that lane. */
+  /** Acknowledges `bytes` of parts, so that the peer may send as many more in that lane. */
   taken: { lane: number; bytes: number }
   ping: object
-  /** Whether the sender's application is behind with its messages. From version 2 on. */
+  /**
+   * Whether the sender's application is behind in handling received messages. From version 2 on.
+   */
   backlog: { hasBacklog: boolean }
   bye: {
     reason: (typeof byeReasons)[number]
-    /** Its process exits, and may run code until its kernel closes this connection. From 0.6 on. */
+    /**
+     * Set if the sender's process is exiting. It may still run code until its kernel closes this
+     * connection. Sent since release 0.6.
+     */
     isExiting?: true
   }
 }
@@ -84,19 +102,19 @@ export type FrameOf<Type extends keyof Bodies> = {
 export type Frame = FrameOf<keyof Bodies>
 export type OutgoingFrame = FrameOf<Exclude<keyof Bodies, 'runs' | 'requests' | 'responses'>>
 
-/** Unknown frames of this type and above are skipped. An unknown one below closes the link. */
+/** An unknown frame of this type or above is skipped. One with a lower type closes the link. */
 export const FIRST_OPTIONAL_TYPE = 128
 
 const writer = new ByteWriter(8_192)
 
-/** Returns the frame with its length before it. */
+/** Encodes a frame, including its length prefix. */
 export function encodeFrame(frame: OutgoingFrame): Uint8Array {
   return writeBody(writer.beginFrame(), frame).takeFrame()
 }
 
 /**
- * Reads a frame from its type byte on. Returns `unknown` for one that may be skipped, and undefined
- * for a malformed one. Any `data` is a view of the bytes.
+ * Decodes a frame without its length prefix. Returns `unknown` for a frame that may be skipped, and
+ * undefined for a malformed one. Any `data` in the result is a view of `bytes`.
  */
 export function decodeFrame(bytes: Uint8Array): Frame | 'unknown' | undefined {
   const type = bytes[0]
@@ -120,7 +138,8 @@ function decodeBatch(type: number, bytes: Uint8Array): Frame | undefined {
   return responses && { type: 'responses', responses }
 }
 
-// Both directions are spelt out. A table of fields is shorter, but Node cannot compile it to fast code.
+// Encoding and decoding are both written out by hand. A table of fields would be shorter, but V8
+// cannot compile that to fast code.
 
 function writeBody(out: ByteWriter, frame: OutgoingFrame): ByteWriter {
   switch (frame.type) {

@@ -3,14 +3,16 @@ import type { LinkLimits } from './limits.ts'
 
 /** A connection, as the driver of the links provides it. */
 export interface Pipe {
-  /** Bytes written that the socket has not taken yet. */
+  /** The number of written bytes that the socket has not accepted yet. */
   readonly waitingBytes: number
-  /** The frame's bytes may be overwritten once `waitingBytes` no longer counts them. */
+  /**
+   * Writes a frame. The caller may overwrite its bytes once `waitingBytes` no longer counts them.
+   */
   write(frame: Uint8Array): void
   close(): void
 }
 
-/** A frame that travels in parts. `rest` is what has not been sent yet. */
+/** A large frame that is sent in parts. `rest` has the bytes that are still unsent. */
 export interface LargeFrame {
   rest: Uint8Array
   isBegun: boolean
@@ -20,8 +22,8 @@ const NOTHING = new Uint8Array(0)
 const LENGTH_BYTES = 4
 
 /**
- * Sends frames in order, in parts. At most `windowBytes` are unacknowledged, which limits how long
- * another frame on the same connection has to wait.
+ * A queue of frames that are sent in order, each split into parts. At most `windowBytes` are
+ * unacknowledged at a time, which limits how long other frames on the connection have to wait.
  */
 class Lane {
   waitingBytes = 0
@@ -38,7 +40,7 @@ class Lane {
   }
 
   add(frame: Uint8Array): LargeFrame {
-    // The parts carry the length.
+    // Omit the length prefix, since each part states how many bytes are left.
     const large = { rest: frame.subarray(LENGTH_BYTES), isBegun: false }
     this.waitingBytes += large.rest.length
     this.frames.push(large)
@@ -46,7 +48,7 @@ class Lane {
     return large
   }
 
-  /** Returns false if the peer acknowledges more than it was sent. */
+  /** Handles an acknowledgement. Returns false if it covers more bytes than we have sent. */
   taken(bytes: number): boolean {
     if (bytes > this.unacknowledged) return false
     this.unacknowledged -= bytes
@@ -74,7 +76,7 @@ class Lane {
       this.unacknowledged += part.length
       this.send(large.rest.length, part)
       if (large.rest.length > 0) continue
-      // A request may keep this object until its response comes.
+      // Release the buffer, since a request may keep this object until its response arrives.
       large.rest = NOTHING
       this.frames.shift()
     }
@@ -86,8 +88,9 @@ class Lane {
 }
 
 /**
- * Sends small frames at once, and large ones in parts with small ones in between. Topics have a lane
- * of their own, in which small frames wait for a large one before them.
+ * Multiplexes frames on a connection, so that a large frame does not block the small ones. Small
+ * frames are sent at once. Large frames are split into parts, on one of several lanes. Topics have
+ * their own lane, in which a small frame waits for an earlier large one to keep the order.
  */
 export class Lanes {
   private readonly topics: Lane
@@ -102,13 +105,13 @@ export class Lanes {
     ;[this.topics, ...this.others] = lanes
   }
 
-  /** In order, for topics. */
+  /** Writes a frame of a topic, in order with all earlier topic frames. */
   writeInOrder(frame: Uint8Array): void {
     if (this.isBehind || frame.length > 2 * this.limits.partBytes) this.topics.add(frame)
     else this.pipe.write(frame)
   }
 
-  /** Returns the frame's progress if it travels in parts. */
+  /** Writes a frame that needs no ordering. Returns its progress if it is sent in parts. */
   write(frame: Uint8Array): LargeFrame | undefined {
     if (frame.length <= 2 * this.limits.partBytes) {
       this.pipe.write(frame)
@@ -125,22 +128,25 @@ export class Lanes {
     for (const lane of this.others) lane.cancel(large)
   }
 
-  /** Returns false if there is no such lane, or the peer acknowledges more than it was sent. */
+  /** Handles an acknowledgement. Returns false if the lane is invalid or it covers unsent bytes. */
   taken(lane: number, bytes: number): boolean {
     return [this.topics, ...this.others].at(lane)?.taken(bytes) === true
   }
 
-  /** Frames of topics wait for an acknowledgement. */
+  /** Whether topic frames are queued until the peer acknowledges earlier parts. */
   get isBehind(): boolean {
     return this.topics.waitingBytes > 0
   }
 
-  /** In all lanes, and in the socket. */
+  /** The bytes that are queued in all lanes and in the socket. */
   get unsentBytes(): number {
     return this.topics.waitingBytes + this.waitingBytes + this.pipe.waitingBytes
   }
 
-  /** In the lanes for requests and responses. The log limits the lane for topics. */
+  /**
+   * The bytes queued in the lanes for requests and responses. The log's limit covers the topic
+   * lane.
+   */
   get waitingBytes(): number {
     return this.others.reduce((sum, lane) => sum + lane.waitingBytes, 0)
   }

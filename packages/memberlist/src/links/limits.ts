@@ -1,105 +1,125 @@
-/** The limits of links, and what happens at each. Times are in ms. */
+/** The limits of the links, and what happens when each is reached. Times are in milliseconds. */
 export const linkLimits = {
   /**
-   * What a publisher keeps for an outage. The oldest entry goes first; the last stays. What a linked
-   * peer has not taken yet is limited only by the budget.
+   * The size and age up to which a publisher's log keeps messages, to resend them after an outage.
+   * The oldest entry is dropped first, and the newest always stays. Entries that a linked peer has
+   * not been sent yet are limited only by the memory budget.
    */
   logBytes: 16 * 1024 * 1024,
   logMs: 30_000,
-  /** The log's index is on the JavaScript heap. With very small messages, this limit comes first. */
+  /**
+   * The maximum heap size of the log's index. With very small messages, this limit is reached
+   * first.
+   */
   logHeapBytes: 32 * 1024 * 1024,
-  /** A run of messages is closed at this size. A frame holds runs up to twice this size. */
+  /**
+   * The size at which a run (a batch of one topic's messages) is closed. A frame holds twice this.
+   */
   runBytes: 32 * 1024,
-  /** With more than this waiting in its socket, a peer gets no more of the log until a write ends. */
+  /** A peer is sent no more of the log while this many bytes are queued in its socket. */
   waitingBytes: 256 * 1024,
-  /** One message. A larger one is refused with ERR_TOO_LARGE. */
+  /** The maximum size of a published message. A larger one is refused with ERR_TOO_LARGE. */
   publicationBytes: 16 * 1024 * 1024,
-  /** One frame with its type, not counting headers. A larger one closes the link. */
+  /**
+   * The maximum size of a frame, with its type but without headers. A larger one closes the link.
+   */
   frameBytes: 16 * 1024 * 1024 + 1024,
-  /** The headers of a message or request. Longer ones are refused with ERR_TOO_LARGE. */
+  /** The maximum size of a message's or request's headers. More is refused with ERR_TOO_LARGE. */
   headersBytes: 8 * 1024,
-  /** A frame of more than twice this size travels in parts of this size, between other frames. */
+  /**
+   * The size of a part. A frame of more than twice this size is sent in parts, between other
+   * frames.
+   */
   partBytes: 64 * 1024,
-  /** Bytes of parts that a lane may have unacknowledged. More closes the link. */
+  /** The maximum of unacknowledged bytes in one lane. A peer that sends more loses its link. */
   windowBytes: 256 * 1024,
-  /** Large frames that travel at the same time on one link. Topics use one, to keep their order. */
+  /** How many large frames a link can carry at once. Topics use one lane, to keep their order. */
   lanes: 4,
-  /** Large frames of all peers that are being reassembled. Beyond it, peers have to wait. */
+  /**
+   * The memory for reassembling large frames, for all peers. When it is full, senders have to wait.
+   */
   reassemblyBytes: 64 * 1024 * 1024,
-  /** One request or response. A larger one is refused with ERR_TOO_LARGE. */
+  /** The maximum size of a request or response. A larger one is refused with ERR_TOO_LARGE. */
   requestBytes: 16 * 1024 * 1024,
-  /** The name of a topic or handler. */
+  /** The maximum size of the name of a topic or handler. */
   nameBytes: 255,
-  /** Topics that we have published on. Beyond it, idle ones are forgotten. Fewer with a small heap. */
+  /** How many topics a publisher tracks before it forgets idle ones. A small heap lowers this. */
   topics: 65_536,
-  /** Topics that one process may subscribe to. One more is refused with ERR_TOO_LARGE. */
+  /** How many topics one process may subscribe to. One more is refused with ERR_TOO_LARGE. */
   subscriptions: 1_000_000,
-  /** A peer of version 1 learns of no more subscriptions than this. */
+  /** How many subscriptions we announce to a peer of protocol version 1. */
   firstVersionSubscriptions: 65_536,
-  /** Subscriptions that are announced to a peer in one round trip. */
+  /** How many subscriptions we announce to a peer per round trip. */
   subscriptionsAtOnce: 2_000,
   /** The longest wait for the peers to confirm a subscription. */
   confirmMs: 2_000,
-  /** Open links. With one more, the least recently used one closes. */
+  /** The maximum number of open links. Opening another closes the least recently used one. */
   links: 1_024,
-  /** An absent peer is remembered this long, so that a false alarm of gossip loses nothing. */
+  /** How long a departed peer is remembered, so that a false failure report loses no messages. */
   absentMs: 30_000,
-  /** After that, only its instance id is kept, and only for this many peers. */
+  /** How many instance ids of forgotten peers we keep, in case those processes come back. */
   forgottenPeers: 1_024,
-  /** A peer whose subscriptions did not all fit announces them again this long after we need them. */
+  /**
+   * If we had no room for some of a peer's subscriptions, we reopen its link this long after we may
+   * need them, so that it announces them again.
+   */
   announceAgainMs: 10_000,
   /** After this long without a byte from a peer, the link closes and subscribers get a gap. */
   silenceMs: 15_000,
-  /** The connection of an exiting process is kept for this long, to see when that process ends. */
+  /** How long we keep the connection to an exiting process open, to see when that process ends. */
   exitMs: 60_000,
-  /** A ping is sent after this long with nothing else to send. */
+  /** We send a ping on a link after sending nothing else for this long. */
   pingAfterMs: 5_000,
-  /** A probe is sent after this long without a byte from the peer. */
+  /** We probe a link after receiving nothing on it for this long. */
   probeAfterMs: 500,
-  /** After receiving this much, we send a ping to show that we are reading. */
+  /** After receiving this many bytes, we send a ping to show that we are still reading. */
   acknowledgeBytes: 32 * 1024,
   /** A peer that has not answered a probe or a dial for this long counts as unreachable. */
   overdueMs: 1_000,
-  /** After this long it counts as lost. */
+  /** A peer that has not answered a probe or a dial for this long counts as lost. */
   unansweredMs: 3_000,
-  /** After this long there is a warning. */
+  /** We warn about a peer that has been unreachable for this long. */
   reportMs: 8_000,
-  /** Once a second connection is ready, an overdue link has this long to answer. */
+  /** How long an overdue link still has to answer, once a replacement connection is ready. */
   replaceAfterMs: 150,
-  /** The timeout for a dial with its greeting. It starts again when our own thread was blocked. */
+  /** The timeout for a dial, including its greeting. It restarts if our own thread was blocked. */
   greetingMs: 5_000,
   /**
-   * A dialler that works in long steps needs one for each answer. So once the preamble has come, it
-   * gets this long for TLS, and again for the greeting.
+   * How long an incoming connection gets for TLS after its preamble, and again for the greeting. It
+   * is generous because a busy dialling process needs one slow event loop turn for each reply.
    */
   slowGreetingMs: 60_000,
-  /** The timeout for the preamble, which proves the key. */
+  /** The timeout for the preamble, the first bytes of a connection, which prove the gossip key. */
   preambleMs: 5_000,
-  /** Connections without a preamble yet. With one more, the oldest closes. */
+  /**
+   * The maximum number of connections that have sent no preamble yet. Another closes the oldest.
+   */
   unproven: 1_024,
-  /** Dials in progress. Further ones wait. */
+  /** The maximum number of dials in progress. Further dials wait. */
   attempts: 64,
-  /** TLS handshakes in progress. With one more, the oldest closes. */
+  /** The maximum number of TLS handshakes in progress. Another closes the oldest. */
   handshakes: 64,
-  /** A lost link is dialled again after this, doubled each time up to the longest. */
+  /**
+   * The first delay before redialling a lost link. It doubles each time, up to `longestRetryMs`.
+   */
   retryMs: 100,
   longestRetryMs: 5_000,
   /** A new process stops waiting for a peer that has refused connections for this long. */
   lostMs: 1_000,
-  /** Requests to a failed peer end after this, so that responses that have arrived are read first. */
+  /** Requests to a failed peer end after this delay, so that arrived responses are read first. */
   lastResponsesMs: 100,
   /** A one-way message waits this long for a link, and is then dropped. */
   oneWayMs: 1_000,
-  /** Requests in flight to one peer, and from one. More are refused. */
+  /** The maximum number of requests in flight to or from one peer. More are refused. */
   inFlightRequests: 16_384,
   /**
-   * The size of all requests in flight to one peer. More are refused. A peer that leaves more than
-   * this of our responses unread loses its link.
+   * The maximum total size of the requests in flight to one peer. More are refused. A peer that
+   * leaves more than this many bytes of our responses unread loses its link.
    */
   inFlightBytes: 64 * 1024 * 1024,
   /** A slow peer may delay the result of a publish by this long. */
   holdUpMs: 1_000,
-  /** It may do so again once it has kept up for this long. */
+  /** How long a slow peer must keep up before it may delay the result of a publish again. */
   keptUpMs: 60_000,
 } as const
 

@@ -2,7 +2,10 @@ import { encodeFrame, type OutgoingFrame } from './frame.ts'
 import { Lanes, type LargeFrame, type Pipe } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
 
-/** A probe is a request with an id that no other has. Every version answers it: "no handler". */
+/**
+ * The request id that is reserved for probes. A probe is an empty request, which peers of every
+ * version answer with "no handler".
+ */
 export const PROBE_ID = 0
 const EMPTY = { id: PROBE_ID, form: 0, data: new Uint8Array(0) }
 const PROBE = encodeFrame({ ...EMPTY, type: 'request', handler: '', key: undefined, timeoutMs: 0 })
@@ -10,40 +13,40 @@ const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'response', outcome: 'no-hand
 
 /** Another member, whether or not there is a link to it. */
 export class Peer {
-  /** The instance id of the process that last said goodbye under this name. */
+  /** The instance id of the last process with this name that said goodbye. */
   departedInstanceId: string | undefined
   readonly name: string
-  /** Gossip reports it as a member that has links. */
+  /** Whether gossip lists the peer as a current member that accepts links. */
   isPresent = false
-  /** When gossip last reported it as gone, or it greeted us. */
+  /** When gossip last reported the peer as gone, or the peer last sent us a `hello`. */
   notedAt = 0
   link: Link | undefined
   attempt: DialAttempt | undefined
   retryAt = 0
   retries = 0
-  /** Since when every dial has failed, or every link has broken early. */
+  /** The time since which every dial has failed or every link has broken early, if that is so. */
   failingSince: number | undefined
-  /** When we dialled or probed it, if nothing has come since. */
+  /** When we dialled or probed the peer, if it has not answered since. */
   awaitedSince: number | undefined
-  /** That was more than `overdueMs` ago. */
+  /** Whether the peer has left a dial or a probe unanswered for `overdueMs`. */
   isOverdue = false
-  /** Its end closed the last link. */
+  /** Whether the last link was closed from the peer's side. */
   hasHungUp = false
-  /** How often its link was replaced lately because it had stalled, and when last. */
+  /** How many stalled links to the peer were replaced recently, and when the last one was. */
   stalls = { count: 0, at: 0 }
-  /** We have warned that it cannot be reached. */
+  /** Whether we have already warned that the peer is unreachable. */
   isReported = false
-  /** The instance of it that has published on topics that we subscribe to. */
+  /** The peer's process that has published on topics that we subscribe to, if there is one. */
   publisher: { readonly instanceId: string; isSilent: boolean } | undefined
   lastReceivedAt = 0
-  /** When it was last behind, if it has delayed a publication. */
+  /** When the peer was last seen lagging, if it has ever delayed a publish; see `Receipts`. */
   excusedAt: number | undefined
 
   constructor(name: string) {
     this.name = name
   }
 
-  /** Something has arrived from it. */
+  /** Records that the peer has answered, so that it is no longer overdue. */
   answered(): void {
     this.awaitedSince = undefined
     this.isOverdue = false
@@ -57,28 +60,30 @@ export class Peer {
   }
 }
 
-/** One dial. Its identity tells a late result from that of a later dial. */
+/**
+ * One attempt to dial a peer. Comparing these objects identifies the late result of an old attempt.
+ */
 export interface DialAttempt {
   readonly peer: Peer
   readonly since: number
-  /** Its timeout counts from then, because our own thread was blocked before. */
+  /** When the dial's timeout started. It restarts after our own thread was blocked. */
   awakeSince: number
-  /** How often our own thread has been blocked meanwhile. */
+  /** How many times our own thread was blocked during this attempt. */
   blocks: number
   connection: Connection | undefined
-  /** When it replaces the overdue link, if that stays silent. */
+  /** When this connection replaces the overdue link, unless that link answers first. */
   opensAt?: number
 }
 
-/** One TCP connection, from its first byte on. */
+/** A TCP connection to a peer, both during the greeting and after it has become a link. */
 export class Connection {
   readonly pipe: Pipe
   readonly since: number
-  /** The peer that we dialled, or the one that its `hello` names. */
+  /** The peer that we dialled, or the peer that introduced itself in `hello`. */
   peer: Peer | undefined
-  /** Empty until the greeting has given it. */
+  /** The id of the peer's process. It is empty until the greeting has provided it. */
   instanceId = ''
-  /** The lower of both ends' highest versions. */
+  /** The protocol version in use, which is the highest that both sides support. */
   version = 1
 
   constructor(pipe: Pipe, since: number) {
@@ -95,43 +100,45 @@ export class Connection {
 export interface LinkState {
   readonly member: string
   readonly openMs: number
-  /** How long the other end took to answer the greeting. */
+  /** How long the peer took to answer the greeting. */
   readonly roundTripMs: number
-  /** Written to it, and not taken by the network yet. */
+  /** The bytes that were written to the link but have not been sent yet. */
   readonly waitingBytes: number
 }
 
-/** An open link: the one connection that two members use, both ways. */
+/** An open link, which is the single connection that two members use in both directions. */
 export class Link {
   readonly peer: Peer
   readonly connection: Connection
   readonly lanes: Lanes
-  /** Of the process at the other end. */
+  /** The id of the process at the other end. */
   readonly instanceId: string
   /** How long the peer took to answer the greeting: an upper bound for a frame's travel time. */
   roundTripMs: number
   readonly openedAt: number
-  /** The offset of the next entry of our log for this peer. */
+  /** The offset of the next entry in our log to send to this peer. */
   cursor = Number.POSITIVE_INFINITY
-  /** The `serial` of the latest run that this peer has been sent. */
+  /** The `serial` of the latest run of messages that we have sent to this peer. */
   lastSerial = 0
-  /** When it is closed, so that the peer announces the subscriptions again that we had no room for. */
+  /** When we close the link, so that the peer reannounces the subscriptions we had no room for. */
   reopensAt = Number.POSITIVE_INFINITY
   lastReceivedAt: number
   lastSentAt: number
-  /** When something other than a ping last went over it. */
+  /** When the link last carried a frame other than a ping or a probe. */
   lastUsedAt: number
   sentBye = false
-  /** It has sent all its initial subscriptions. */
+  /** Whether the peer has sent all of its initial subscriptions. */
   hasSubscribed = false
-  /** It has sent some subscriptions, and said that more will follow. */
+  /** Whether the peer is in the middle of sending a list of subscriptions. */
   isAnnouncing = false
-  /** Its application is behind with the messages that it has received. */
+  /** Whether the peer's application is behind in handling the messages that it has received. */
   hasBacklog = false
-  /** What we last sent it about our own backlog. */
+  /** The last backlog state that we reported to the peer. */
   sentBacklog = false
   probesAnswered = 0
-  /** The bytes that were passed to `sendInOrder`, without the lengths, which lanes do not count. */
+  /**
+   * The total bytes passed to `sendInOrder`. Length prefixes are excluded, as they are in lanes.
+   */
   handedBytes = 0
   private probesSent = 0
   private bytesSinceProbe = 0
@@ -156,12 +163,12 @@ export class Link {
     return this.peer.link === this
   }
 
-  /** Frames are sent in order, so all but the last `unsentBytes` have left. */
+  /** A lower bound for how many of the bytes passed to `sendInOrder` have left this process. */
   get releasedBytes(): number {
     return this.handedBytes - this.lanes.unsentBytes
   }
 
-  /** Returns the frame's progress if it travels in parts. */
+  /** Sends a frame. Returns its progress if it is large and is sent in parts. */
   send(now: number, frame: OutgoingFrame): LargeFrame | undefined {
     this.lastSentAt = now
     if (frame.type !== 'ping') this.lastUsedAt = now
@@ -171,14 +178,14 @@ export class Link {
     return large
   }
 
-  /** Like `send`, for a batch of requests or responses. */
+  /** Like `send`, for a batch of requests or responses that is already encoded. */
   sendEncoded(now: number, frame: Uint8Array): LargeFrame | undefined {
     this.lastSentAt = now
     this.lastUsedAt = now
     return this.lanes.write(frame)
   }
 
-  /** For positions and messages, which must not overtake each other. */
+  /** Sends a topic's position or messages, which must not overtake each other. */
   sendInOrder(now: number, frame: Uint8Array): void {
     this.lastSentAt = now
     this.lastUsedAt = now
@@ -187,7 +194,9 @@ export class Link {
     this.count(now, frame)
   }
 
-  /** Returns what `probesAnswered` will be when the peer has read it. */
+  /**
+   * Sends a probe. Returns the value that `probesAnswered` will have once the peer has answered it.
+   */
   probe(now: number): number {
     this.lastSentAt = now
     this.bytesSinceProbe = 0
@@ -203,12 +212,16 @@ export class Link {
   receivedSubscriptions(now: number, hasMore: boolean): void {
     this.hasSubscribed ||= !hasMore
     this.isAnnouncing = hasMore
-    // The first one answers ours, unless it opened the link.
+    // The peer's first `subscriptions` frame gives another round-trip sample, since it answers
+    // ours. If that frame opened the link, the sample is zero and has no effect.
     if (!this.isTimed) this.roundTripMs = Math.max(this.roundTripMs, now - this.openedAt)
     this.isTimed = true
   }
 
-  /** What short timeouts add for a distant peer. A blocked thread can inflate the measured time. */
+  /**
+   * The extra time that short timeouts allow for a distant peer. It is capped, because a blocked
+   * thread can inflate the measured round trip.
+   */
   get allowanceMs(): number {
     return Math.ceil(Math.min(this.roundTripMs, this.limits.probeAfterMs))
   }
@@ -217,17 +230,26 @@ export class Link {
     return this.connection.version
   }
 
-  /** Whether messages keep their order across topics. Earlier peers prefer a late message to a gap. */
+  /**
+   * Whether the link keeps messages in order across topics. Peers before version 5 would rather get
+   * a late message than a gap.
+   */
   get keepsOrder(): boolean {
     return this.version >= 5
   }
 
-  /** A link that opens and then brings nothing is another failure, as where large packets get lost. */
+  /**
+   * Whether the link has worked for a while. One that opens and then goes silent counts as another
+   * failure, which happens when the network drops large packets.
+   */
   get hasLasted(): boolean {
     return this.lastReceivedAt - this.openedAt >= this.limits.pingAfterMs
   }
 
-  /** On a slow network the peer's probe waits behind its own data, so much data is answered with a ping. */
+  /**
+   * Counts received bytes, and sends a ping after many of them to show that we are alive. On a slow
+   * network, the peer's probe would be stuck behind its own data.
+   */
   acknowledge(now: number, bytes: number): void {
     this.unacknowledgedBytes += bytes
     if (this.unacknowledgedBytes < this.limits.acknowledgeBytes) return
@@ -235,20 +257,25 @@ export class Link {
     if (now - this.lastSentAt >= this.limits.probeAfterMs / 2) this.send(now, { type: 'ping' })
   }
 
-  /** Version 1 does not acknowledge, so it gets probes between the data. */
+  /**
+   * Inserts probes between the data for peers of version 1, which do not acknowledge with pings.
+   */
   private count(now: number, frame: Uint8Array): void {
     if (this.version >= 2) return
     this.bytesSinceProbe += frame.length
     if (this.bytesSinceProbe >= this.limits.acknowledgeBytes) this.probe(now)
   }
 
-  /** Nothing has come for too long. If gossip has lost the peer too, one late ping is enough. */
+  /**
+   * Whether nothing has arrived for too long. If gossip lost the peer too, one missed ping is
+   * enough.
+   */
   isSilent(now: number): boolean {
     const { silenceMs, pingAfterMs } = this.limits
     return now - this.lastReceivedAt >= (this.peer.isPresent ? silenceMs : 1.5 * pingAfterMs)
   }
 
-  /** No parts are waiting to be sent. */
+  /** Whether all parts of large frames have been written to the socket. */
   get hasAll(): boolean {
     return !this.lanes.isBehind && this.lanes.waitingBytes === 0
   }

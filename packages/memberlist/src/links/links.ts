@@ -18,23 +18,25 @@ import type { SubscriberEffects } from './topics/subscriber.ts'
 import type { Publication } from './topics/topic.ts'
 import { LinkTopics } from './topics/topics.ts'
 
-/** What the links need their driver to do. */
+/** The I/O that the links request from their driver, and the events that they report. */
 export interface LinkEffects extends SubscriberEffects, RequestEffects {
-  /** Connect to that peer, and then call `dialled` or `dialFailed`. */
+  /** Connects to the peer. The driver then calls `Connector.dialled` or `Connector.dialFailed`. */
   dial(attempt: DialAttempt): void
-  /** Connecting to a present peer has failed for 8 s. Called once, until it succeeds. */
+  /** Reports that connecting to a live peer has failed for 8 s. Called once per outage. */
   unreachable(peer: string): void
-  /** There are more peers than links, so from now on they take turns. Called once. */
+  /** Reports, once, that there are more peers than `limits.links`, so that they now take turns. */
   crowded(): void
-  /** Links to the peer keep stalling, although new ones open. */
+  /** Reports that links to the peer keep stalling, although new ones open. */
   stalling(peer: string): void
-  /** That process has said on its link that it leaves the cluster. */
+  /** Reports that a peer's process has announced on its link that it is leaving the cluster. */
   bye?(peer: string, instanceId: string, isExiting: boolean): void
-  /** A process whose `bye` said that it exits has ended: its kernel has closed the connection. */
+  /**
+   * Reports that a process which announced its exit has ended: its kernel closed the connection.
+   */
   exited?(peer: string, instanceId: string): void
-  /** The link to that peer has ended, for any reason. Another may replace it within the same call. */
+  /** Reports that the link to a peer has closed. A new link may replace it within the same call. */
   unlinked?(peer: string): void
-  /** Call `tick` after this time, instead of the time that was given before. */
+  /** Requests a call of `tick` after this delay, which replaces any earlier request. */
   wakeAfter(delayMs: number): void
 }
 
@@ -42,27 +44,29 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
 const WATCH_MS = 1_000
 
 export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
-  /** Smaller ones for tests. */
+  /** Overrides the limits, so that tests can use smaller ones. */
   readonly limits?: LinkLimits
-  /** Default: none, so that only the limits apply. */
+  /** The memory budgets. Without them, only the fixed limits apply. */
   readonly budgets?: LinkBudgets | undefined
 }
 
 /**
- * The links of one member: topics and requests over one persistent connection with each peer.
+ * The links of one member. A link is a persistent connection to a peer, which carries published
+ * messages (topics) and requests.
  *
- * It does no I/O. Each call is synchronous and is given the time in monotonic ms, and its results go
- * out through `LinkEffects` and the pipes. The effects that reach the application may publish,
- * subscribe, request and respond within the call. The others must not call back.
+ * This class does no I/O. Each call is synchronous and receives the time in monotonic ms. Results
+ * go out through `LinkEffects` and the pipes. The effects that reach the application may publish,
+ * subscribe, request and respond within the call. The other effects must not call back.
  *
- * For each subscriber, topic and instance of a publisher:
+ * A gap is a notice to a subscriber that it may have missed messages. For each subscriber, topic
+ * and publishing process, the links guarantee:
  *
- *   order      messages arrive in the order in which they were published, also across topics
- *   cover      a message published after the subscription arrives, or a gap is reported afterwards,
- *              unless the publisher died before it ever reached the subscriber
- *   time       a gap is reported at most 15 s after the last contact with a known publisher
- *   calm       without a fault there is no gap, once the publisher knows the subscription
- *   recovery   once the faults are over, every new message arrives
+ * - Order: messages arrive in the order in which they were published, also across topics.
+ * - Cover: a message published after the subscription either arrives or is followed by a gap,
+ *   unless the publisher died before it ever reached the subscriber.
+ * - Time: a gap is reported at most 15 s after the last contact with a known publisher.
+ * - Calm: without a fault there is no gap, once the publisher knows the subscription.
+ * - Recovery: once the faults are over, every new message arrives.
  */
 export class Links {
   readonly liveness: LinkLiveness
@@ -110,14 +114,14 @@ export class Links {
     )
   }
 
-  // Calls of the application.
+  // The application calls the following methods.
 
   /** @throws MemberlistError ERR_TOO_LARGE; nothing is published then */
   publish(now: number, publications: readonly Publication[]): void {
-    // Messages do not overtake earlier requests and responses.
+    // Flush first, so that messages do not overtake earlier requests and responses.
     this.requests.flush(now)
     this.topics.publish(now, publications)
-    // With peers, the watch runs anyway.
+    // The periodic check trims the log. It is already running if we have any peers.
     if (this.connector.peers.size === 0) this.alarm.watchAfter(now, WATCH_MS)
   }
 
@@ -135,8 +139,9 @@ export class Links {
   }
 
   /**
-   * Nothing may be published after it. Each peer gets `bye` after the last message that it needs.
-   * @param isExiting the peers should report when this process has ended
+   * Starts leaving: each peer gets `bye` after the last message that it needs. Nothing may be
+   * published after this call.
+   * @param isExiting whether the peers should report when this process has ended
    */
   leave(now: number, isExiting = false): void {
     this.requests.flush(now)
@@ -144,12 +149,12 @@ export class Links {
     this.connector.isLeaving = true
     for (const peer of this.connector.peers.values()) {
       if (peer.link !== undefined) this.topics.pump(now, peer.link)
-      // No link will open for the requests that wait.
+      // No link will open any more, so end the requests that are waiting for one.
       else this.requests.lost(peer)
     }
   }
 
-  /** No link is open. After `leave`, this means that nothing is left to send. */
+  /** Whether no link is open. After `leave`, this means that nothing is left to send. */
   get isIdle(): boolean {
     for (const { link } of this.connector.peers.values()) if (link !== undefined) return false
     return true
@@ -164,9 +169,9 @@ export class Links {
     })
   }
 
-  // News from gossip.
+  // The following methods receive membership changes from gossip.
 
-  /** That member is present, and has links. */
+  /** Records that a member which accepts links is in the cluster, and dials it if necessary. */
   present(now: number, name: string): void {
     const peer = this.connector.peer(name)
     if (peer.isPresent) return
@@ -179,7 +184,10 @@ export class Links {
     this.alarm.watchAfter(now, WATCH_MS)
   }
 
-  /** That member is gone. Its link stays while data arrives, since responses may be on their way. */
+  /**
+   * Records that a member has left or failed. Its link stays open while data still arrives, since
+   * responses may be in flight.
+   */
   absent(now: number, name: string, hasFailed: boolean): void {
     const peer = this.connector.peers.get(name)
     if (!peer?.isPresent) return
@@ -195,16 +203,19 @@ export class Links {
     }
   }
 
-  // Events of connections.
+  // The following methods receive the events of connections.
 
-  /** The socket takes the next write. Topics get a share of it, however many requests wait. */
+  /**
+   * Resumes sending when the socket has room again. Topics get their share however many requests
+   * wait.
+   */
   drained(now: number, connection: Connection): void {
     const link = openLink(connection)
     if (link !== undefined) this.topics.pump(now, link, connection.pipe.waitingBytes)
     this.topics.settle(now)
   }
 
-  /** One frame, from its type byte to its end. */
+  /** Handles one received frame, without its length prefix. */
   received(now: number, connection: Connection, bytes: Uint8Array): void {
     if (this.connector.exiting.has(connection)) return
     const frame = decodeFrame(bytes)
@@ -224,7 +235,9 @@ export class Links {
       this.connector.refuse(now, connection, 'protocol')
   }
 
-  /** Call it when `wakeAfter` asks for it, after reading the sockets. */
+  /**
+   * Runs timeouts and periodic checks. Call it when `wakeAfter` asks, after reading the sockets.
+   */
   tick(now: number): void {
     this.connector.noteDelay(now, this.alarm.lateMs(now))
     const isDue = this.alarm.fired(now)
@@ -242,13 +255,16 @@ export class Links {
     if (isBusy) this.alarm.watchAfter(now, WATCH_MS)
   }
 
-  /** Replaces `tick` while the links close: requests still time out, but no peer is judged or dialled. */
+  /**
+   * Replaces `tick` while the links close. Requests still time out, but no peer is checked or
+   * dialled.
+   */
   tickRequests(now: number): void {
     this.alarm.fired(now)
     this.requests.tick(now)
   }
 
-  /** Returns false if the frame breaks the protocol. */
+  /** Handles a frame on an open link. Returns false if the frame violates the protocol. */
   private handle(now: number, link: Link, frame: Frame): boolean {
     const { peer } = link
     link.lastReceivedAt = now
@@ -319,7 +335,7 @@ export class Links {
   private opened(now: number, link: Link): void {
     this.topics.opened(now, link)
     this.requests.opened(now, link)
-    // This comes last, since a listener for the gap may send on this link.
+    // Report the restart last, since a listener for the gap may send on this link.
     const { peer, instanceId } = link
     if (peer.publisher !== undefined && peer.publisher.instanceId !== instanceId) {
       this.topics.subscriber.lost(now, peer, 'restarted')

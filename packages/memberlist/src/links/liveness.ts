@@ -1,15 +1,18 @@
 import type { LinkLimits } from './limits.ts'
 import type { Link, Peer } from './link.ts'
 
-/** Idle links are probed less often in a large cluster: about 50 probes a second in all. */
+/**
+ * Stretches the probe interval of idle links in a large cluster, to about 50 probes a second in
+ * all.
+ */
 const IDLE_MS_PER_PEER = 20
 
 /**
- * Finds peers that do not answer, also where packets are dropped without an error.
+ * Detects peers that stop answering, even if the network drops packets without an error.
  *
- * A quiet link gets a probe, which the peer answers without its application, so a slow handler does
- * not look like a dead link. Peers are judged only in `watch`, after the sockets were read, so a
- * thread that was blocked does not blame the others.
+ * A quiet link gets a probe. The peer's links answer it without involving the application, so a
+ * slow handler does not look like a dead link. Peers are checked only in `watch`, after the sockets
+ * were read, so we never blame a peer because our own thread was blocked.
  */
 export class LinkLiveness {
   private readonly peers: ReadonlyMap<string, Peer>
@@ -34,7 +37,9 @@ export class LinkLiveness {
     return this.peers.get(name)?.link?.hasSubscribed === true
   }
 
-  /** There is a link, however slow, or no attempt to open one has failed twice. */
+  /**
+   * Whether the peer has a link, however slow, or is a live member with at most one failed dial.
+   */
   mayDeliver(name: string): boolean {
     const peer = this.peers.get(name)
     if (peer === undefined || peer.link !== undefined) return peer !== undefined
@@ -52,7 +57,9 @@ export class LinkLiveness {
     return peer.link === undefined && now - (peer.failingSince ?? now) >= this.limits.lostMs
   }
 
-  /** Returns after how many ms this peer must be checked again. */
+  /**
+   * Probes or reports the peer if necessary. Returns the delay in ms until it needs the next check.
+   */
   watch(now: number, peer: Peer): number {
     const { link } = peer
     if (!peer.isPresent) return Number.POSITIVE_INFINITY
@@ -81,9 +88,12 @@ export class LinkLiveness {
     return now - link.lastReceivedAt >= Math.max(this.limits.probeAfterMs, idleMs)
   }
 
-  /** Returns after how many ms the report is due. */
+  /**
+   * Warns once about a peer that has been unreachable for long. Returns the ms until that is due.
+   */
   private report(peer: Peer, troubledMs: number): number {
-    // A peer that hung up has probably crashed, and gossip needs longer to say so.
+    // Wait longer if the peer hung up. It has probably crashed, and gossip needs time to report
+    // that.
     const leftMs = (peer.hasHungUp ? this.limits.silenceMs : this.limits.reportMs) - troubledMs
     if (leftMs > 0) return leftMs
     if (!peer.isReported) this.unreachable(peer.name)

@@ -11,22 +11,23 @@ interface PartialFrame {
   readonly bytes: number
   readonly parts: Uint8Array[]
   left: number
-  /** Bytes that have arrived and are not acknowledged yet. */
+  /** The bytes that have arrived but that we have not acknowledged yet. */
   unacknowledged: number
-  /** There is room for all of it. */
+  /** Whether memory is reserved for the whole frame. */
   hasRoom: boolean
   lastPartAt: number
 }
 
 /**
- * Reassembles the frames that peers send in parts. Room is reserved for a whole frame, so that it can
- * always be finished. Until there is room, its parts are not acknowledged, and the peer waits.
+ * Reassembles the large frames that peers send in parts. Memory is reserved for a whole frame at
+ * once, so that a started frame can always be finished. Until memory is free, we do not acknowledge
+ * the frame's parts, which makes the peer wait.
  *
- * Bound: `reassemblyBytes`, and `windowBytes` for each lane that waits.
+ * The memory use is limited to `reassemblyBytes`, plus `windowBytes` for each waiting lane.
  */
 export class Reassembly {
   private readonly limits: LinkLimits
-  /** In the order in which they began. */
+  /** The incomplete frames, in the order in which they began. */
   private readonly frames = new Set<PartialFrame>()
   private reservedBytes = 0
 
@@ -34,7 +35,9 @@ export class Reassembly {
     this.limits = limits
   }
 
-  /** Returns the frame once it is whole. Returns false if the part breaks the protocol. */
+  /**
+   * Adds a part. Returns the frame once it is complete, or false if the part violates the protocol.
+   */
   add(
     now: number,
     link: Link,
@@ -49,7 +52,7 @@ export class Reassembly {
     if (frame === undefined || data.length === 0 || left + data.length !== frame.left) {
       return false
     }
-    // The data is a view of the socket's buffer.
+    // Copy the data, which is a view of the socket's buffer.
     frame.parts.push(Buffer.from(data))
     frame.left = left
     frame.unacknowledged += data.length
@@ -66,7 +69,10 @@ export class Reassembly {
     for (const frame of this.frames) if (frame.link === link) this.end(now, frame)
   }
 
-  /** Links on which a frame has begun and does not go on, though there is room for it. */
+  /**
+   * Returns the links whose peer has stopped in the middle of a frame, although we have room for
+   * it.
+   */
   stalled(now: number): Link[] {
     return [...this.frames].flatMap(({ link, hasRoom, lastPartAt }) =>
       hasRoom && now - lastPartAt >= this.limits.silenceMs ? link : [],
@@ -75,7 +81,7 @@ export class Reassembly {
 
   private begin(link: Link, lane: number, bytes: number): PartialFrame | undefined {
     const { lanes, frameBytes, headersBytes } = this.limits
-    // Version 3 adds headers and a few bytes to the largest content of the earlier ones.
+    // From version 3 on, a frame may also have headers and a few more bytes of framing.
     const mostBytes = frameBytes + (link.version < 3 ? 0 : headersBytes + ITEM_BYTES)
     if (lane >= lanes || bytes > mostBytes) return undefined
     const frame: PartialFrame = {
@@ -93,7 +99,7 @@ export class Reassembly {
     return frame
   }
 
-  /** The frame is complete, cancelled, or lost with its link. */
+  /** Releases a frame that is complete, was cancelled, or was lost with its link. */
   private end(now: number, frame: PartialFrame): void {
     this.frames.delete(frame)
     acknowledge(now, frame)
@@ -105,7 +111,7 @@ export class Reassembly {
     }
   }
 
-  /** Reserves room for waiting frames, oldest first, and returns those that got it. */
+  /** Reserves memory for waiting frames, oldest first, and returns the frames that got some. */
   private makeRoom(): PartialFrame[] {
     const admitted: PartialFrame[] = []
     for (const frame of this.frames) {

@@ -3,8 +3,8 @@ import type { LinkLimits } from '../limits.ts'
 import { ITEM_BYTES, type Numbered } from './codec.ts'
 
 /**
- * Collects the requests or the responses for one link, to be written as one frame. Only a frame
- * with a single item can be large enough to travel in parts.
+ * Collects the requests or the responses for one link, to write them as one frame. A batch stays
+ * small, so only a frame with a single item can be large enough to be sent in parts.
  */
 export class Batch<Item extends Numbered<OutgoingContent>> {
   private items: Item[] = []
@@ -18,8 +18,8 @@ export class Batch<Item extends Numbered<OutgoingContent>> {
   }
 
   /**
-   * Returns whether the item waits for `flush`.
-   * @param headLength the length of its text beside the content
+   * Adds an item. Returns true if it waits for `flush`, and false if it was written at once.
+   * @param headLength the total length of the item's handler name, key and headers
    */
   add(now: number, item: Item, headLength: number): boolean {
     const { data } = item.body
@@ -27,7 +27,8 @@ export class Batch<Item extends Numbered<OutgoingContent>> {
     if (this.bytes + bytes > this.limitBytes) this.flush(now)
     this.items.push(item)
     this.bytes += bytes
-    // The caller may change its bytes after the call, so they cannot wait.
+    // Only JSON text can wait. Bytes are written now, since the caller may change them after the
+    // call.
     if (typeof data === 'string' && this.bytes <= this.limitBytes) return true
     this.flush(now)
     return false
@@ -46,7 +47,7 @@ export class Batch<Item extends Numbered<OutgoingContent>> {
   }
 }
 
-/** The batches that have items waiting. */
+/** Tracks the batches that have unwritten items, and schedules their flush. */
 export class PendingBatches {
   private batches: Pick<Batch<never>, 'flush'>[] = []
   private readonly flushSoon: () => void
@@ -57,7 +58,7 @@ export class PendingBatches {
 
   add(batch: Pick<Batch<never>, 'flush'>): void {
     if (this.batches.length === 0) this.flushSoon()
-    // Flushing twice does no harm, so only the common repetition is avoided.
+    // Flushing a batch twice is harmless, so skip only the common case of a consecutive duplicate.
     if (this.batches.at(-1) !== batch) this.batches.push(batch)
   }
 

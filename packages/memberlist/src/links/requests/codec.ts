@@ -10,13 +10,16 @@ import {
   responseOutcomes,
 } from './types.ts'
 
+// The frames that carry a batch of requests or responses. Their JSON payloads form one array at the
+// end of the frame, so that the receiver parses them in one call.
+//
 // 17 requests    count | count x request | JSON array
 //    request     id | flags u8 | timeout ms | handler text, if 2 | key text, if 4 | headers text, if 8 | content
 // 18 responses   count | count x response | JSON array
 //    response    id | outcome u8 | flags u8 | content
-//    content     form u8 | bytes, if flag 1. Otherwise nothing: it is the next value of the array.
+//    content     form u8 | bytes, if flag 1. Otherwise the payload is the next value of the array.
 //
-// A request without flag 2 has the handler of the one before it.
+// A request without flag 2 has the same handler as the previous request.
 
 export const REQUESTS_TYPE = 17
 export const RESPONSES_TYPE = 18
@@ -24,7 +27,7 @@ const HAS_BYTES = 1
 const HAS_HANDLER = 2
 const HAS_KEY = 4
 const HAS_HEADERS = 8
-/** The most that the numbers, flags and lengths of a frame with one request take. */
+/** The maximum size of the numbers, flags and lengths in a frame with one request. */
 export const ITEM_BYTES = 32
 
 /** A request or response, and the id that pairs them. */
@@ -70,7 +73,7 @@ export function encodeResponses(responses: readonly Numbered<OutgoingResponse>[]
   return writer.utf8(`[${json}]`).takeFrame()
 }
 
-/** From the type byte on. Returns undefined if any part is malformed. */
+/** Decodes a `requests` frame without its length prefix. Returns undefined if it is malformed. */
 export function decodeRequests(frame: Uint8Array): Request[] | undefined {
   const reader = new ByteReader(frame, 1)
   const requests: Mutable<Request>[] = []
@@ -89,7 +92,7 @@ export function decodeRequests(frame: Uint8Array): Request[] | undefined {
   return readValues(frame, reader, requests) ? requests : undefined
 }
 
-/** From the type byte on. Returns undefined if any part is malformed. */
+/** Decodes a `responses` frame without its length prefix. Returns undefined if it is malformed. */
 export function decodeResponses(frame: Uint8Array): ReceivedResponse[] | undefined {
   const reader = new ByteReader(frame, 1)
   const responses: Mutable<ReceivedResponse>[] = []
@@ -104,12 +107,12 @@ export function decodeResponses(frame: Uint8Array): ReceivedResponse[] | undefin
   return readValues(frame, reader, responses) ? responses : undefined
 }
 
-/** An outcome of a later release means at least that nothing ran. */
+/** Reads a response's outcome. Any unknown one counts as `overload`: the handler did not run. */
 export function readOutcome(reader: ByteReader): Response['outcome'] {
   return responseOutcomes.at(reader.byte()) ?? 'overload'
 }
 
-/** The wire and the timers take only whole numbers in a range. */
+/** Rounds a timeout up to whole milliseconds, within the range that the wire and timers accept. */
 export function wholeTimeout(timeoutMs: number): number {
   return timeoutMs > 0 ? Math.min(Math.ceil(timeoutMs), LONGEST_TIMEOUT_MS) : 0
 }
@@ -118,7 +121,10 @@ function contentFlag({ data }: OutgoingContent): number {
   return typeof data === 'string' ? 0 : HAS_BYTES
 }
 
-/** Writes bytes, or appends a JSON value to those so far. Returns those values. */
+/**
+ * Writes a payload of bytes to the frame, or appends a JSON payload to `json`. Returns the new
+ * `json`.
+ */
 function writeContent({ form, data }: OutgoingContent, json: string): string {
   if (typeof data === 'string') return json === '' ? data : `${json},${data}`
   writer.byte(form).bytes(data)

@@ -6,8 +6,8 @@ interface Entry {
 }
 
 /**
- * The requests in flight to one peer, by id. It is an array, because a long-lived `Map` that changes
- * all the time keeps its former entries alive until the next full garbage collection.
+ * The requests in flight to one peer, by id. They are kept in an array, because a long-lived `Map`
+ * that changes constantly keeps its removed entries alive until the next full garbage collection.
  */
 export class InFlight<Item extends Entry> {
   size = 0
@@ -25,7 +25,7 @@ export class InFlight<Item extends Entry> {
     return id
   }
 
-  /** The item must have the latest result of `nextId`. */
+  /** Adds an item, whose id must be the latest result of `nextId`. */
   add(item: Item): void {
     this.slots[item.id % this.slots.length] = item
     this.size++
@@ -36,7 +36,7 @@ export class InFlight<Item extends Entry> {
     return this.slots[item.id % this.slots.length] === item
   }
 
-  /** Returns undefined if the request has ended already. */
+  /** Removes and returns a request. Returns undefined if it has already ended. */
   remove(id: number): Item | undefined {
     const index = id % this.slots.length
     const item = this.slots[index]

@@ -12,20 +12,21 @@ interface Pending {
   readonly id: number
   readonly body: OutgoingRequest
   readonly deadline: number
-  /** It ends when it is written. */
+  /** Whether this is a one-way message, which ends as soon as it is written. */
   readonly isOneWay: boolean
-  /** The link that it was written to. Undefined until its frame is. */
+  /** The link to which the request was written, or undefined if it was not written yet. */
   link: Link | undefined
-  /** Its frame, if that travels in parts. */
+  /** The progress of the request's frame, if that is large and is sent in parts. */
   large: LargeFrame | undefined
 }
 
 /**
- * Our requests to one peer. Each ends once. One that was written is never sent again, since it may
- * have run: when its link breaks, it is lost. One that was not written goes out on the next link.
+ * Our requests to one peer. Each request ends exactly once. A request that was written is never
+ * resent, since its handler may have run, so it ends as `lost` if its link breaks. A request that
+ * was not written yet goes out on the next link.
  */
 export class Requester {
-  /** When all requests end, because the peer has failed. */
+  /** When all pending requests end because the peer has failed. Infinity while it has not. */
   endsAt = Number.POSITIVE_INFINITY
   private readonly inFlight = new InFlight<Pending>()
   private readonly batch: Batch<Pending>
@@ -44,7 +45,7 @@ export class Requester {
     return this.peer.link === undefined && this.inFlight.size > 0
   }
 
-  /** Returns the request's id, or undefined if too many are in flight. */
+  /** Queues a request. Returns its id, or undefined if too many requests are in flight. */
   add(now: number, body: OutgoingRequest, isOneWay: boolean): number | undefined {
     const { inFlight, limits } = this
     const bytes = inFlight.bytes + body.data.length
@@ -59,7 +60,7 @@ export class Requester {
     return id
   }
 
-  /** Returns true if the request was never sent, so that it cannot have run. */
+  /** Cancels a request. Returns true if it was never sent, so that its handler cannot have run. */
   cancel(now: number, id: number): boolean {
     const pending = this.inFlight.remove(id)
     return pending !== undefined && withdraw(now, pending)
@@ -69,11 +70,11 @@ export class Requester {
     const pending = this.inFlight.remove(response.id)
     if (pending === undefined) return
     const { outcome, form, data } = response
-    // The caller may read it later, when the socket has reused these bytes.
+    // Copy the bytes, since the caller may read them after the socket has reused its buffer.
     pending.body.settle(form === PARSED ? response : { outcome, form, data: Buffer.from(data) })
   }
 
-  /** Ends the requests whose time is over. Returns when the next one's is. */
+  /** Ends the requests that have timed out. Returns the time of the next deadline. */
   tick(now: number): number {
     const isGone = this.endsAt <= now
     if (isGone) this.endsAt = Number.POSITIVE_INFINITY
@@ -94,7 +95,8 @@ export class Requester {
   }
 
   opened(now: number): void {
-    // A callback may have added a request since the link was created.
+    // Empty the batch, or a request that a callback added since the link opened would be sent
+    // twice.
     this.batch.take()
     for (const pending of this.inFlight.select(({ link }) => link === undefined)) {
       this.enqueue(now, pending)
@@ -109,7 +111,7 @@ export class Requester {
     }
   }
 
-  /** The peer is gone and has no link, so what was not written never will be. */
+  /** Ends the remaining requests as `unsent`, because the peer is gone and has no link. */
   lost(): void {
     for (const pending of this.inFlight.select()) this.end(pending, { outcome: 'unsent' })
   }
@@ -136,7 +138,7 @@ export class Requester {
       for (const pending of live) this.written(pending, link, large)
       return
     }
-    // An earlier version also responds to a one-way message, and the response is ignored.
+    // Before version 3, a peer also responds to a one-way message. We ignore that response.
     for (const pending of live) {
       const { id, body } = pending
       const head = {
@@ -156,7 +158,7 @@ export class Requester {
   }
 }
 
-/** Stops a request that has ended here. Returns true if the peer never got all of it. */
+/** Cancels an abandoned request at the peer. Returns true if the peer never received all of it. */
 function withdraw(now: number, pending: Pending): boolean {
   const { id, link, large } = pending
   if (link === undefined) return true

@@ -17,7 +17,7 @@ import {
 } from './types.ts'
 
 export interface RequestEffects extends ResponderEffects {
-  /** Call `Requests.flush` when the running code has finished. */
+  /** Requests a call of `LinkRequests.flush` once the currently running code has finished. */
   flushSoon(): void
 }
 
@@ -107,7 +107,8 @@ export class LinkRequests {
     if (!responder.respond(now, request, response)) {
       this.connector.refuse(now, responder.link.connection, 'limit')
     }
-    // A goodbye may be written at any time now, and must not overtake the response.
+    // While we are leaving, flush at once: a `bye` may be written at any time, and must not
+    // overtake the response.
     if (this.connector.isLeaving) this.flush(now)
   }
 
@@ -147,13 +148,13 @@ export class LinkRequests {
     return this.requesters.get(peer)?.needsLink === true
   }
 
-  /** Requests in flight to that peer end at this time, even if its link stays open. */
+  /** Sets the time at which all requests in flight to the peer end, even if its link stays open. */
   endAt(peer: Peer, at: number): void {
     const requester = this.requesters.get(peer)
     if (requester !== undefined) requester.endsAt = at
   }
 
-  /** Ends the requests whose time is over. */
+  /** Ends the requests that have timed out. */
   tick(now: number): void {
     let next = Number.POSITIVE_INFINITY
     for (const requester of this.requesters.values()) next = Math.min(next, requester.tick(now))
@@ -171,7 +172,7 @@ export class LinkRequests {
     this.responders.delete(link)
   }
 
-  /** There will be no further link to that peer. */
+  /** Ends the requests to a peer that will get no further link. */
   lost(peer: Peer): void {
     const requester = this.requesters.get(peer)
     this.requesters.delete(peer)

@@ -13,13 +13,13 @@ import {
 } from './types.ts'
 
 export interface ResponderEffects {
-  /** A peer's request, for `Links.respond`. */
+  /** Delivers a peer's request. The application answers it with `LinkRequests.respond`. */
   requested(request: IncomingRequest): void
-  /** What that instance of a peer has sent with `sendDirect`. */
+  /** Delivers a message that a peer's process has sent with `sendDirect`. */
   direct?(from: string, instanceId: string, data: Uint8Array): void
 }
 
-/** An incoming request, as only the links know it. */
+/** An incoming request, with an internal reference to the responder that must answer it. */
 export interface LinkedRequest extends IncomingRequest {
   readonly responder: Responder
 }
@@ -31,10 +31,10 @@ const TOO_LARGE: OutgoingResponse = {
   data: '{"message":"The answer is too large to be sent.","code":"ERR_TOO_LARGE"}',
 }
 
-/** The requests that came on one link, and our responses. */
+/** Handles the requests that arrive on one link, and sends our responses. */
 export class Responder {
   readonly link: Link
-  /** Those that did not get their response at once. */
+  /** The requests that are still waiting for the application's response, by id. */
   private readonly open = new Map<number, IncomingRequest>()
   private readonly batch: Batch<Numbered<OutgoingResponse>>
   private readonly limits: LinkLimits
@@ -58,7 +58,7 @@ export class Responder {
       this.enqueue(now, id, OVERLOAD)
       return
     }
-    // The fields are listed because a spread would take longer than the rest of the request.
+    // The fields are copied by name, because a spread would cost more than the rest of the request.
     const request: LinkedRequest = {
       id,
       handler,
@@ -79,7 +79,9 @@ export class Responder {
     else cancel(request)
   }
 
-  /** Ignores a request that needs no response. Returns false if the peer has stopped reading. */
+  /**
+   * Sends a response, unless the request needs none. Returns false if the peer has stopped reading.
+   */
   respond(now: number, request: IncomingRequest, response: OutgoingResponse): boolean {
     if (!request.isOpen) return true
     request.isOpen = false

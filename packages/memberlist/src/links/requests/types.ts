@@ -1,6 +1,9 @@
 import type { Content, OutgoingContent } from '../content.ts'
 
-/** `value`: the handler returned the content; `threw`: it threw it. With the others nothing ran. */
+/**
+ * The outcomes of a request. With `value` the handler returned the payload, and with `threw` it
+ * threw it. With the other outcomes, no handler ran.
+ */
 export const responseOutcomes = ['value', 'threw', 'no-handler', 'overload', 'not-owner'] as const
 export type ResponseOutcome = (typeof responseOutcomes)[number]
 
@@ -12,7 +15,7 @@ export const MOST_HEADROOM = 4
 
 export interface RequestHead {
   readonly handler: string
-  /** The peer is chosen because it owns this key. Undefined if it is addressed by name. */
+  /** The key whose owner should handle the request, or undefined if the peer was chosen by name. */
   readonly key: string | undefined
   readonly timeoutMs: number
   /** Opaque text for the handler. Peers before version 3 get the request without it. */
@@ -20,13 +23,13 @@ export interface RequestHead {
 }
 
 export interface OutgoingRequest extends RequestHead, OutgoingContent {
-  /** The factor by which it may exceed the limits of requests in flight. Default 1. */
+  /** The factor by which this request may exceed the limits on requests in flight. Default: 1. */
   readonly headroom?: number
-  /** Called once, unless the request is cancelled. */
+  /** Receives the result. It is called exactly once, unless the request is cancelled. */
   settle(result: RequestResult): void
 }
 
-/** A request as it was read. Its `data` is a view, valid only until the call that got it returns. */
+/** A decoded request. Its `data` is a view that is valid only during the call that delivers it. */
 export interface Request extends RequestHead, Content {
   readonly id: number
 }
@@ -34,9 +37,9 @@ export interface Request extends RequestHead, Content {
 /** A peer's request, which the application responds to once. */
 export interface IncomingRequest extends Request {
   readonly from: string
-  /** It still needs a response: it has none, and was not cancelled. */
+  /** Whether the request still needs a response, because it was neither answered nor cancelled. */
   isOpen: boolean
-  /** The application may set this, to learn that the caller no longer waits. */
+  /** The application may set this callback, to learn when the caller stops waiting. */
   cancelled: (() => void) | undefined
 }
 

@@ -4,17 +4,21 @@ import { createPrivateKey, createPublicKey, sign } from 'node:crypto'
 // Node can sign but cannot issue a certificate, so its few fields are written here in DER (RFC 5280
 // and RFC 8410). Ed25519 signatures are deterministic: the same seed gives the same bytes everywhere.
 
-/** The name in every certificate. It is reserved, so no public authority certifies it. */
+/**
+ * The host name in every certificate. The domain is reserved, so no public authority certifies it.
+ */
 export const CERTIFIED_NAME = 'hearsay.invalid'
 
 export interface Certificate {
   readonly der: Buffer
-  /** The certificate and its private key in PEM, as TLS takes them. */
+  /** The certificate and its private key in PEM, the format that Node's TLS options expect. */
   readonly cert: string
   readonly key: string
 }
 
-/** A self-signed certificate that is valid at any time, for the key pair of these 32 bytes. */
+/**
+ * Creates a self-signed certificate that never expires, for the key pair with this 32-byte seed.
+ */
 export function certificateOf(seed: Uint8Array): Certificate {
   const ed25519 = sequence(identifier('2b6570'))
   const key = pem('PRIVATE KEY', sequence(integer(0), ed25519, octets(octets(seed))))

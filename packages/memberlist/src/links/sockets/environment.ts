@@ -3,7 +3,9 @@ import type { Pipe } from '../lanes.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { LinkSecrets } from './secrets.ts'
 
-/** Everything that a `LinkNode` takes from its surroundings: Node.js, or a virtual network. */
+/**
+ * The clock, randomness and sockets of a `LinkNode`, provided by Node.js or by a virtual network.
+ */
 export interface LinkEnvironment {
   readonly clock: Clock
   /** Returns a number from 0 up to, but not including, 1. */
@@ -14,13 +16,21 @@ export interface LinkEnvironment {
   sockets(secrets: LinkSecrets): LinkSockets
 }
 
-/** Accepts and opens connections. No callback may run before the call that takes it returns. */
+/** Accepts and opens connections. No method may call its callback before it has returned. */
 export interface LinkSockets {
-  /** Resolves with the bound port, and rejects if it is taken. Port 0 means any free one. */
+  /**
+   * Resolves with the bound port, and rejects if the port is in use. Port 0 means any free port.
+   */
   listen(host: string, port: number, accepted: (pipe: LinkPipe) => void): Promise<number>
-  /** Offers a faster way to that advertised address for processes on the same machine. */
+  /**
+   * Also accepts connections from this machine on a faster, local socket for the advertised
+   * address.
+   */
   listenNear?(host: string, port: number): void
-  /** Calls `done` once, without a pipe if it failed. `attempt` selects one of the offered keys. */
+  /**
+   * Opens a connection, and calls `done` once: with a pipe, or with nothing on failure. `attempt`
+   * selects which of our keys to try.
+   */
   dial(
     host: string,
     port: number,
@@ -32,32 +42,36 @@ export interface LinkSockets {
   close(): Promise<void>
 }
 
-/** One connection. Each `write` is one whole frame, with its four bytes of length. */
+/** One connection. Each `write` passes one whole frame, including its four-byte length prefix. */
 export interface LinkPipe extends Pipe {
-  /** The id of the key by which it was opened, in hex. Without one, key changes never close it. */
+  /**
+   * The hex id of the key that opened the connection. If it is absent, key changes never close it.
+   */
   readonly keyId?: string
   start(handler: PipeHandler): void
-  /** The process ends now. Sends what waits, or returns what cannot be sent any more. */
+  /**
+   * Flushes the queued frames as the process exits, or returns them if they can no longer be sent.
+   */
   finish?(): Tail | undefined
-  /** Takes what the other end's `finish` returned, if it belongs to this connection. */
+  /** Delivers the bytes that the peer's `finish` returned, if they belong to this connection. */
   append?(tail: Tail): void
-  /** Sends what waits without any delay. */
+  /** Sends the queued frames immediately. */
   writeNow?(): void
 }
 
 export interface PipeHandler {
-  /** One frame, without its length. The bytes are valid only during the call. */
+  /** Receives one frame, without its length prefix. The bytes are valid only during the call. */
   frame(bytes: Uint8Array): void
-  /** The pipe was full, and has room again. */
+  /** Called when the pipe has room again after it was full. */
   drained(): void
-  /** Called once, whichever side closed it. */
+  /** Called once when the connection has closed, whichever side closed it. */
   closed(): void
 }
 
-/** The end of what was written to a connection, to be brought to the peer in another way. */
+/** The last bytes written to a connection, which have to reach the peer by another route. */
 export interface Tail {
   readonly connection: string
-  /** How many bytes come before it. */
+  /** The position of these bytes in the connection's byte stream. */
   readonly offset: number
   readonly bytes: Uint8Array
 }

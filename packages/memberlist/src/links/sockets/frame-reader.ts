@@ -4,15 +4,15 @@ import { systemClock } from '../../clock.ts'
 import { linkLimits } from '../limits.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 
-/** After so many frames, the next chunk waits for the event loop. */
+/** After this many frames, the next chunk waits for a later turn of the event loop. */
 const SLICE_FRAMES = 4_000
-/** With more than this waiting, the socket is paused. */
+/** The socket is paused while more than this many bytes are waiting to be processed. */
 const WAITING_BYTES = 2 * 1024 * 1024
 
 /**
- * Hands on the frames of a socket in slices. Node reads up to 2 MiB from it in one turn of the event
- * loop, which can be 200,000 frames. The rest waits here and not in the socket, because a socket
- * that fails drops what it has not read.
+ * Delivers a socket's frames in slices, so that they do not block the event loop. Node reads up to
+ * 2 MiB from a socket in one turn, which can be 200,000 frames. The remainder is queued here and
+ * not in the socket, because a socket that fails discards its unread data.
  */
 export class FrameReader {
   private readonly socket: Readable
@@ -38,7 +38,7 @@ export class FrameReader {
     if (this.waitingBytes > WAITING_BYTES) this.socket.pause()
   }
 
-  /** The socket is about to close, so nothing may wait any more. */
+  /** Delivers all queued frames at once, because the socket is about to close. */
   finish(): void {
     this.framesLeft = Number.POSITIVE_INFINITY
     this.advance()

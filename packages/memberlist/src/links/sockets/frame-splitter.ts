@@ -1,16 +1,23 @@
 import { Buffer } from 'node:buffer'
 
 const LENGTH_BYTES = 4
-/** Frames are put together here, since a buffer for each one keeps the garbage collector busy. */
+/** A shared buffer for joining a frame's chunks, to avoid an allocation for each frame. */
 const scratch = Buffer.allocUnsafeSlow(128 * 1024)
 
-/** Cuts what comes from a socket into frames, each without its length and valid only during `take`. */
+/**
+ * Splits a socket's bytes into frames. Each frame is passed to a callback without its length
+ * prefix, and is valid only during that call.
+ */
 export class FrameSplitter {
   private readonly maxBytes: number
-  /** What came of a frame that is not whole. Bound: `maxBytes` and one read of the socket. */
+  /**
+   * The received chunks of an incomplete frame: at most `maxBytes`, plus one read of the socket.
+   */
   private readonly chunks: Buffer[] = []
   private held = 0
-  /** Bytes that the next frame needs, its length included; unknown until that is there. */
+  /**
+   * The size of the next frame with its length prefix, or of the prefix alone until that arrives.
+   */
   private needed = LENGTH_BYTES
 
   constructor(maxBytes: number) {
@@ -18,8 +25,8 @@ export class FrameSplitter {
   }
 
   /**
-   * Gives `take` each frame that is whole now, and keeps a view of the rest. Only a frame that spans
-   * chunks is copied. Returns false if a frame is longer than any may be.
+   * Passes each frame that is now complete to `take`, and keeps a view of the remaining bytes. A
+   * frame is copied only if it spans chunks. Returns false if a frame exceeds `maxBytes`.
    */
   push(chunk: Buffer, take: (frame: Buffer) => void): boolean {
     let start = 0
@@ -48,7 +55,7 @@ export class FrameSplitter {
 
   private join(): Buffer {
     const chunks = this.chunks.splice(0)
-    // A bare length is held again, so it cannot stay in the shared buffer.
+    // A length prefix alone is kept until its frame arrives, so it must not use the shared buffer.
     if (this.needed === LENGTH_BYTES || this.needed > scratch.length) return Buffer.concat(chunks)
     let end = 0
     for (const chunk of chunks) end += chunk.copy(scratch, end)

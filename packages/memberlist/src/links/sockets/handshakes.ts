@@ -1,14 +1,16 @@
-/** How the two ends of a link prove the gossip key in TLS. The preamble names one of these. */
+/**
+ * The two ways in which a link proves the gossip key in TLS. The preamble says which one is used.
+ */
 export const PRE_SHARED_KEY = 1
 export const CERTIFICATE = 2
 
-/** The handshakes that a member can do. It announces them in its metadata. */
+/** The range of handshakes that a member supports. It announces the range in its metadata. */
 export interface Handshakes {
   readonly lowest: number
   readonly highest: number
 }
 
-/** Those of releases up to 0.3. */
+/** The handshakes that releases up to 0.3 support. */
 export const FIRST_HANDSHAKES: Handshakes = { lowest: PRE_SHARED_KEY, highest: PRE_SHARED_KEY }
 
 /** Bun and Deno have no TLS with pre-shared keys. */
@@ -19,16 +21,18 @@ export const OWN_HANDSHAKES: Handshakes = {
   highest: CERTIFICATE,
 }
 
-/** The lowest handshake that both can do, if there is one. */
+/** The lowest handshake that both sides support, or undefined if there is none. */
 export function commonHandshake(ours: Handshakes, theirs: Handshakes): number | undefined {
   const lowest = Math.max(ours.lowest, theirs.lowest)
   return lowest <= Math.min(ours.highest, theirs.highest) ? lowest : undefined
 }
 
-/** The first versions whose TLS can both dial and accept with a certificate. */
+/** The first versions of Bun and Deno whose TLS can both dial and accept with a certificate. */
 const LOWEST_VERSIONS = { Bun: '1.4.4', Deno: '2.8.0' }
 
-/** Says what is wrong if this runtime is too old for encrypted links. */
+/**
+ * Returns an explanation if this runtime is too old for encrypted links, and otherwise undefined.
+ */
 export function outdatedRuntime(
   versions: NodeJS.Dict<string> = process.versions,
 ): string | undefined {

@@ -21,39 +21,51 @@ import { LinkPort } from './link-port.ts'
 import { LinkSecrets, type LinkSecurity } from './secrets.ts'
 import { type AddressedTail, decodeTail, TAIL_TYPE } from './tail.ts'
 
-/** `deliver`, `requested` and `direct` get views of the socket's bytes, and must copy what they keep. */
+/**
+ * The options of a `LinkNode`. The callbacks `deliver`, `requested` and `direct` receive views of
+ * the socket's buffer, and must copy any bytes that they keep.
+ */
 export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
   /** The member's name in the cluster. */
   readonly name: string
-  /** 16 hex digits that tell this process from others of the same name. Default: random. */
+  /**
+   * 16 hex digits that distinguish this process from others with the same name. Default: random.
+   */
   readonly instanceId?: string
-  /** Read at each use, as by gossip: keys may come and go. */
+  /** The label and keyring. As in gossip, they are read at each use, since keys can change. */
   readonly security: LinkSecurity
-  /** Where others reach it. */
+  /** The advertised IP address, at which other members reach this one. */
   readonly host: string
-  /** The first port that is free at one of the hosts is taken. 0: any free one. */
+  /**
+   * The addresses to try listening on. The first of `ports` that is free on one of them is used.
+   * Port 0 means any free port.
+   */
   readonly hosts: readonly string[]
   readonly ports: readonly number[]
-  /** Where the links count what they keep. Default: nowhere. */
+  /** The memory budgets that the links count against. Default: none. */
   readonly budgets?: LinkBudgets
-  /** That process has said on its link that it leaves the cluster. */
+  /** Reports that a peer's process has announced on its link that it is leaving the cluster. */
   bye?(peer: string, instanceId: string, isExiting: boolean): void
-  /** A process whose `bye` said that it exits has ended: its kernel has closed the connection. */
+  /**
+   * Reports that a process which announced its exit has ended: its kernel closed the connection.
+   */
   exited?(peer: string, instanceId: string): void
-  /** The link to that member has ended. Another may be about to replace it. It must not call back. */
+  /** Reports that a link has closed; a new one may follow. The callback must not call the node. */
   unlinked?(peer: string): void
-  /** The text says what happened and what to do. The address is given if it concerns one member. */
+  /** Reports a problem and what to do about it, with the address if it concerns a single member. */
   warn(code: LinkWarning, text: string, host?: string, port?: number): void
 }
 
 /** @internal */
 export type LinkWarning =
-  /** A member is there, but its port for links cannot be reached. */
+  /** A member is in the cluster, but its link port is unreachable. */
   | 'links-blocked'
-  /** There are more members than links, so these take turns; or more topics than a peer takes. */
+  /** There are more members than links, or we have more subscriptions than an old peer accepts. */
   | 'links-crowded'
 
-/** How many ports are tried, from the gossip port + 1000 on, so that a firewall rule can name them. */
+/**
+ * How many ports we try, starting at the gossip port + 1000. A firewall rule can cover this range.
+ */
 const PORT_RANGE = 100
 
 /** The ports to try for links: the given one, or else the default range and then any free one. */
@@ -63,13 +75,13 @@ export function linkPorts(given: number | undefined, gossipPort: number): readon
   return [...range.filter((port) => port <= 65_535), 0]
 }
 
-/** Where a member takes links. */
+/** The address at which a member accepts links. */
 interface Address {
   readonly host: string
   readonly port: number
-  /** Undefined: there is none that both can do. */
+  /** The TLS handshake to use, or undefined if we support none in common with the member. */
   readonly handshake: number | undefined
-  /** Which of our keys is tried next. */
+  /** The index of the key to try on the next dial. */
   keyIndex: number
 }
 
@@ -82,9 +94,9 @@ function systemEnvironment(): LinkEnvironment {
   }
 }
 
-/** The links of a member on sockets and timers. They do not keep the process alive. */
+/** Runs a member's `Links` on sockets and timers, none of which keep the process alive. */
 export class LinkNode {
-  /** Where it takes links. */
+  /** The TCP port on which this member accepts links. */
   port = 0
   private readonly links: Links
   private readonly sockets: LinkSockets
@@ -97,7 +109,7 @@ export class LinkNode {
   private phase: 'open' | 'closing' | 'closed' = 'open'
   private idle: () => void = () => undefined
 
-  /** It does not listen; `open` does. */
+  /** Creates a node that does not listen yet. Use `LinkNode.open` to get one that does. */
   constructor(options: LinkNodeOptions, environment: LinkEnvironment) {
     const random = (): number => environment.random()
     const digit = (): string => Math.floor(16 * random()).toString(16)
@@ -115,7 +127,8 @@ export class LinkNode {
       },
       {
         ...options,
-        // Once the links are closed, it is this side that has ended the connections.
+        // After `close`, we have ended the connections ourselves, which says nothing about the
+        // peer.
         exited: (peer, theirs) => {
           if (this.phase !== 'closed') options.exited?.(peer, theirs)
         },
@@ -159,12 +172,12 @@ export class LinkNode {
     throw failure
   }
 
-  /** Takes a connection that a peer has opened. */
+  /** Accepts a connection that a peer has opened. */
   accept(pipe: LinkPipe): void {
     this.attach(pipe, this.links.connector.accepted(this.clock.now(), pipe))
   }
 
-  /** That member is there, and takes links at this address. */
+  /** Records the address at which a live member accepts links. */
   present(name: string, host: string, port: number, theirs: Handshakes = FIRST_HANDSHAKES): void {
     const former = this.addresses.get(name)
     const handshake = commonHandshake(OWN_HANDSHAKES, theirs)
@@ -174,7 +187,7 @@ export class LinkNode {
     this.links.present(this.clock.now(), name)
   }
 
-  /** That member left or failed. */
+  /** Records that a member has left or failed. */
   absent(name: string, hasFailed: boolean): void {
     this.addresses.delete(name)
     this.links.absent(this.clock.now(), name, hasFailed)
@@ -185,22 +198,25 @@ export class LinkNode {
     this.links.publish(this.clock.now(), publications)
   }
 
-  /** Tells a publisher whether the application is behind with its messages, so that it slows down. */
+  /**
+   * Reports to a publisher whether our application is behind with its messages, so it can slow
+   * down.
+   */
   setBacklog(name: string, hasBacklog: boolean): void {
     this.links.topics.setBacklog(this.clock.now(), name, hasBacklog)
   }
 
-  /** A link to that member is open, however slow or silent. */
+  /** Whether a link to this member is open, however slow or silent it is. */
   hasLink(name: string): boolean {
     return this.links.liveness.hasLink(name)
   }
 
-  /** That member has sent its subscriptions on the open link. */
+  /** Whether this member has sent its initial subscriptions on the open link. */
   hasSubscribed(name: string): boolean {
     return this.links.liveness.hasSubscribed(name)
   }
 
-  /** A request to that member should be answered promptly: it does not refuse us, and is not silent. */
+  /** Whether this member should answer a request promptly: it neither refuses us nor is overdue. */
   canReach(name: string): boolean {
     return this.links.liveness.canReach(name)
   }
@@ -210,7 +226,10 @@ export class LinkNode {
     return this.links.liveness.mayDeliver(name)
   }
 
-  /** Says why there can be no encrypted link to that member, if its release or our runtime is the reason. */
+  /**
+   * Explains why no encrypted link to a member can open, if its release or our runtime is the
+   * cause.
+   */
   incompatibility(name: string): string | undefined {
     const address = this.addresses.get(name)
     if (address === undefined || this.secrets.offered[0].credentials === undefined) return undefined
@@ -218,13 +237,13 @@ export class LinkNode {
     return this.isLost(name) ? outdatedRuntime() : undefined
   }
 
-  /** That member has refused connections for a second, or has not answered for three. */
+  /** Whether this member has refused connections for one second, or has not answered for three. */
   isLost(name: string): boolean {
     return this.links.liveness.isLost(this.clock.now(), name)
   }
 
   /**
-   * Returns a function that cancels the request and tells whether it was never sent. Returns
+   * Sends a request. Returns a function that cancels it and reports whether it was never sent, or
    * undefined if too many requests are in flight.
    * @throws MemberlistError ERR_TOO_LARGE
    */
@@ -238,12 +257,15 @@ export class LinkNode {
     this.links.requests.send(this.clock.now(), name, handler, content)
   }
 
-  /** Like `send` for bytes, but cheaper. Returns false if the message has to go by `send` instead. */
+  /** A cheaper form of `send` for bytes. Returns false if the caller has to use `send` instead. */
   sendDirect(name: string, instanceId: string, data: Uint8Array): boolean {
     return this.links.requests.sendDirect(this.clock.now(), name, instanceId, data)
   }
 
-  /** Writes what waits for these members at once. After a block, that otherwise takes a few turns. */
+  /**
+   * Immediately writes the frames queued for these members. After our thread was blocked, that
+   * would otherwise take a few turns of the event loop.
+   */
   writeNow(names: readonly string[]): void {
     this.flush()
     for (const [pipe, { peer }] of this.pipes) {
@@ -273,7 +295,10 @@ export class LinkNode {
     return this.links.states(this.clock.now())
   }
 
-  /** Sends what is queued, then `bye`, and closes everything. It waits at most `withinMs` for peers. */
+  /**
+   * Sends the queued messages and `bye`, then closes all sockets. Waits at most `withinMs` for
+   * peers.
+   */
   async close(withinMs: number): Promise<void> {
     this.links.leave(this.clock.now())
     this.phase = 'closing'
@@ -291,8 +316,9 @@ export class LinkNode {
   }
 
   /**
-   * Sends `bye` while the process exits. Returns what another thread must send with `sendTails`.
-   * @param isAwaited the peers should report when this process has ended
+   * Sends `bye` synchronously while the process exits. Returns the bytes that could not be sent,
+   * which another thread must pass to `sendTails`.
+   * @param isAwaited whether the peers should report when this process has ended
    */
   leaveNow(isAwaited = false): AddressedTail[] {
     this.links.leave(this.clock.now(), isAwaited)
@@ -309,7 +335,7 @@ export class LinkNode {
 
   private dial(attempt: DialAttempt): void {
     const address = this.addresses.get(attempt.peer.name)
-    // Only members that are present are dialled, and those have one.
+    // Only present members are dialled, and each of them has an address.
     if (address === undefined) return
     const dialled = (pipe?: LinkPipe): void => {
       if (pipe === undefined) {
@@ -343,7 +369,10 @@ export class LinkNode {
     if (tail !== undefined) for (const pipe of this.pipes.keys()) pipe.append?.(tail)
   }
 
-  /** A thread that was blocked reads its sockets before it judges which peers were silent. */
+  /**
+   * Sets the timer. The tick is deferred, so that a thread that was blocked reads its sockets
+   * before it decides which peers were silent.
+   */
   private wakeAfter(delayMs: number): void {
     if (this.phase === 'closed') return
     this.cancelTimer?.()
@@ -354,7 +383,9 @@ export class LinkNode {
     this.cancelTimer = this.clock.after(delayMs, () => this.clock.defer(tick))
   }
 
-  /** Closes the links of keys that were removed. Members that have another one come back with it. */
+  /**
+   * Closes the links whose key was removed. Peers that share another key with us then reconnect.
+   */
   private checkKeys(): void {
     for (const [{ keyId }, connection] of this.pipes) {
       if (keyId === undefined || this.secrets.isGood(keyId)) continue
@@ -364,7 +395,7 @@ export class LinkNode {
   }
 }
 
-/** It is no constant, because the first `toLocaleString` of a process loads 5 MiB of locale data. */
+/** Builds the text on demand, because the first `toLocaleString` loads 5 MiB of locale data. */
 function crowdedText(): string {
   const most = linkLimits.links.toLocaleString('en')
   return (

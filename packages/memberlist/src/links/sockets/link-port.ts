@@ -16,28 +16,28 @@ const BUSY_SHARE = 0.9
 
 /** Why connections were closed before they could become links. */
 export interface LinkPortCounters {
-  /** What came first was no preamble of this cluster. */
+  /** Connections whose first bytes were not a valid preamble of this cluster. */
   strangers: number
-  /** No preamble came in time. */
+  /** Connections that sent no preamble in time. */
   silent: number
-  /** Others needed the place. */
+  /** Connections that were closed to make room for newer ones. */
   crowdedOut: number
 }
 
 /**
- * Where links come in and go out. A connection that has not proved the gossip key costs a bare
- * socket and nothing else, and gives way to a newer one when there are too many.
+ * Listens for link connections, and dials them. Until an incoming connection has proved the gossip
+ * key, it costs only a bare socket, and the oldest such connection is closed if there are too many.
  */
 export class LinkPort implements LinkSockets {
   readonly counters: LinkPortCounters = { strangers: 0, silent: 0, crowdedOut: 0 }
   private readonly server = this.newServer()
-  /** For processes on the same machine. */
+  /** The Unix socket listener, for processes on the same machine. */
   private readonly nearServer = this.newServer()
   private readonly secrets: LinkSecrets
   private readonly limits: LinkLimits
-  /** Connections whose preamble has not come, the oldest first. Bound: `limits.unproven`. */
+  /** The connections that have sent no preamble yet, oldest first. At most `limits.unproven`. */
   private readonly unproven = new Set<Socket>()
-  /** Those that are being encrypted. Bound: `limits.handshakes`. */
+  /** The connections that are in their TLS handshake. At most `limits.handshakes`. */
   private readonly handshakes = new Set<Socket>()
   private readonly open = new Set<Socket>()
   private accepted: (pipe: SocketPipe) => void = () => undefined
@@ -50,23 +50,28 @@ export class LinkPort implements LinkSockets {
   /** Resolves with the port. @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND */
   async listen(host: string, port: number, accepted: (pipe: SocketPipe) => void): Promise<number> {
     this.accepted = accepted
-    // Each attempt at a taken port leaves one behind.
+    // Each failed attempt on a port in use leaves a `listening` listener behind.
     this.server.removeAllListeners('listening')
     const bound = await listen(this.server, host, port)
-    // Accepting fails for want of file descriptors; the listener stays.
+    // Ignore failures to accept, such as a lack of file descriptors. The server keeps listening.
     this.server.on('error', () => undefined)
     return bound
   }
 
-  /** Takes links from the same machine without TCP, too. Where that fails, they come by TCP. */
+  /**
+   * Also accepts links from this machine on a Unix socket. If that fails, they still come over TCP.
+   */
   listenNear(host: string, port: number): void {
     const path = nearPath(host, port)
     if (path === undefined) return
-    // Else the primary of node:cluster listens for us, and PM2 takes that for a worker that is ready.
+    // Without `exclusive`, the primary of node:cluster would listen for us, and PM2 would take that
+    // as the sign that this worker is ready.
     this.nearServer.on('error', () => undefined).listen({ path, exclusive: true })
   }
 
-  /** @param attempt which of our keys to try: a peer may not have the newest yet */
+  /**
+   * @param attempt selects which of our keys to try, since a peer may not have the newest one yet
+   */
   dial(
     host: string,
     port: number,
@@ -106,14 +111,14 @@ export class LinkPort implements LinkSockets {
     const before = performance.eventLoopUtilization()
     socket.setTimeout(withinMs).on('timeout', () => {
       const { active, utilization } = performance.eventLoopUtilization(before)
-      // The answer may have come while our own thread was blocked.
+      // The reply may have arrived while our own thread was blocked, so in that case wait again.
       const wasBusy = utilization > BUSY_SHARE && active < this.limits.slowGreetingMs
       if (wasBusy && !isDone) socket.setTimeout(withinMs)
       else fail()
     })
     socket.on('error', fail)
     socket.once('close', fail)
-    // The handshake does not wait for an answer to the preamble: it costs no round trip.
+    // The handshake follows the preamble immediately, so the preamble costs no round trip.
     socket.write(writePreamble(secret, handshake))
     if (secret.credentials === undefined) {
       socket.once('connect', () => finish(socket))
@@ -160,7 +165,7 @@ export class LinkPort implements LinkSockets {
     })
     readFirst(socket, PREAMBLE_BYTES, (preamble) => {
       unproven.delete(socket)
-      // It was for the preamble. Below TLS it would never be reset, and would close every quiet link.
+      // Clear the preamble's timeout. TLS traffic does not reset it, so it would close the link.
       socket.setTimeout(0)
       const proven = readPreamble(preamble, this.secrets.accepted)
       if (proven !== undefined && this.encrypt(socket, proven.secret, proven.handshake)) return
@@ -170,7 +175,7 @@ export class LinkPort implements LinkSockets {
     this.wait(unproven, limits.unproven, socket)
   }
 
-  /** Returns false if that handshake is not possible here. */
+  /** Starts TLS if there is a key. Returns false if we do not support the requested handshake. */
   private encrypt(socket: Socket, { keyId, credentials }: LinkSecret, handshake: number): boolean {
     const { handshakes, limits } = this
     const open = (link: Socket, name?: string): void => {
@@ -186,7 +191,7 @@ export class LinkPort implements LinkSockets {
     const cancel = systemClock.after(limits.slowGreetingMs, () => socket.destroy())
     socket.once('close', cancel)
     try {
-      // What waits behind the preamble stays in the socket, and is read by TLS.
+      // The bytes after the preamble are still in the socket, where TLS reads them.
       encryptIncoming(socket, credentials, handshake, (link, name) => {
         cancel()
         handshakes.delete(socket)
@@ -211,13 +216,16 @@ export class LinkPort implements LinkSockets {
   }
 }
 
-/** The length of such a name in the kernel. Node 20 fills it up with zeros, later ones do not. */
+/**
+ * The length of a Unix socket name in the kernel. Node 20 pads a name with zeros, and later
+ * versions do not, so we pad it ourselves.
+ */
 const PATH_LENGTH = 108
 
 /**
- * The name of a socket that reaches the same listener without TCP, which takes half the time. Linux
- * keeps these names apart from files. A process in another network namespace does not see them, just as
- * it does not reach our loopback address.
+ * The name of the abstract Unix socket that reaches the same listener as this TCP address, in half
+ * the time. Such names exist only on Linux, and are not files. They are invisible in other network
+ * namespaces, just like our loopback address.
  */
 export function nearPath(host: string, port: number): string | undefined {
   if (process.platform !== 'linux') return undefined

@@ -5,9 +5,9 @@ import { PRE_SHARED_KEY } from './handshakes.ts'
 
 // preamble  "hsl" | handshake 1 | key id 4 | random 16 | proof 16
 //
-// The first bytes of every connection. They prove in 40 bytes and one HMAC that the other side has
-// the gossip key, before a TLS handshake is paid for. A preamble that somebody recorded buys no more
-// than a handshake that fails: that needs the key itself.
+// The preamble is the first 40 bytes of every link connection. With one HMAC, it proves that the
+// dialling side has the gossip key, before we spend time on a TLS handshake. Replaying a recorded
+// preamble gains an attacker only a failed handshake, since that needs the key itself.
 
 export const PREAMBLE_BYTES = 40
 const MAGIC = Buffer.from('hsl')
@@ -17,23 +17,25 @@ const PROVEN_BYTES = 24
 
 const EMPTY = new Uint8Array(0)
 
-/** What a link needs of a gossip key. */
+/** The secrets that a link derives from one gossip key. */
 export interface LinkSecret {
-  /** Identifies the key to those who have it, and reveals nothing to others. All zero without a key. */
+  /**
+   * Identifies the key to members that have it, and reveals nothing to others. Zero without a key.
+   */
   readonly keyId: Buffer
   readonly proofKey: Buffer
-  /** For TLS; undefined: the link is not encrypted. */
+  /** The credentials for TLS, or undefined if the link is not encrypted. */
   readonly credentials: Credentials | undefined
 }
 
 export interface Credentials {
   readonly psk: Buffer
   readonly identity: string
-  /** Made at the first call, since a cluster of Node processes never needs it. */
+  /** Creates the certificate on the first call. A cluster of Node processes never needs it. */
   certificate(): Certificate
 }
 
-/** @param key undefined for a cluster without one. Only the labels are compared then. */
+/** @param key the gossip key. If the cluster has none, the preamble proves only the label. */
 export function linkSecret(key: Uint8Array | undefined, label: Uint8Array): LinkSecret {
   const derive = (purpose: string, more: Uint8Array = EMPTY): Buffer =>
     createHmac('sha256', key ?? '')
@@ -55,19 +57,21 @@ export function linkSecret(key: Uint8Array | undefined, label: Uint8Array): Link
   return { keyId, proofKey, credentials }
 }
 
-/** A link that is not encrypted has no handshake, and names the first, which every release takes. */
+/** Builds a preamble. An unencrypted link names handshake 1, which every release accepts. */
 export function writePreamble(secret: LinkSecret, handshake = PRE_SHARED_KEY): Buffer {
   const named = secret.credentials === undefined ? PRE_SHARED_KEY : handshake
   const proven = Buffer.concat([MAGIC, Buffer.of(named), secret.keyId, randomBytes(16)])
   return Buffer.concat([proven, proof(secret.proofKey, proven)])
 }
 
-/** Returns the secret that the preamble proves, if it is one of these, and the handshake it names. */
+/**
+ * Verifies a preamble against `secrets`. Returns the matching secret and the requested handshake.
+ */
 export function readPreamble(
   preamble: Buffer,
   secrets: readonly LinkSecret[],
 ): { readonly secret: LinkSecret; readonly handshake: number } | undefined {
-  // A socket whose peer has ended gives what there is.
+  // The preamble is shorter if the peer closed the connection early.
   if (preamble.length !== PREAMBLE_BYTES) return undefined
   const keyId = preamble.subarray(KEY_ID_START, KEY_ID_START + KEY_ID_BYTES)
   const secret = secrets.find((each) => each.keyId.equals(keyId))

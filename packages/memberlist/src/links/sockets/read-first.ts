@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import type { Readable } from 'node:stream'
 
-/** Reads so many bytes, or fewer if the peer ends first. What follows them stays in the socket. */
+/** Reads `count` bytes, or fewer if the peer closes first. Any further bytes stay in the socket. */
 export function readFirst(socket: Readable, count: number, done: (bytes: Buffer) => void): void {
   const read = (): void => {
     const bytes: unknown = socket.read(count)

@@ -1,15 +1,16 @@
 import { isSealing, type PacketSecurity } from '../../wire/packet-security.ts'
 import { type LinkSecret, linkSecret } from './preamble.ts'
 
-/** What links need to know of how the cluster's gossip is secured. */
+/** The gossip security settings that links also use. */
 export type LinkSecurity = Pick<
   PacketSecurity,
   'label' | 'keyring' | 'verifyIncoming' | 'verifyOutgoing'
 >
 
 /**
- * The link secrets of a member's keyring as it is now: rotating the gossip key rotates these. As
- * with gossip, a member with a key neither sends nor accepts plain text, unless it is configured to.
+ * Derives the link secrets from the member's current keyring, so that rotating the gossip key
+ * rotates them too. As in gossip, a member with a key neither sends nor accepts plaintext, unless
+ * it is configured to.
  */
 export class LinkSecrets {
   private readonly security: LinkSecurity
@@ -29,12 +30,14 @@ export class LinkSecrets {
     return verifyIncoming ? this.ofKeys() : [...this.ofKeys(), this.clear]
   }
 
-  /** The secrets that we try in turn, since a peer may not have the newest key yet. */
+  /**
+   * The secrets that we try in turn when dialling, since a peer may not have the newest key yet.
+   */
   get offered(): readonly LinkSecret[] {
     return isSealing(this.security) ? this.ofKeys() : [this.clear]
   }
 
-  /** Whether a connection that was opened by this key may stay. */
+  /** Whether a connection that was opened with this key may stay open. */
   isGood(keyId: string): boolean {
     return [...this.accepted, ...this.offered].some((each) => each.keyId.toString('hex') === keyId)
   }

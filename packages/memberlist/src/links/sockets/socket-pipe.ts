@@ -6,28 +6,31 @@ import { linkLimits } from '../limits.ts'
 import type { LinkPipe, PipeHandler, Tail } from './environment.ts'
 import { FrameReader } from './frame-reader.ts'
 
-/** A link's connection on a socket, encrypted or not. */
+/** A link's connection on a real socket, with or without TLS. */
 export class SocketPipe implements LinkPipe {
-  /** The key by which it was opened. */
+  /** The id of the key with which the connection was opened. */
   readonly keyId: string
   private readonly socket: Socket
-  /** Only the two ends know it. Undefined: the connection is not encrypted. */
+  /** A secret name that only the two ends know, or undefined if the connection is not encrypted. */
   private readonly name: string | undefined
   private readonly reader: FrameReader
-  /** How long the thread had been busy in all at the last write. */
+  /** The thread's total busy time at the last write. */
   private busyMs = busyMs()
   private readonly openedIn = longTurns
   private sentBytes = 0
   private receivedBytes = 0
   private tail: { readonly offset: number; readonly bytes: Buffer } | undefined
-  /** Frames that wait for the write before them. Writers bound it by checking `waitingBytes`. */
+  /** The frames that wait for the previous write. Callers limit them by checking `waitingBytes`. */
   private queue: Uint8Array[] = []
   private queuedBytes = 0
   private isWriting = false
-  /** So much has waited that the handler wants to know when it has gone. */
+  /** Whether the queue has reached its limit, so that the handler expects a call of `drained`. */
   private wasFull = false
   private handler: PipeHandler | undefined
-  /** The socket itself does not say so if a write has just failed. */
+  /**
+   * Whether the pipe is closing. The socket's own state does not show that just after a failed
+   * write.
+   */
   private isClosing = false
 
   constructor(socket: Socket, keyId: string, name?: string) {
@@ -57,8 +60,9 @@ export class SocketPipe implements LinkPipe {
   }
 
   /**
-   * A frame goes out at once, and those that follow before it counts as written go out together.
-   * TLS takes only one write in a turn, so there the first frame waits for the code that is running.
+   * Writes a frame at once. Frames that follow before that write completes are sent together.
+   * Node's TLS accepts only one write per turn of the event loop, so with TLS the first frame also
+   * waits until the running code has finished.
    */
   write(frame: Uint8Array): void {
     if (this.isClosing) return
@@ -72,12 +76,16 @@ export class SocketPipe implements LinkPipe {
     this.wasFull ||= this.waitingBytes >= linkLimits.waitingBytes
   }
 
-  /** Sends what waits without reading the socket first, although that can lose a peer's last frames. */
+  /**
+   * Sends the queued frames without reading the socket first, which can lose a peer's last frames.
+   */
   writeNow(): void {
     if (!this.isClosing) this.flush()
   }
 
-  /** The process ends now. Sends what waits, or returns it if TLS would not take it in this turn. */
+  /**
+   * Flushes the queue as the process exits, or returns it if TLS accepts no more writes this turn.
+   */
   finish(): Tail | undefined {
     if (this.name === undefined || this.queuedBytes === 0 || this.socket.writableLength === 0) {
       this.flush()
@@ -86,7 +94,9 @@ export class SocketPipe implements LinkPipe {
     return { connection: this.name, offset: this.sentBytes, bytes: this.takeQueue() }
   }
 
-  /** If it is the tail of this connection, it is read once all that comes before it was. */
+  /**
+   * Accepts a tail that belongs to this connection. It is read once all earlier bytes have arrived.
+   */
   append(tail: Tail): void {
     if (tail.connection !== this.name || tail.bytes.length === 0) return
     this.tail = { offset: tail.offset, bytes: Buffer.from(tail.bytes) }
@@ -105,19 +115,21 @@ export class SocketPipe implements LinkPipe {
   }
 
   private readonly take = (frame: Buffer): void => {
-    // One that closes the link may have others behind it. What came before an error still counts.
+    // Ignore the frames that follow one that closed the link. Frames that arrived before a socket
+    // error are still delivered.
     const { socket } = this
     if (this.isClosing || (socket.destroyed && socket.errored === null)) return
     this.handler?.frame(frame)
   }
 
   /**
-   * When a write fails, Node destroys the socket with all that it has not read. That may be the last
-   * messages of a peer that exited while this thread was busy, so then the socket is read first.
+   * Flushes the queue, but first lets the socket be read if this thread has been busy. A peer may
+   * have exited meanwhile. The write would then fail, and Node would destroy the socket together
+   * with the peer's unread last messages.
    */
   private flushUnlessStale(): void {
     if (!this.wasBusy() || !this.awaitsShortTurn) this.flush()
-    // Only from the end of this turn on is the event loop sure to poll before the next deferred task.
+    // Defer twice: only a task deferred from the end of this turn is sure to run after a poll.
     else systemClock.defer(() => this.flushAfterPoll(MOST_POLLS))
   }
 
@@ -135,7 +147,7 @@ export class SocketPipe implements LinkPipe {
     return !isAlwaysBusy && (turns ?? 0) < MOST_POLLS - 1
   }
 
-  /** Whether the thread has been busy for long since the last call. */
+  /** Whether the thread has been busy for at least `STALE_MS` since the last call. */
   private wasBusy(): boolean {
     const before = this.busyMs
     this.busyMs = busyMs()
@@ -179,7 +191,7 @@ export class SocketPipe implements LinkPipe {
     if (this.isWriting) this.flushUnlessStale()
   }
 
-  /** What was written still goes out, if the peer reads it soon. */
+  /** Closes the connection. Frames already written are still sent, if the peer reads them soon. */
   close(): void {
     const { socket } = this
     if (this.isClosing) return
@@ -195,12 +207,12 @@ export class SocketPipe implements LinkPipe {
 }
 
 const CLOSE_MS = 1_000
-/** From this average size on, a write for each frame costs less than copying them together. */
+/** From this average frame size on, writing each frame separately is cheaper than concatenating. */
 const LARGE_FRAME_BYTES = 2_048
 const MOST_POLLS = 3
 const STALE_MS = 100
 
-/** Consecutive frames of one buffer become one view, which saves TLS from copying them together. */
+/** Merges frames that are adjacent in one buffer into one view, so that TLS need not copy them. */
 function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
   if (frames.length === 1) return frames
   const views: Uint8Array[] = []
@@ -219,17 +231,19 @@ function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
 }
 
 /**
- * Every turn takes long, so waiting for a short one would only delay the writes. This holds for all
- * connections at once: a peer replaces a link that stays silent while a new connection answers.
+ * Whether every turn of the event loop is long, so that waiting for a short one would only delay
+ * the writes. The flag applies to all connections at once, because a peer replaces a link that
+ * stays silent while a new connection answers.
  */
 let isAlwaysBusy = false
 
-/** The long turns in a row since a connection began. Undefined from the first short turn on. */
+/** The consecutive long event loop turns since a connection began. Undefined after a short turn. */
 let longTurns: { count: number } | undefined
 
 /**
- * Counts long turns during a connection's handshake. That spares its first write the same wait, which
- * would cost a busy process three more of its steps. Older connections still read before they write.
+ * Starts counting long event loop turns during a connection's handshake. Its first write then need
+ * not wait to find out that the process is always busy, which would take three more long turns.
+ * Older connections still read before they write.
  */
 export function watchTurns(): void {
   if (longTurns === undefined) countLongTurn({ count: 0 })

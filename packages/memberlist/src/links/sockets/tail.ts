@@ -7,22 +7,29 @@ import { LinkSecrets, type LinkSecurity } from './secrets.ts'
 
 // 128 tail  connection text | offset uint | bytes
 //
-// Node's TLS takes one write in each turn of the event loop, and `process.exit` has no next turn. So the
-// last messages and the goodbye would stay behind. Another thread brings them to the peer on a
-// connection of its own, and the peer reads them as if they had come on the first one.
+// Node's TLS accepts one write per turn of the event loop, and after `process.exit` there is no next
+// turn. A link's last messages and its goodbye, which we call the tail, would therefore be lost.
+// Another thread sends the tail on a new connection, and the peer reads it as if it had arrived on
+// the original one.
 
 export const TAIL_TYPE = FIRST_OPTIONAL_TYPE
 
-/** What a link could not send before its process exits, and the peer's address. It is plain data. */
+/**
+ * The bytes that a link could not send before its process exits, with the peer's address. The
+ * object is plain data, so it can be passed to another thread.
+ */
 export interface AddressedTail extends Tail {
   readonly host: string
   readonly port: number
-  /** A key that the peer has. */
+  /** The id of a key that the peer is known to have. */
   readonly keyId: string
   readonly handshake: number | undefined
 }
 
-/** Resolves when each peer has read its part, or cannot be reached. Never rejects. */
+/**
+ * Sends each tail on a new connection. Resolves when all have been read or have failed; never
+ * rejects.
+ */
 export async function sendTails(
   security: LinkSecurity,
   all: readonly AddressedTail[],
@@ -49,7 +56,7 @@ export function encodeTail({ connection, offset, bytes }: Tail): Uint8Array {
   return writer.text(connection).uint(offset).raw(bytes).takeFrame()
 }
 
-/** From the type byte on. Returns undefined if it is malformed. */
+/** Decodes a tail frame without its length prefix. Returns undefined if it is malformed. */
 export function decodeTail(frame: Uint8Array): Tail | undefined {
   const reader = new ByteReader(frame, 1)
   const connection = reader.text(linkLimits.nameBytes)

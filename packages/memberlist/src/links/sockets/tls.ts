@@ -13,21 +13,26 @@ import { CERTIFICATE } from './handshakes.ts'
 import type { Credentials } from './preamble.ts'
 import { readFirst } from './read-first.ts'
 
-// TLS 1.3, with fresh keys for each link. Whichever handshake is used, these must hold:
+// Links use TLS 1.3, with fresh session keys for each link. Both handshakes (pre-shared key and
+// certificate) must guarantee the following:
 //
 // - Each end proves that it has the gossip key and the label that the preamble named.
-// - Nothing else is trusted: no authority of the machine, and no session that was opened by another key.
-// - The clock plays no part.
+// - Nothing else is trusted: no certificate authority of the machine, and no session that was
+//   opened with another key.
+// - The result does not depend on the clock.
 
 const options = {
   minVersion: 'TLSv1.3',
-  // By a session ticket somebody could come back whose key was removed.
+  // A session ticket would let a peer reconnect after its key was removed.
   secureOptions: constants.SSL_OP_NO_TICKET,
 } as const
 
 const NAME_BYTES = 16
 
-/** Gets a name for the connection that only its two ends know, or nothing if the peer is refused. */
+/**
+ * Receives a secret name for the connection, shared by both ends, or undefined if the peer is
+ * refused.
+ */
 type Verdict = (name: string | undefined) => void
 
 interface Handshake {
@@ -37,7 +42,7 @@ interface Handshake {
   accepted(socket: TLSSocket, done: Verdict): void
 }
 
-/** Encrypts a connection of ours. */
+/** Starts TLS on a connection that we dialled. */
 export function encryptOutgoing(
   socket: Socket,
   credentials: Credentials,
@@ -50,7 +55,7 @@ export function encryptOutgoing(
   return encrypted
 }
 
-/** Encrypts a connection of a peer, by the key that its preamble has proved. */
+/** Starts TLS on an incoming connection, with the key that its preamble has proved. */
 export function encryptIncoming(
   socket: Socket,
   credentials: Credentials,
@@ -58,7 +63,7 @@ export function encryptIncoming(
   done: (encrypted: TLSSocket, name: string) => void,
 ): void {
   const handshake = handshakeOf(credentials, version)
-  // For this connection alone, so it needs no look-up of whose key it is.
+  // Each connection gets its own TLS server, so the server never has to look up which key to use.
   const server = createServer({ ...options, ...handshake.acceptor }, (encrypted) => {
     encrypted.on('error', () => undefined)
     handshake.accepted(encrypted, (name) => {
@@ -66,7 +71,7 @@ export function encryptIncoming(
       else done(encrypted, name)
     })
   })
-  // The failed one is closed; whoever is at its other end sees that.
+  // Close the connection if the handshake fails, so that the peer notices.
   server.on('tlsClientError', () => socket.destroy())
   server.emit('connection', socket)
 }
@@ -78,7 +83,7 @@ function handshakeOf(credentials: Credentials, version: number): Handshake {
 }
 
 function byPreSharedKey({ psk, identity }: Credentials): Handshake {
-  // With keys like these OpenSSL refuses suites of SHA-384.
+  // With pre-shared keys like ours, OpenSSL refuses the SHA-384 cipher suites.
   const both = { ciphers: 'TLS_AES_128_GCM_SHA256:PSK', ca: [] }
   const nameOf = (socket: TLSSocket): string | undefined =>
     socket.destroyed
@@ -90,7 +95,8 @@ function byPreSharedKey({ psk, identity }: Credentials): Handshake {
     dialler: {
       ...both,
       pskCallback: () => ({ psk, identity }),
-      // A server may answer with a certificate instead of the key. However good it is, it proves nothing.
+      // A server may present a certificate instead of using the key. Even a valid one proves
+      // nothing.
       checkServerIdentity: () => new Error('a certificate is no proof of the gossip key'),
     },
     acceptor: { ...both, pskCallback: () => psk },
@@ -99,11 +105,14 @@ function byPreSharedKey({ psk, identity }: Credentials): Handshake {
   }
 }
 
-/** Both ends show the same certificate. Deno cannot export a name, so the dialler sends one first. */
+/**
+ * The handshake in which both ends present the same certificate, derived from the gossip key. Deno
+ * cannot export keying material to name the connection, so the dialling side sends a name first.
+ */
 function byCertificate({ der, cert, key }: Certificate): Handshake {
   const both = { cert, key, ca: [cert], rejectUnauthorized: true }
-  // Deno resumes sessions whatever the options say, and a runtime may add authorities to `ca`. So the
-  // certificate itself is compared; in a resumed session it is the one that was first shown.
+  // Compare the certificate itself, because Deno resumes sessions whatever the options say, and a
+  // runtime may add authorities to `ca`. A resumed session reports its original certificate.
   const isMember = (socket: TLSSocket): boolean => {
     const shown: unknown = socket.destroyed ? undefined : socket.getPeerCertificate().raw
     return socket.authorized && shown instanceof Uint8Array && der.equals(shown)

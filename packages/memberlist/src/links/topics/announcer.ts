@@ -5,14 +5,15 @@ import type { Subscription, Subscriptions } from './subscriptions.ts'
 
 export interface AnnouncerHooks {
   announcement(now: number, subscription: Subscription): Announcement
-  /** The peer takes no more subscriptions. Called once. */
+  /** Reports, once, that the peer accepts no more subscriptions. */
   full(): void
 }
 
 /**
- * Announces our subscriptions to one peer, oldest first. After `subscriptionsAtOnce` it waits for the answer to
- * a probe, so that a million subscriptions hold up neither an event loop nor the requests on the
- * link. An announcement carries its age, so that the publisher can go back in its log.
+ * Announces our subscriptions to one peer, oldest first. After every `subscriptionsAtOnce` of them,
+ * it sends a probe and waits for the reply, so that a million subscriptions block neither an event
+ * loop nor the requests on the link. Each announcement includes the subscription's age, so that the
+ * publisher can replay messages from its log.
  */
 export class Announcer {
   private readonly link: Link
@@ -21,16 +22,18 @@ export class Announcer {
   private readonly hooks: AnnouncerHooks
   /** All subscriptions up to this id have been announced. */
   private sentId = 0
-  /** What `sentId` was before the latest announcements went out. */
+  /** The value of `sentId` before the latest batch of announcements was sent. */
   private readId = 0
   private sentCount = 0
   private sinceProbe = 0
   private awaitedProbe = 0
   /** The peer has read the announcements up to this id. */
   private confirmedId = 0
-  /** The answer to this probe confirms the announcements up to this id. */
+  /** The pending probe, whose reply confirms the announcements up to `id`. */
   private confirming = { probe: 0, id: 0 }
-  /** The peer waits for the rest of a list, such as the one with which the link begins. */
+  /**
+   * Whether the peer expects more of a list of subscriptions, such as the one that starts a link.
+   */
   private isListing = true
   private wasFull = false
 
@@ -41,13 +44,15 @@ export class Announcer {
     this.hooks = hooks
   }
 
-  /** The subscriptions that were not announced, or that the peer has not read yet in a long list. */
+  /**
+   * The subscriptions that the peer may not know: unsent ones, and a batch that awaits its probe.
+   */
   get unannounced(): Subscription[] {
     const id = this.link.probesAnswered < this.awaitedProbe ? this.readId : this.sentId
     return this.subscriptions.after(id, Number.POSITIVE_INFINITY)
   }
 
-  /** Sends as many announcements as may go out now. */
+  /** Sends as many announcements as flow control allows. */
   advance(now: number): void {
     const { link, limits } = this
     if (link.probesAnswered < this.awaitedProbe) {
@@ -64,9 +69,11 @@ export class Announcer {
     this.sentId = next.at(-1)?.id ?? this.sentId
     this.sentCount += next.length
     const hasMore = this.sentCount < this.subscriptions.size
-    // Version 1 takes the time until a `subscriptions` for the round trip, so it gets only one.
+    // A peer of version 1 measures the round trip by each `subscriptions` frame, so it gets only
+    // one.
     if (this.isListing || (!isFirstVersion && (announcements.length > 1 || hasMore))) {
-      // It is never cut into parts, since an `unsubscribe` must not overtake it.
+      // Bypass the lanes, since an `unsubscribe` could overtake this frame if it were sent in
+      // parts.
       link.connection.send({ type: 'subscriptions', announcements, hasMore })
     } else
       for (const announcement of announcements) link.send(now, { type: 'subscribe', announcement })
@@ -81,7 +88,10 @@ export class Announcer {
     this.hooks.full()
   }
 
-  /** Returns the id up to which the peer knows our subscriptions, and probes if that is too low. */
+  /**
+   * Returns the id up to which the peer knows our subscriptions. Probes if that is below
+   * `wantedId`.
+   */
   confirm(now: number, wantedId: number): number {
     const { link, confirming } = this
     if (link.probesAnswered < confirming.probe) return this.confirmedId
@@ -100,7 +110,10 @@ export class Announcer {
     this.advance(now)
   }
 
-  /** Tells the peer that more will follow, so that its messages do not overtake those it will replay. */
+  /**
+   * Informs the peer that more subscriptions will follow, so that its new messages do not overtake
+   * the ones that it will replay for them.
+   */
   private beginList(): void {
     if (this.isListing || !this.link.keepsOrder || this.sentCount >= this.subscriptions.size) return
     this.isListing = true

@@ -5,16 +5,19 @@ import type { Subscription } from './subscriptions.ts'
 
 interface Waiting {
   readonly subscription: Subscription
-  /** The latest subscription at the time of the call. Waiting for it, too, keeps the list sorted. */
+  /**
+   * The id of our newest subscription when the wait began. Waiting for that id keeps the list
+   * sorted.
+   */
   readonly id: number
   readonly deadline: number
   readonly done: () => void
 }
 
 /**
- * Waits until every linked peer knows a subscription. A peer reads frames in order, so its answer to
- * a probe confirms all that was announced before. A peer without a link needs no wait: a link begins
- * with all subscriptions, and its publisher waits for those.
+ * Waits until every linked peer knows of a subscription. A peer reads frames in order, so its reply
+ * to a probe confirms all earlier announcements. We need not wait for a peer without a link: a new
+ * link starts with all our subscriptions, and the publisher waits for them.
  */
 export class Confirmations {
   private readonly waiting: Waiting[] = []
@@ -28,7 +31,9 @@ export class Confirmations {
     this.limits = limits
   }
 
-  /** `done` may be called within this call. */
+  /**
+   * Calls `done`, possibly synchronously, once the subscription is confirmed or the wait times out.
+   */
   add(now: number, topic: string, done: () => void): void {
     const { subscriptions } = this.subscriber
     const { confirmMs } = this.limits
@@ -37,13 +42,14 @@ export class Confirmations {
       done()
       return
     }
-    // An older subscription has been in use, and has to hear of what it missed.
+    // Only a new subscription suppresses gaps. An older one is in use, and must learn of missed
+    // messages.
     subscription.isAwaited = now - subscription.since < confirmMs
     this.waiting.push({ subscription, id: subscriptions.lastId, deadline: now + confirmMs, done })
     this.settle(now)
   }
 
-  /** Ends the waits that are confirmed or over. */
+  /** Ends the waits that are confirmed or have timed out. */
   settle(now: number): void {
     const { waiting } = this
     const wantedId = waiting.at(-1)?.id

@@ -4,7 +4,7 @@ import { decodeRuns, selectRuns } from './codec.ts'
 import type { LogEntry } from './log.ts'
 import type { LoggedRun, PeerSubscription } from './topic.ts'
 
-/** Sends a peer those runs of an entry that it subscribes to and does not have. */
+/** Sends a peer the runs of a log entry that it subscribes to and does not have yet. */
 export function sendEntry(now: number, link: Link, entry: LogEntry): void {
   if (link.version < 3) {
     sendRunByRun(now, link, entry)
@@ -24,7 +24,9 @@ export function sendEntry(now: number, link: Link, entry: LogEntry): void {
   } else if (needed.length > 0) link.sendInOrder(now, selectRuns(frame, runs, needed))
 }
 
-/** Tells the peer the number after which its messages continue, and that message's age. */
+/**
+ * Sends a `position`: the number after which the topic's messages continue, and that message's age.
+ */
 export function sendPosition(
   now: number,
   subscription: PeerSubscription,
@@ -41,7 +43,10 @@ export function sendPosition(
   subscription.link.sendInOrder(now, position)
 }
 
-/** Returns the peer's subscription if it needs the run, and makes sure that it has a position. */
+/**
+ * Returns the peer's subscription if it needs this run, after sending a `position` if none was
+ * sent.
+ */
 function prepare(now: number, link: Link, run: LoggedRun): PeerSubscription | undefined {
   const subscription = run.topic.subscriptions.get(link)
   if (subscription === undefined || run.last <= subscription.after) return undefined
@@ -50,7 +55,10 @@ function prepare(now: number, link: Link, run: LoggedRun): PeerSubscription | un
   return subscription
 }
 
-/** Before version 3 a frame has one run, and in version 1 some forms have one message. */
+/**
+ * Sends an entry to a peer before version 3, which needs one frame per run. For version 1, some
+ * runs must also be split into single messages.
+ */
 function sendRunByRun(now: number, link: Link, { runs, frame }: LogEntry): void {
   let decoded: ReturnType<typeof decodeRuns>
   for (const [index, logged] of runs.entries()) {

@@ -6,11 +6,13 @@ import { encodeRuns, type Messages } from './codec.ts'
 import { Ring, type Segment } from './ring.ts'
 import type { LoggedRun } from './topic.ts'
 
-/** About how much of the JavaScript heap an entry takes, and each of its runs. */
+/** The approximate heap size of a log entry, and of each of its runs. */
 const ENTRY_HEAP_BYTES = 200
 const RUN_HEAP_BYTES = 100
 
-/** Runs that were published together, and their frame. */
+/**
+ * The runs (batches of one topic's messages) that were published together, and their encoded frame.
+ */
 export interface LogEntry {
   readonly runs: readonly LoggedRun[]
   readonly frame: Buffer
@@ -18,19 +20,20 @@ export interface LogEntry {
 }
 
 /**
- * What we have published lately, on all topics. Each peer has a cursor in it instead of a queue of
- * its own, so one limit covers all peers, and a short break or a new member loses nothing.
+ * Our recently published messages, on all topics. Each peer has a cursor into this log instead of
+ * its own queue. One limit therefore covers all peers, and neither a briefly disconnected peer nor
+ * a new member misses messages.
  *
- * An offset counts all entries that were ever appended. The last entry is never dropped.
+ * An entry's offset is the number of entries appended before it. The newest entry is never dropped.
  */
 export class Log {
   /** The offset of the oldest entry. */
   start = 0
-  /** The offset of the next entry. */
+  /** The offset that the next entry will get. */
   end = 0
   readonly ring: Ring
   private heapBytes = 0
-  /** Dropped entries leave empty slots in front, which are removed many at a time. */
+  /** The entries. Dropped ones leave empty slots at the front, which are removed in bulk. */
   private entries: (LogEntry | undefined)[] = []
   private readonly peers: ReadonlyMap<string, Peer>
   private readonly limits: LinkLimits
@@ -44,7 +47,7 @@ export class Log {
     budget.track(() => this.ring.bytes + this.heapBytes)
   }
 
-  /** Whether it has more than the last entry. */
+  /** Whether the log has any entry besides the newest. */
   get hasOldEntries(): boolean {
     return this.end - this.start > 1
   }
@@ -61,7 +64,10 @@ export class Log {
     this.trim(now)
   }
 
-  /** Drops the oldest entries while the log is beyond a limit. Only the budget drops unread ones. */
+  /**
+   * Drops the oldest entries while the log exceeds a limit. An entry that a linked peer has not
+   * been sent yet is dropped only if the memory budget is exhausted.
+   */
   trim(now: number): void {
     const { limits, ring, budget } = this
     let firstUnread: number | undefined

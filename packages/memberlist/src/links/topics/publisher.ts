@@ -8,31 +8,32 @@ import { Log } from './log.ts'
 import type { SlicedLoops } from './sliced-loops.ts'
 import { LinkTopic, type LoggedRun, type PeerSubscription, type Publication } from './topic.ts'
 
-/** The subscriptions of one link. */
+/** The subscriptions that a peer has announced on one link. */
 interface PeerSubscriptions {
   readonly byId: SegmentedMap<number, PeerSubscription>
   readonly overrun: Set<PeerSubscription>
 }
 
-/** How many topics are checked for being idle: for each new topic, and at each `trim`. */
+/** How many topics we check for idleness whenever a topic is created, and in each `trim`. */
 const SWEEP_PER_TOPIC = 2
 const SWEEP_PER_TRIM = 5_000
 
 /**
- * The sending side of topics. A subscriber gets all messages of a topic in order, or can tell that it
- * missed some: a `position` gives the number after which they continue, and it compares that with its
- * own count.
+ * The sending side of topics. A subscriber receives all messages of a topic in order, or can detect
+ * that it missed some. For that, messages are numbered, and a `position` frame gives the number
+ * after which they continue. The subscriber compares it with the last number that it received.
  *
- *   publish     number the messages, and append them to the log
- *   pump        send a peer the log from its cursor on, while its socket takes it
- *   subscribe   send the position, and move the cursor back to what the peer needs
+ * - `publish` numbers the messages and appends them to the log.
+ * - `pump` sends a peer the log from its cursor on, as long as its socket has room.
+ * - `subscribe` sends the position, and moves the cursor back to the first entry that the peer
+ *   needs.
  *
- * The log is in the order of publishing, and so is what a peer gets. A new subscription therefore
- * goes back only as far as the latest message that the peer has on any topic.
+ * A peer receives messages in the order of publishing, across topics. The replay for a new
+ * subscription therefore goes back no further than the peer's latest message on any topic.
  *
- * Without room, a subscription is kept only if we have published on its topic. When we then publish
- * on a new topic, the link is reopened. The peer announces everything again, and the log still has
- * the message, or the position shows a gap.
+ * When the memory budget is exhausted, we keep a peer's subscription only if we have published on
+ * its topic. If we then publish on a new topic, we reopen the link, and the peer announces all its
+ * subscriptions again. Either the log still has the message, or the position reveals a gap.
  */
 export class Publisher {
   readonly log: Log
@@ -42,13 +43,13 @@ export class Publisher {
   private readonly subscriptions = new WeakMap<Link, PeerSubscriptions>()
   private readonly loops: SlicedLoops
   private readonly budget: Budget
-  /** The links with subscriptions that were not kept. */
+  /** The links on which we dropped subscriptions for lack of memory. */
   private readonly incomplete = new Set<Link>()
   private subscriptionTotal = 0
   private lastTopicId = 0
   /** The number of messages that this process has published. */
   private published = 0
-  /** When the latest message of any forgotten topic was published. */
+  /** When the latest message on any forgotten topic was published. */
   private forgottenAt: number | undefined
 
   constructor(
@@ -63,7 +64,7 @@ export class Publisher {
     this.log = new Log(peers, limits, budgets.log)
   }
 
-  /** What the topics and the peers' subscriptions take in memory. */
+  /** The approximate heap size of the topics and the peers' subscriptions. */
   get bytes(): number {
     return TOPIC_BYTES * this.topics.size + PEER_SUBSCRIPTION_BYTES * this.subscriptionTotal
   }
@@ -101,16 +102,17 @@ export class Publisher {
     const former = this.topics.get(name)?.subscriptions.get(link)
     if (former !== undefined) this.unsubscribe(link, former.id)
     const topic = this.topic(name)
-    // What was published while the announcement travelled counts, too.
+    // Include the messages that were published while the announcement was in flight.
     const since = now - elapsedMs - link.roundTripMs
     const isOrdered = link.keepsOrder && !topic.isIndependent
     const lastSerial = isOrdered ? link.lastSerial : 0
     const beginning = topic.begin((run) =>
       have === undefined ? run.publishedAt >= since && run.serial > lastSerial : run.last > have,
     )
-    // What it got on an earlier link counts, too.
+    // Messages that the peer received on an earlier link also count for the order across topics.
     if (isOrdered && have !== undefined) link.lastSerial = Math.max(lastSerial, beginning.serial)
-    // A peer that gets its messages one by one may have stopped in the middle of a run.
+    // A peer of version 1 gets its messages one by one, so it may have stopped in the middle of a
+    // run.
     const after = Math.max(beginning.after, Math.min(have ?? 0, topic.number))
     const { byId, overrun } = this.subscriptionsOf(link)
     const missed = after === have ? 0 : after
@@ -120,7 +122,7 @@ export class Publisher {
     this.subscriptionTotal++
     if (topic.hasPublished) sendPosition(now, subscription, beginning.publishedAt)
     link.cursor = Math.min(link.cursor, beginning.offset)
-    // The peers get three quarters of the budget, and leave the rest to our own subscriptions.
+    // The peers' subscriptions may use three quarters of the budget. The rest is for our own.
     if (topic.isUsed || this.bytes < 3 * this.budget.room) return
     this.budget.refuse()
     this.incomplete.add(link)
@@ -138,11 +140,11 @@ export class Publisher {
   }
 
   /**
-   * Sends what the peer needs, as far as its socket takes it.
-   * @param besideBytes so much of what waits in the socket does not count
+   * Sends the peer the log entries that it needs, until its socket is full.
+   * @param besideBytes how many of the bytes queued in the socket do not count against the limit
    */
   pump(now: number, link: Link, besideBytes: number): void {
-    // The subscriptions that are still to come may need earlier messages.
+    // Wait for the peer's remaining subscriptions, which may need earlier messages.
     if (link.isAnnouncing && link.keepsOrder) return
     const { log } = this
     const { pipe } = link.connection
@@ -169,7 +171,8 @@ export class Publisher {
   trim(now: number): void {
     this.log.trim(now)
     this.log.ring.shrink()
-    // An iterator that rests would keep every table that its map has had since.
+    // Advance the iterator, since an idle one keeps alive every hash table that its map has
+    // outgrown.
     this.sweep?.next()
     this.forgetIdle(Math.min(SWEEP_PER_TRIM, this.topics.size))
   }
@@ -180,7 +183,7 @@ export class Publisher {
 
   private remove({ topic, link }: PeerSubscription): void {
     if (topic.subscriptions.delete(link)) this.subscriptionTotal--
-    // Nothing is lost with the record of a topic that we have not published on.
+    // A topic that we never published on has no state worth keeping.
     if (!topic.hasPublished && topic.isIdle) this.topics.delete(topic.name)
   }
 
@@ -200,8 +203,8 @@ export class Publisher {
   }
 
   /**
-   * The log has dropped entries that the peer had not reached, so each topic that lost something
-   * gets a new position. Returns false if the socket was full before the last one.
+   * Sends a new position for each topic whose messages left the log before this peer received them.
+   * Returns false if the socket filled up before all were sent.
    */
   private reportOverrun(now: number, link: Link, waitingBytes: number): boolean {
     const { overrun } = this.subscriptionsOf(link)
@@ -225,7 +228,10 @@ export class Publisher {
     return topic
   }
 
-  /** Checks the next few topics in turn, so that no call pays for all of them. */
+  /**
+   * Checks the next `count` topics and forgets the idle ones, so that no single call scans them
+   * all.
+   */
   private forgetIdle(count: number): void {
     for (let left = count; left > 0 && this.topics.size >= this.limits.topics; left--) {
       this.sweep ??= this.topics.values()

@@ -2,16 +2,16 @@ import type { LinkLimits } from '../limits.ts'
 import type { Peer } from '../link.ts'
 import type { LoggedRun, Publication } from './topic.ts'
 
-/** The publications of one log entry, and the run of each. */
+/** The publications of one log entry, and the run that each of them became. */
 interface Receipt {
   readonly runs: readonly LoggedRun[]
   readonly publications: readonly Publication[]
 }
 
 /**
- * Settles publications when every peer's connection has taken them. A slow or unreachable peer may
- * delay that by `holdUpMs`. It is then ignored until it has kept up for `keptUpMs`, so that it costs
- * the publisher one second in all, not one for each message.
+ * Settles each publication once it has been written to every peer's connection. A slow or
+ * unreachable peer may delay that by up to `holdUpMs`. We then stop waiting for that peer until it
+ * has kept up for `keptUpMs`, so it costs the publisher one second in total, not one per message.
  */
 export class Receipts {
   private readonly waiting: Receipt[] = []
@@ -27,7 +27,10 @@ export class Receipts {
     this.waiting.push({ runs, publications })
   }
 
-  /** Returns after how many ms to call it again at the latest, or undefined if nothing waits. */
+  /**
+   * Settles the publications that are done. Returns the delay until the next call, if any still
+   * wait.
+   */
   settle(now: number): number | undefined {
     const { waiting } = this
     let done = 0
@@ -55,7 +58,7 @@ export class Receipts {
     return false
   }
 
-  /** For a peer that is behind. Each time that it is, its `keptUpMs` start again. */
+  /** Whether we have stopped waiting for this lagging peer. If so, its `keptUpMs` start again. */
   private isExcused(now: number, peer: Peer): boolean {
     const { excusedAt } = peer
     if (excusedAt === undefined || now - excusedAt >= this.limits.keptUpMs) return false
@@ -70,7 +73,7 @@ function hasTaken({ link }: Peer, offset: number): boolean {
   )
 }
 
-/** A peer that is behind counts as long as the log has the messages for it. */
+/** Counts a run's receivers. A lagging subscriber counts as long as the log still has the run. */
 function receivers({ topic, last }: LoggedRun): number {
   let count = 0
   for (const { after, missed, link } of topic.subscriptions.values()) {

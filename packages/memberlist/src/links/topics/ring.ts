@@ -4,11 +4,11 @@ const LEAST_SEGMENT_BYTES = 512
 /** A full log has this many segments. */
 const SEGMENTS = 16
 
-/** Something that was handed views of a segment, and sends them in order. */
+/** A link, which is given views of segments and sends them in order. */
 export interface Sender {
-  /** How many bytes it has been handed in all. */
+  /** The total number of bytes that the sender has been given. */
   readonly handedBytes: number
-  /** At least this many of those are sent, and their views are no longer needed. */
+  /** At least this many of the given bytes have been sent, so their memory can be reused. */
   readonly releasedBytes: number
 }
 
@@ -17,7 +17,7 @@ export class Segment {
   readonly buffer: Buffer
   usedBytes = 0
   frames = 0
-  /** For each sender: its `handedBytes` after the latest view of this segment. */
+  /** Each sender's `handedBytes` just after it was last given a view of this segment. */
   private readonly marks = new Map<Sender, number>()
   private isPinned = false
 
@@ -25,18 +25,23 @@ export class Segment {
     this.buffer = Buffer.allocUnsafeSlow(bytes)
   }
 
-  /** The sender has just been handed a view of this segment. */
+  /** Records that the sender has just been given a view of this segment. */
   lend(sender: Sender): void {
     this.marks.set(sender, sender.handedBytes)
   }
 
-  /** A closed socket may still send what it has, so that is never overwritten. */
+  /**
+   * Stops tracking a sender. If it still has unsent bytes here, the segment is never reused, since
+   * even a closed socket may still send them.
+   */
   forget(sender: Sender): void {
     this.isPinned ||= sender.releasedBytes < (this.marks.get(sender) ?? 0)
     this.marks.delete(sender)
   }
 
-  /** Empties the segment, unless a view of it may still wait in a socket. */
+  /**
+   * Empties the segment. Returns false if it must not be reused, since a socket may still need it.
+   */
   reset(): boolean {
     for (const sender of this.marks.keys()) this.forget(sender)
     this.usedBytes = 0
@@ -45,13 +50,14 @@ export class Segment {
 }
 
 /**
- * The memory of the log's frames. A buffer for each frame would live long enough to need a full
- * garbage collection, so segments are reused. They grow with the log: a quiet publisher needs little.
+ * Allocates the memory for the log's frames, from reusable segments. A separate buffer for each
+ * frame would live long enough to need a full garbage collection. Segments grow with the log, so a
+ * quiet publisher uses little memory.
  */
 export class Ring {
-  /** The segment of the latest frame. */
+  /** The segment that holds the latest frame. */
   current = new Segment(0)
-  /** The size of the frames in use. */
+  /** The total size of the frames in the log. */
   bytes = 0
   private readonly inUse = new Set<Segment>()
   private spares: Segment[] = []
@@ -61,7 +67,7 @@ export class Ring {
     this.mostSegmentBytes = logBytes / SEGMENTS
   }
 
-  /** Returns room for a frame, in what is then the current segment. */
+  /** Allocates memory for a frame. Afterwards, `current` is the segment that contains it. */
   readonly allocate = (bytes: number): Buffer => {
     if (this.current.usedBytes + bytes > this.current.buffer.length) {
       this.current = this.nextSegment(bytes)
@@ -74,7 +80,7 @@ export class Ring {
     return current.buffer.subarray(current.usedBytes - bytes, current.usedBytes)
   }
 
-  /** Frames are released in order, and the latest one never. */
+  /** Releases a frame's memory. Frames must be released in order, and the latest one never. */
   release(segment: Segment, frameBytes: number): void {
     this.bytes -= frameBytes
     if (--segment.frames > 0) return
@@ -98,7 +104,8 @@ export class Ring {
     const wanted = Math.max(frameBytes, target)
     const isRightSize = spareBytes >= Math.max(frameBytes, wanted / 2) && spareBytes <= 2 * wanted
     if (isRightSize && spare?.reset() === true) return spare
-    // Frames of one size then leave little unused, also when their numbers get a byte longer.
+    // Size the segment for a whole number of such frames. The extra 0.1% allows for their sequence
+    // numbers growing by a byte.
     const frames = Math.max(1, Math.floor(target / frameBytes))
     return new Segment(frames * Math.ceil(frameBytes * 1.001))
   }

@@ -1,18 +1,22 @@
 /** How many items are handled before the event loop gets a turn. */
 const SLICE = 2_000
 
-/** Loops over all topics of a peer, which may be too many for one turn of the event loop. */
+/**
+ * Spreads long loops, such as over all topics of a peer, across several turns of the event loop.
+ */
 export class SlicedLoops {
-  /** Each one handles a slice, and says whether it has finished. */
+  /**
+   * The unfinished loops. Each function handles one slice, and returns whether its loop is done.
+   */
   private readonly waiting: (() => boolean)[] = []
   private readonly wake: (now: number) => void
 
-  /** @param wake asks for a call of `resume` in a later turn */
+  /** @param wake requests a call of `resume` in a later turn */
   constructor(wake: (now: number) => void) {
     this.wake = wake
   }
 
-  /** The first slice is handled within the call. */
+  /** Calls `handle` for each item. The first slice of items is handled synchronously. */
   each<Item>(now: number, items: Iterator<Item>, handle: (item: Item) => void): void {
     this.run(now, () => {
       for (let left = SLICE; left > 0; left--) {

@@ -12,26 +12,26 @@ import { type Subscription, Subscriptions } from './subscriptions.ts'
 
 /** Why a subscriber may have missed messages of a publisher. */
 export type GapReason =
-  /** They are no longer in the publisher's log, or were published before we met. */
+  /** The messages have left the publisher's log, or were published before we were linked. */
   | 'missed'
-  /** It failed; what it published last may not have come. */
+  /** The publisher failed, and its last messages may not have arrived. */
   | 'failed'
-  /** Another process has taken its name, without a goodbye from the one before. */
+  /** Another process has taken the publisher's name, and the previous one never said goodbye. */
   | 'restarted'
-  /** Nothing came from it for a while. */
+  /** Nothing has arrived from the publisher for `silenceMs`. */
   | 'silent'
 
 export interface SubscriberEffects {
   deliver(topic: string, from: string, run: Run): void
   gap(topic: string, from: string, reason: GapReason): void
-  /** That peer runs an earlier release, which takes fewer subscriptions than we have. */
+  /** Reports a peer whose earlier release accepts fewer subscriptions than we have. */
   outgrown?(peer: string): void
 }
 
-/** A publisher's clock may run this much faster than ours. */
+/** The factor by which a publisher's clock may run faster than ours. */
 const FASTEST_CLOCK = 1.03
 
-/** The last number that we have of one topic, from one instance of a publisher. */
+/** The number of the last message that we received on one topic from one publishing process. */
 interface Progress {
   readonly subscription: Subscription
   readonly topicId: number
@@ -39,25 +39,31 @@ interface Progress {
 }
 
 /**
- * The receiving side of topics. It counts the messages of each publisher, and reports a gap when the
- * publisher's count differs, when the publisher is lost, and when it is silent for too long.
+ * The receiving side of topics. It tracks each publisher's message numbers, and reports a gap,
+ * which means that messages may be missing. That happens when the publisher continues at another
+ * number, when it fails or restarts, and when it is silent for too long.
  */
 export class Subscriber {
   private readonly effects: SubscriberEffects
   private readonly limits: LinkLimits
   private readonly loops: SlicedLoops
   readonly subscriptions = new Subscriptions()
-  /** Our progress with the instance in `peer.publisher`. It outlasts the links. */
+  /**
+   * Our progress on each topic with each peer's process (`peer.publisher`). It survives reconnects.
+   */
   private readonly progress = new Map<Peer, SegmentedMap<Subscription, Progress>>()
-  /** For each open link: our progress, by the peer's topic id. */
+  /** The same progress records for each open link, indexed by the peer's topic id. */
   private readonly incoming = new Map<Link, SegmentedMap<number, Progress>>()
-  /** Of each open link. That of an outgrown peer stays, for the gaps when the peer fails. */
+  /**
+   * The announcer of each open link. If a peer could not accept all our subscriptions, its
+   * announcer outlives the link, so that we can report gaps for the rest when the peer fails.
+   */
   private readonly announcers = new WeakMap<Peer, Announcer>()
-  /** Peers that cannot take all our subscriptions. */
+  /** The peers that cannot accept all our subscriptions. */
   private readonly outgrown = new WeakSet<Peer>()
   /**
-   * The instances whose progress we have dropped, and when each came back. We ask it for nothing
-   * older than that, because we may have had it.
+   * The processes whose progress we have dropped, by instance id, and when each reconnected. We ask
+   * such a process for no older messages, because we may already have received them.
    */
   private readonly forgotten = new Map<string, number | undefined>()
 
@@ -67,7 +73,7 @@ export class Subscriber {
     this.loops = loops
   }
 
-  /** What our progress with all peers takes in memory. */
+  /** The approximate heap size of our progress records for all peers. */
   get bytes(): number {
     let count = 0
     for (const { size } of this.progress.values()) count += size
@@ -86,7 +92,10 @@ export class Subscriber {
     for (const link of this.incoming.keys()) this.announce(now, link)
   }
 
-  /** Returns the id up to which all linked peers know our subscriptions, and asks those who lag. */
+  /**
+   * Returns the id up to which all linked peers know our subscriptions, and probes the lagging
+   * ones.
+   */
   confirm(now: number, wantedId: number): number {
     let id = wantedId
     for (const { peer } of this.incoming.keys()) {
@@ -132,14 +141,14 @@ export class Subscriber {
     if (!this.outgrown.has(link.peer)) this.announcers.delete(link.peer)
   }
 
-  /** The publisher gives the number after which it continues. */
+  /** Handles a `position` frame, and reports a gap if it shows that we have missed messages. */
   positioned(
     now: number,
     link: Link,
     { topicId, subscriptionId, number, ageMs }: FrameOf<'position'>,
   ): void {
     const subscription = this.subscriptions.withId(subscriptionId)
-    // It answers the announcement of a subscription that has ended.
+    // The position is for a subscription that has since ended.
     if (subscription === undefined) return
     const { peer, instanceId } = link
     const progress = this.progress.get(peer) ?? new SegmentedMap<Subscription, Progress>()
@@ -157,12 +166,12 @@ export class Subscriber {
     if (isMissing) this.effects.gap(subscription.topic, peer.name, 'missed')
   }
 
-  /** Returns false if the numbers do not continue where they stopped. */
+  /** Delivers received messages. Returns false if their numbers do not follow the previous ones. */
   received(link: Link, runs: readonly Run[]): boolean {
     const byTopicId = this.incoming.get(link)
     for (const run of runs) {
       const progress = byTopicId?.get(run.topicId)
-      // It was on its way when we unsubscribed.
+      // The run was already in flight when we unsubscribed.
       if (progress?.subscription.isActive !== true) continue
       if (run.first !== progress.number + 1 || run.count === 0) return false
       progress.number += run.count
@@ -177,19 +186,22 @@ export class Subscriber {
     if (peer.link === undefined) this.reportUnannounced(now, peer)
   }
 
-  /** It has sent everything, but only on the topics that it knew we subscribe to. */
+  /**
+   * Handles a peer's goodbye. The peer has sent all its messages, but only on the topics that we
+   * had announced, so the other topics get a gap.
+   */
   receivedBye(now: number, peer: Peer): void {
     this.reportUnannounced(now, peer)
     this.forget(peer)
   }
 
-  /** Drops our progress with a peer that has restarted or is gone for good. */
+  /** Drops our progress records for a peer that has restarted or is gone for good. */
   forget(peer: Peer): void {
     peer.publisher = undefined
     this.progress.delete(peer)
   }
 
-  /** Drops our progress with a peer that has been gone for long, but may still come back. */
+  /** Drops our progress records for a peer that has been gone for long, but may still come back. */
   forgetAbsent(peer: Peer): void {
     const { forgotten } = this
     if (peer.publisher !== undefined) forgotten.set(peer.publisher.instanceId, undefined)
@@ -229,7 +241,10 @@ export class Subscriber {
     return { topic, id, have, elapsedMs: Math.ceil(elapsedMs(now, { since })) }
   }
 
-  /** The peer's link may live for much longer than the subscription. */
+  /**
+   * Removes a progress record from the link's index, since the link may far outlive the
+   * subscription.
+   */
   private release({ link }: Peer, current: Progress | undefined): void {
     const fromLink = link && this.incoming.get(link)
     if (current !== undefined && fromLink?.get(current.topicId) === current)
@@ -237,7 +252,7 @@ export class Subscriber {
   }
 }
 
-/** The most that a publisher's clock has counted since we subscribed. */
+/** An upper bound for the time that a publisher's clock has measured since we subscribed. */
 function elapsedMs(now: number, { since }: Pick<Subscription, 'since'>): number {
   return (now - since) * FASTEST_CLOCK
 }

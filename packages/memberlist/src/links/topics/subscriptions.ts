@@ -7,14 +7,17 @@ export interface Subscription {
   readonly id: number
   readonly since: number
   isActive: boolean
-  /** The application waits until the peers know it, and expects only what they publish after that. */
+  /**
+   * Whether the application is waiting for the peers to confirm this subscription. It then expects
+   * only messages published after that, so earlier ones cause no gap.
+   */
   isAwaited: boolean
 }
 
 /** The subscriptions of this process, by topic and in the order of their ids. */
 export class Subscriptions {
   private readonly byTopic = new SegmentedMap<string, Subscription>()
-  /** Ended ones stay until they are the majority. */
+  /** The subscriptions in id order. Ended ones are removed only once they are the majority. */
   private ordered: Subscription[] = []
   lastId = 0
 
@@ -48,7 +51,7 @@ export class Subscriptions {
     return found?.id === id && found.isActive ? found : undefined
   }
 
-  /** The first `count` of those with a greater id. */
+  /** Returns the first `count` active subscriptions whose id is greater than `id`. */
   after(id: number, count: number): Subscription[] {
     const { ordered } = this
     const found: Subscription[] = []

@@ -2,28 +2,32 @@ import type { Bytes } from '../content.ts'
 import type { Link } from '../link.ts'
 import type { Messages, Run } from './codec.ts'
 
-/** Splits a run into single messages, in the forms that version 1 reads. */
+/** Splits a run of messages into single messages, in the encodings that version 1 can read. */
 export type Unbatch = (run: Run) => readonly Bytes[]
 
-/** Messages that the application publishes. */
+/** A batch of messages that the application publishes on one topic. */
 export interface Publication extends Messages {
   readonly topic: string
-  /** Required if peers of version 1 cannot read the form. */
+  /** Splits the batch for peers of version 1. It is required if they cannot read its encoding. */
   readonly unbatch?: Unbatch | undefined
-  /** The order between its topic and others does not matter. It is the same for a whole topic. */
+  /**
+   * Whether the topic needs no ordering relative to other topics. It must not vary within a topic.
+   */
   readonly isIndependent?: boolean
-  /** Called with the number of subscribed peers, once all their connections have taken the messages. */
+  /**
+   * Called with the number of subscribed peers, once the messages are written to all their links.
+   */
   settle(receivers: number): void
 }
 
-/** What the log knows of one run of an entry. */
+/** The log's index record for one run, which is a batch of consecutive messages of one topic. */
 export interface LoggedRun {
   readonly topic: LinkTopic
-  /** The number of its last message. */
+  /** The number of the run's last message. */
   readonly last: number
-  /** Grows with each run, across topics. */
+  /** A number that increases with each run, and so orders runs across topics. */
   readonly serial: number
-  /** The offset of its entry. */
+  /** The offset of the log entry that contains the run. */
   readonly offset: number
   readonly publishedAt: number
   readonly unbatch: Unbatch | undefined
@@ -37,32 +41,35 @@ export interface LoggedRun {
 export interface PeerSubscription {
   readonly topic: LinkTopic
   readonly link: Link
-  /** Shared by the subscriptions of a link: those whose next message has left the log. */
+  /**
+   * The link's subscriptions whose next message has already left the log. They all share this set.
+   */
   readonly overrun: Set<PeerSubscription>
   readonly id: number
-  /** The peer has been sent everything up to this number, or knows that it missed it. */
+  /** The peer has been sent every message up to this number, or knows that it missed some. */
   after: number
-  /** The last number that it will not get, because it subscribed too late or read too slowly. */
+  /** The number of the last message that the peer missed, by subscribing late or reading slowly. */
   missed: number
-  /** It has been sent a `position`, which must precede the first message. */
+  /** Whether the peer has been sent a `position`, which must precede the first message. */
   hasPosition: boolean
 }
 
-/** Where a subscription begins. */
+/** The place in a topic at which a new subscription starts. */
 export interface Beginning {
-  /** It needs the messages with greater numbers. */
+  /** The subscriber needs the messages whose numbers are greater than this. */
   readonly after: number
-  /** When the message with that number was published. Undefined if there is none. */
+  /** When the message numbered `after` was published, or undefined if there is no such message. */
   readonly publishedAt: number | undefined
-  /** The `serial` of the run that ends with that number, or 0 if it has left the log. */
+  /** The `serial` of the run that ends with the message `after`, or 0 if that has left the log. */
   readonly serial: number
-  /** The offset of the first log entry that it needs, or Infinity. */
+  /** The offset of the first log entry that the subscriber needs, or Infinity if it needs none. */
   readonly offset: number
 }
 
 /**
- * What a publisher knows of one topic. Numbers begin at the count of all messages of this process,
- * so that a topic that was forgotten and is used again never repeats one.
+ * A publisher's state for one topic. The topic's message numbers start at the total count of
+ * messages that this process has published, so a topic that is forgotten and then used again never
+ * repeats a number.
  */
 export class LinkTopic {
   readonly name: string
@@ -73,14 +80,16 @@ export class LinkTopic {
   /** The number of the last message that has left the log, and when it was published. */
   gone: number
   goneAt: number | undefined
-  /** Whether this record has seen a message. A forgotten one of the same name does not count. */
+  /** Whether we have published on the topic since this object was created. */
   isUsed = false
   isIndependent = false
-  /** The ends of the list of this topic's runs in the log. */
+  /** The two ends of the linked list of this topic's runs in the log. */
   private oldest: LoggedRun | undefined
   private newest: LoggedRun | undefined
 
-  /** @param goneAt until when a forgotten topic of this name may have had messages */
+  /**
+   * @param goneAt the latest time at which a forgotten topic of this name may have had a message
+   */
   constructor(name: string, id: number, number: number, goneAt: number | undefined) {
     this.name = name
     this.id = id
@@ -93,7 +102,7 @@ export class LinkTopic {
     return this.oldest !== undefined || this.goneAt !== undefined
   }
 
-  /** Nobody subscribes to it, and the log has nothing of it. */
+  /** Whether the topic has no subscribers and no messages in the log. */
   get isIdle(): boolean {
     return this.subscriptions.size === 0 && this.oldest === undefined
   }
@@ -106,7 +115,9 @@ export class LinkTopic {
     this.newest = run
   }
 
-  /** The log has dropped this topic's oldest run. */
+  /**
+   * Records that the log has dropped this topic's oldest run, and marks the peers that missed it.
+   */
   dropped(run: LoggedRun): void {
     this.gone = run.last
     this.goneAt = run.publishedAt
@@ -118,7 +129,7 @@ export class LinkTopic {
     }
   }
 
-  /** For a subscriber that needs the first run that passes the test, and all later ones. */
+  /** Finds the start for a subscriber that needs all runs from the first that passes `isNeeded`. */
   begin(isNeeded: (run: LoggedRun) => boolean): Beginning {
     let after = this.gone
     let publishedAt = this.goneAt

@@ -16,7 +16,7 @@ type TopicFrame = FrameOf<
   'subscriptions' | 'subscribe' | 'unsubscribe' | 'position' | 'run' | 'runs' | 'backlog'
 >
 
-/** About what the head of a run takes in a frame. */
+/** The approximate size of a run's header in a frame. */
 const RUN_HEAD_BYTES = 12
 const REPLAY_DELAY_MS = 1
 
@@ -76,7 +76,10 @@ export class LinkTopics {
     this.settle(now)
   }
 
-  /** Tells a publisher whether the application is behind with its messages, so that it slows down. */
+  /**
+   * Reports to a publisher whether our application is behind with its messages, so it can slow
+   * down.
+   */
   setBacklog(now: number, name: string, hasBacklog: boolean): void {
     const link = this.connector.peers.get(name)?.link
     if (link === undefined || link.version < 2 || link.sentBacklog === hasBacklog) return
@@ -84,7 +87,7 @@ export class LinkTopics {
     link.send(now, { type: 'backlog', hasBacklog })
   }
 
-  /** Returns false if the frame breaks the protocol. */
+  /** Handles a frame about topics. Returns false if the frame violates the protocol. */
   received(now: number, link: Link, frame: TopicFrame): boolean {
     switch (frame.type) {
       case 'runs':
@@ -99,7 +102,8 @@ export class LinkTopics {
         return this.isWithinLimit(link)
       case 'subscribe':
         this.publisher.subscribe(now, link, frame.announcement)
-        // Subscriptions often come in a row. A replay waits a moment, to serve them all in one order.
+        // Subscriptions often arrive in a burst. Delay the replay a moment, to serve them all in
+        // log order.
         if (link.cursor < this.publisher.log.end) this.alarm.watchAfter(now, REPLAY_DELAY_MS)
         return this.isWithinLimit(link)
       case 'unsubscribe':
@@ -126,11 +130,11 @@ export class LinkTopics {
     this.confirmations.settle(now)
   }
 
-  /** Sends the peer what it needs. When we are leaving, `bye` follows the last message. */
+  /** Sends the peer its pending messages. If we are leaving, `bye` follows the last one. */
   pump(now: number, link: Link, besideBytes = 0): void {
     this.publisher.pump(now, link, besideBytes)
     if (!this.connector.isLeaving || link.sentBye) return
-    // What a peer needs is unknown until it has sent its subscriptions.
+    // We know which messages a peer needs only after it has sent its subscriptions.
     const hasAll = link.hasSubscribed && link.hasAll && link.cursor === this.publisher.log.end
     if (!hasAll) return
     link.sentBye = true
