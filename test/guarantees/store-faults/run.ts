@@ -13,8 +13,6 @@ const SETTLING_MS = 150_000
 const SMALL_PARTS = {
   messageBytes: 1_000,
   pushBytes: 300,
-  // As with the real limits, a message has room for several values that are not fetched.
-  pushValueBytes: 187,
   questionDigests: 4,
   origins: FEW_ORIGINS,
 }
@@ -38,7 +36,9 @@ export async function runPlan(
       const isSmall = plan.isInSmallParts && (name !== 'origins' || plan.versions === 'today')
       Object.assign(build.kvLimits, { [name]: isSmall ? small : usual })
     }
-    if (plan.hasLargeValues) Object.assign(build.kvLimits, { pushValueBytes: 50 })
+    Object.assign(build.kvLimits, {
+      pushValueBytes: plan.hasLargeValues ? 50 : kvLimits.pushValueBytes,
+    })
   }
   const cluster = new Cluster(new World(plan, builds, tracing))
   const { checker, world } = cluster
