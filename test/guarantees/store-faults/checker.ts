@@ -25,11 +25,15 @@ import type { World } from './world.ts'
 const STORED_AFTER_MS = 500
 /** A disk that failed is tried again after a second. */
 const RECOVERY_MS = 2_000
+/** A member reads a new peer's clock with its next status request, which it sends every 5 s. */
+const CLOCK_READ_AFTER_MS = 6_000
 
 export const EXCUSES = {
   'own clock':
     'a member whose own clock is ahead lets a value expire early, and forgets its version',
   'slow clock': 'a member that cannot know that its clock is behind forgets an expired version',
+  'unread clock':
+    "a clock is set back before its member has read a new peer's, so it forgets an expired version",
   'new history': 'a member whose clock was wrong has forgotten a deletion',
   'deletion first': 'a doubted key is kept, after a member had its deletion without its value',
   'no witness':
@@ -102,6 +106,8 @@ class Account {
   /** The values that its clock has let expire early, and that it has not got again. */
   readonly endedEarly = new Set<Written>()
   clockChangedIn: MemberProcess | undefined
+  /** When the member last met a peer after having none. */
+  metFirstPeerAt = -Infinity
 
   of(key: string): Map<Written, Sighting> {
     const sightings = this.sightings.get(key) ?? new Map<Written, Sighting>()
@@ -161,6 +167,7 @@ export class Checker {
         (replaced !== undefined && this.accountOf(member).endedEarly.has(replaced))
       if (hasEndedEarly && !before.hasValue) this.excuse(member, 'own clock')
       else if (isBehindAlone && !before.hasValue) this.excuse(member, 'slow clock')
+      else if (this.isBehindUnread(process) && !before.hasValue) this.excuse(member, 'unread clock')
       else this.report('order', `${member.name} wrote ${name} with an older version than it had`)
     }
     const written = {
@@ -249,6 +256,10 @@ export class Checker {
     for (const sightings of this.accountOf(member).sightings.values()) {
       for (const sighting of sightings.values()) sighting.isDoubted = true
     }
+  }
+
+  metFirstPeer(member: Member): void {
+    this.accountOf(member).metFirstPeerAt = this.now
   }
 
   lostData(member: Member): void {
@@ -419,6 +430,15 @@ export class Checker {
         this.judgeLoss(member, written)
       }
     }
+  }
+
+  /** Whether the process's clock is behind, and it has had no time to read any peer's clock yet. */
+  private isBehindUnread({ member, driver }: MemberProcess): boolean {
+    return (
+      member.clockAheadMs < 0 &&
+      this.now < this.accountOf(member).metFirstPeerAt + CLOCK_READ_AFTER_MS &&
+      driver?.replica.peers.speakers.every(({ clockLead }) => clockLead === undefined) === true
+    )
   }
 
   private gaveUp(key: string, version: string): void {
