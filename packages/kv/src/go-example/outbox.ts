@@ -21,9 +21,10 @@ export class Outbox {
   readonly emptied: Promise<boolean>
   private settle: (isComplete: boolean) => void = () => undefined
   private isComplete = true
-  /** The latest update of each key, oldest first. */
-  private readonly waiting = new Map<string, Uint8Array>()
-  private waitingBytes = 0
+  /** Updates that may go into the next batch. */
+  private readonly ready = new UpdateQueue()
+  /** Updates that wait for an earlier update of their key. They cannot help to fill a batch. */
+  private readonly blocked = new UpdateQueue()
   private readonly sending = new Set<string>()
   private sendingBytes = 0
   private batches = 0
@@ -33,45 +34,47 @@ export class Outbox {
   }
 
   get size(): number {
-    return this.waiting.size + this.sending.size
+    return this.ready.size + this.blocked.size + this.sending.size
   }
 
   get isFull(): boolean {
-    return this.waitingBytes + this.sendingBytes >= MAX_BYTES
+    return this.ready.bytes + this.blocked.bytes + this.sendingBytes >= MAX_BYTES
   }
 
   has(key: string): boolean {
-    return this.waiting.has(key) || this.sending.has(key)
+    return this.ready.has(key) || this.sending.has(key)
   }
 
   add(key: string, update: Uint8Array): void {
-    this.waitingBytes += update.length - (this.waiting.get(key)?.length ?? 0)
-    this.waiting.set(key, update)
+    const queue = this.sending.has(key) ? this.blocked : this.ready
+    queue.set(key, update)
   }
 
   /** The next batch, if one may be sent now. Call `end` with it afterwards. */
   take(): Batch | undefined {
     if (this.sendingBytes >= SENDING_BYTES) return undefined
-    if (this.batches >= EAGER_BATCHES && this.waitingBytes < BATCH_BYTES) return undefined
+    if (this.batches >= EAGER_BATCHES && this.ready.bytes < BATCH_BYTES) return undefined
     const updates = new Map<string, Uint8Array>()
     let bytes = 0
-    for (const [key, update] of this.waiting) {
-      if (this.sending.has(key)) continue
+    for (const [key, update] of this.ready) {
       if (bytes > 0 && bytes + update.length > BATCH_BYTES) break
-      this.waiting.delete(key)
+      this.ready.remove(key)
       this.sending.add(key)
       updates.set(key, update)
       bytes += update.length
     }
     if (updates.size === 0) return undefined
-    this.waitingBytes -= bytes
     this.sendingBytes += bytes
     this.batches++
     return { updates, bytes }
   }
 
   end({ updates, bytes }: Batch, hasArrived: boolean): void {
-    for (const key of updates.keys()) this.sending.delete(key)
+    for (const key of updates.keys()) {
+      this.sending.delete(key)
+      const next = this.blocked.remove(key)
+      if (next !== undefined) this.ready.set(key, next)
+    }
     this.sendingBytes -= bytes
     this.batches--
     this.isFailing = !hasArrived
@@ -79,15 +82,46 @@ export class Outbox {
     if (this.size === 0) this.settle(this.isComplete)
   }
 
-  /** Drops the oldest waiting updates until it is no longer full. Returns their number. */
+  /** Drops unsent updates, oldest first, until the outbox is no longer full. Returns their number. */
   makeRoom(): number {
-    const before = this.waiting.size
-    for (const [key, update] of this.waiting) {
-      if (!this.isFull) break
-      this.waiting.delete(key)
-      this.waitingBytes -= update.length
-      this.isComplete = false
+    const before = this.size
+    for (const queue of [this.ready, this.blocked]) {
+      for (const [key] of queue) {
+        if (!this.isFull) break
+        queue.remove(key)
+        this.isComplete = false
+      }
     }
-    return before - this.waiting.size
+    return before - this.size
+  }
+}
+
+/** The latest update of each key, oldest key first, and their total size. */
+class UpdateQueue {
+  bytes = 0
+  private readonly updates = new Map<string, Uint8Array>()
+
+  get size(): number {
+    return this.updates.size
+  }
+
+  has(key: string): boolean {
+    return this.updates.has(key)
+  }
+
+  set(key: string, update: Uint8Array): void {
+    this.bytes += update.length - (this.updates.get(key)?.length ?? 0)
+    this.updates.set(key, update)
+  }
+
+  remove(key: string): Uint8Array | undefined {
+    const update = this.updates.get(key)
+    this.updates.delete(key)
+    this.bytes -= update?.length ?? 0
+    return update
+  }
+
+  [Symbol.iterator](): Iterator<[string, Uint8Array]> {
+    return this.updates.entries()
   }
 }

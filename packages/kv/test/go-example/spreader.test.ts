@@ -49,6 +49,35 @@ test('More large updates than sendReliable takes at a time all arrive, once', as
   expect(missed).toEqual({})
 })
 
+test('Spreader still batches updates while rewritten keys wait for their earlier updates', async () => {
+  const { spreader, underWay, write, receive } = start()
+  const hotKeys = Array.from({ length: 50 }, (_, index) => `hot/${index}`)
+  for (const letter of 'ab') {
+    const value = letter.repeat(8_000)
+    for (const key of hotKeys) spreader.spread(key, encodeUpdate({ action: 'add', key, value }))
+  }
+  await write(600)
+  // Twelve single updates go at once, and the other 1.3 MB fill about twenty batches of 64 KiB.
+  expect(underWay.length).toBeLessThan(40)
+  const updates = (await receive()).flatMap(decodeUpdates)
+  const latest = new Map(updates.map(({ key, value }) => [key, value]))
+  expect(latest.size).toBe(650)
+  expect(hotKeys.filter((key) => !latest.get(key).startsWith('b'))).toEqual([])
+})
+
+test('Spreader counts updates that wait for an earlier one of their key towards the limit', async () => {
+  const { slow, spreader, missed } = start()
+  const keys = ['a', 'b', 'c', 'd', 'e', 'f']
+  const large = new Uint8Array(16 * MEBIBYTE.length)
+  for (const key of keys) spreader.spread(key, new Uint8Array(2_000))
+  for (const key of keys.slice(0, 4)) spreader.spread(key, large)
+  await spreader.handOver('quick')
+  expect(() => spreader.checkLoad()).toThrow('wait to be sent to slow')
+  slow.state = 'suspect'
+  for (const key of keys.slice(4)) spreader.spread(key, large)
+  expect(missed).toEqual({ slow: 2 })
+})
+
 test("An update waits while the application's own messages fill the queue", async () => {
   const { write, underWay, missed } = start()
   vi.useFakeTimers({ toFake: ['setTimeout'] })
