@@ -10,6 +10,8 @@ import type { Origin, Write } from './write.ts'
 
 const MOST_PAUSE_MS = 30_000
 const MOST_TRIES = 4
+/** Far more keys than a leaf has in the largest store. The limit stops a peer that invents keys. */
+const MAX_OFFERED_KEYS = 65_536
 
 interface Comparison {
   readonly peer: ReplicaPeer
@@ -20,6 +22,12 @@ interface Comparison {
   sentAt: number
   tries: number
   leaves: number[]
+  /**
+   * The digests, by key, that the peer has offered so far in the first of `leaves`, if that leaf needs
+   * several answers. The next request names them, or the peer would repeat the writes that we did not
+   * accept and never reach the rest of the leaf. Bound: `MAX_OFFERED_KEYS` plus one answer.
+   */
+  readonly offered: Map<string, number>
   /** Which writes the peer had received when we began. Undefined if we did not ask. */
   history: ReplicaHistory | undefined
   /** From the peer's last answer. Undefined if it runs an earlier release. */
@@ -103,6 +111,7 @@ export class Comparisons {
       sentAt: now,
       tries: 1,
       leaves: [],
+      offered: new Map(),
       history: undefined,
       evidence: undefined,
       absent: [],
@@ -180,10 +189,15 @@ export class Comparisons {
     }
     current.taken += taken
     current.isWhole &&= isWhole && answer.isWhole
-    // Skip a leaf from which we could accept nothing. Otherwise we would ask for it forever.
-    const isStuck = answer.doneLeaves === 0 && taken === 0
-    if (isStuck) current.isWhole = false
-    const done = current.leaves.splice(0, Math.min(asked, isStuck ? 1 : answer.doneLeaves))
+    const done = current.leaves.splice(0, Math.min(asked, answer.doneLeaves))
+    if (done.length > 0) current.offered.clear()
+    const hasNewKeys = noteOffered(current, answer.writes)
+    // Skip the leaf if the answer brought us no further. Otherwise we could ask for it forever.
+    if (done.length === 0 && taken === 0 && !hasNewKeys) {
+      current.isWhole = false
+      current.offered.clear()
+      done.push(...current.leaves.splice(0, 1))
+    }
     current.evidence = answer.evidence
     if (answer.evidence === undefined) {
       if (!done.every((leaf) => this.isCopied(current, leaf))) current.absent = undefined
@@ -252,7 +266,8 @@ export class Comparisons {
     let count = 0
     for (const leaf of current.leaves.slice(0, maxLeaves)) {
       const known = current.wantsAll ? [] : entries.writesIn(leaf)
-      const digests = Array.from(known, ({ digest }) => digest)
+      let digests = Array.from(known, ({ digest }) => digest)
+      if (leaves.length === 0) digests = [...new Set([...digests, ...current.offered.values()])]
       count += digests.length
       if (leaves.length > 0 && count > kvLimits.questionDigests) break
       leaves.push({ leaf, digests })
@@ -311,4 +326,11 @@ export class Comparisons {
     this.unmerged = { comparison, number: state.ownWrites.hidingNumber }
     this.mergeHistory()
   }
+}
+
+/** Records the writes of the first unfinished leaf. Returns whether any of their keys is new. */
+function noteOffered({ leaves, offered }: Comparison, writes: readonly Write[]): boolean {
+  const before = offered.size
+  for (const { key, leaf, digest } of writes) if (leaf === leaves[0]) offered.set(key, digest)
+  return offered.size > before && offered.size <= MAX_OFFERED_KEYS
 }
