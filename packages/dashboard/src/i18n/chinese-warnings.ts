@@ -14,6 +14,7 @@ export const chineseWarnings: Readonly<Record<string, string>> = {
   'name-conflict': '另一个进程使用了已被占用的名称。',
   'name-taken': '另一个进程正在使用此成员的名称。',
   overload: '收到的数据超出处理能力，部分已丢弃。',
+  'unknown-type': '某个不是成员的程序连接了 gossip 端口，可能是端口配错了。',
   checksum: '数据包在途中损坏。',
   'udp-blocked': '有成员只应答 TCP，不应答 UDP：请双向开放 UDP。',
   'links-blocked': '有成员的链路端口无法连接：请双向开放该 TCP 端口。',

@@ -1,7 +1,8 @@
 import { CHECKSUM_LENGTH, crc32 } from './checksum.ts'
 import { decrypt, looksEncrypted } from './encryption.ts'
+import { beginsLikePacket } from './foreign-bytes.ts'
 import { checkLabel } from './label.ts'
-import { COMPRESS, ERR, HAS_CRC, INDIRECT_PING } from './message-type.ts'
+import { COMPRESS, HAS_CRC, INDIRECT_PING } from './message-type.ts'
 import { decompressedLimit, expand } from './packet-compression.ts'
 import type { PacketSecurity } from './packet-security.ts'
 import type { RejectionReason } from './rejection.ts'
@@ -38,6 +39,11 @@ export class PacketOpener {
     return false
   }
 
+  /** Rejects a packet that lacks our key or label. Only a member's packet gets that reason. */
+  private rejectMismatch(reason: RejectionReason): boolean {
+    return this.reject(beginsLikePacket(this.bytes, this.start) ? reason : 'unknown-type')
+  }
+
   private replace(bytes: Uint8Array): boolean {
     this.bytes = bytes
     this.start = 0
@@ -47,6 +53,7 @@ export class PacketOpener {
 
   private takeOffLabel(security: PacketSecurity): boolean {
     const length = checkLabel(this.bytes, this.start, this.end, security)
+    if (length === 'label-missing') return this.rejectMismatch(length)
     if (typeof length === 'string') {
       return this.reject(length === 'truncated' ? 'label-malformed' : length)
     }
@@ -72,13 +79,13 @@ export class PacketOpener {
     if (!verifyIncoming) {
       return !looksEncrypted(this.bytes, this.start, this.end) || this.reject(text)
     }
-    return this.reject(this.looksPlain() ? 'plaintext' : text)
+    return this.rejectMismatch(this.looksPlain() ? 'plaintext' : text)
   }
 
   /** Other than by chance: a ping as every writer has it, or a first byte that is no version. */
   private looksPlain(): boolean {
     const { bytes, start, end } = this
-    if (bytes[start] > INDIRECT_PING) return bytes[start] <= ERR
+    if (bytes[start] > INDIRECT_PING) return true
     return end - start > 3 && bytes[start + 2] === 0xa4 && bytes[start + 3] === 0x4e
   }
 

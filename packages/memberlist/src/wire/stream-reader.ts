@@ -4,6 +4,7 @@ import { AliveView, decodeAlive } from './alive.ts'
 import { CompressView, decodeCompress, LZW, SNAPPY } from './compress.ts'
 import { decrypt } from './encryption.ts'
 import { decodeErr, ErrView } from './err.ts'
+import { beginsLikeStream, SIGNATURE_LENGTH } from './foreign-bytes.ts'
 import { Keyring } from './keyring.ts'
 import { checkLabel, readLabel } from './label.ts'
 import { LzwDecoder } from './lzw-decoder.ts'
@@ -112,13 +113,13 @@ export class StreamReader {
     const { keyring = new Keyring(), verifyIncoming } = this.security
     if (this.role === 'request') yield* this.takeOffLabel()
     while (this.position >= this.arrived.length) yield this.more()
-    let type = this.arrived.bytes[this.position++]
-    if (type === ENCRYPT) {
-      if (keyring.size === 0) throw new StreamRejection('no-key', refusals.noKey)
-      type = yield* this.decrypt(keyring)
-    } else if (keyring.size > 0 && verifyIncoming) {
-      throw new StreamRejection('plaintext', refusals.plaintext)
+    let type = this.arrived.bytes[this.position]
+    if (type === ENCRYPT && keyring.size === 0) throw yield* this.mismatch('no-key', refusals.noKey)
+    if (type !== ENCRYPT && keyring.size > 0 && verifyIncoming) {
+      throw yield* this.mismatch('plaintext', refusals.plaintext)
     }
+    this.position++
+    if (type === ENCRYPT) type = yield* this.decrypt(keyring)
     if (type === COMPRESS) type = yield* this.expand()
     this.message = yield* this.readMessage(type)
   }
@@ -134,10 +135,19 @@ export class StreamReader {
       if (result === 'label-mismatch' || result === 'label-unexpected') {
         this.otherLabel = readLabel(bytes)
       }
+      if (result === 'label-missing') throw yield* this.mismatch(result)
       if (result !== 'empty' && result !== 'truncated') throw new StreamRejection(result)
       if (result === 'truncated' && this.hasEnded) throw new StreamRejection('label-malformed')
       yield this.more()
     }
+  }
+
+  /** The rejection of a stream that lacks our key or label. Only a member's stream gets that reason. */
+  private *mismatch(reason: RejectionReason, reply?: string): Steps<StreamRejection> {
+    const { arrived, position } = this
+    while (arrived.length < position + SIGNATURE_LENGTH && !this.isComplete) yield 'more'
+    const isMember = beginsLikeStream(arrived.bytes, position, arrived.length)
+    return new StreamRejection(isMember ? reason : 'unknown-type', reply)
   }
 
   /** Returns the type of what was encrypted. */

@@ -316,7 +316,12 @@ describe('a packet is refused', () => {
       concat([0xf4, 4], label, sealed),
       'undecryptable',
     ],
-    ['an unknown version', { keyring }, concat([0x20], sealed.subarray(1)), 'encryption-version'],
+    [
+      'neither a type nor a version',
+      { keyring },
+      concat([0x20], sealed.subarray(1)),
+      'unknown-type',
+    ],
     ['plain, having a key', { keyring }, plain, 'plaintext'],
     ['plain with a checksum, having a key', { keyring }, withChecksum(plain), 'plaintext'],
     ['a plain ping, having a key', { keyring }, ping, 'plaintext'],

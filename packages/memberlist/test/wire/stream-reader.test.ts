@@ -250,9 +250,9 @@ describe('a stream reader', () => {
   it('knows at the first byte that is wrong, without the rest', () => {
     for (const [bytes, security] of [
       [ping, keyed],
-      [fromHex('0a'), plain],
+      [fromHex('0a00'), plain],
       [fromHex('05'), plain],
-      [fromHex('00'), labelled],
+      [fromHex('0082'), labelled],
       [fromHex('0605'), plain],
     ] as const) {
       const reader = new StreamReader(security, 'request')

@@ -48,6 +48,7 @@ export class Warnings {
   /** Bound: the number of hooks. */
   private readonly faultyHooks = new Set<string>()
   private readonly toldAt = new Map<string, number>()
+  private hasWarnedOfForeignStream = false
   private readonly clock: Clock
   private readonly member: string
   private readonly events: Events
@@ -68,6 +69,14 @@ export class Warnings {
     const sentence = refusalSentences[reason]
     if (sentence === undefined) return
     this.warn(reason, `${host} ${sentence}.`, host, port)
+  }
+
+  /** Warns only once, because a metrics scraper or a health check keeps calling and does no harm. */
+  foreignStream(host: string, port: number): void {
+    if (this.hasWarnedOfForeignStream) return
+    this.hasWarnedOfForeignStream = true
+    const text = `${host} is not a member: it sent another protocol, such as HTTP or TLS, to the gossip port. It may be using the wrong port.`
+    this.say({ type: 'warning', code: 'unknown-type', text, host, port })
   }
 
   /** @param text one or two whole sentences */

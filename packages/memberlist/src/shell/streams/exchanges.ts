@@ -87,6 +87,7 @@ export class Exchanges {
       if (error instanceof StreamRejection) {
         if (error.otherLabel !== undefined) this.rememberLabel(error.otherLabel)
         this.parts.warnings.rejected(error.reason, host, port)
+        if (error.reason === 'unknown-type') this.parts.warnings.foreignStream(host, port)
         await this.sendRefusal(stream, error.reply)
       }
       stream.destroy()

@@ -136,10 +136,14 @@ function reasonIn({ message: { bytes, start, end } }: ErrView): string {
 /** The error for a reply that we could not read, with what to do about it. */
 export function answerRefused(reason: RejectionReason, peer: string): MemberlistError {
   let what = refusalSentences[reason] ?? `did not answer as a member: ${reason}`
-  if (reason === 'empty' || reason === 'truncated') {
+  if (reason === 'unknown-type') {
+    what =
+      'is not a member: it answered in another protocol, such as HTTP or TLS. ' +
+      'The port may be wrong: use the gossip port'
+  } else if (reason === 'empty' || reason === 'truncated') {
     what =
       'closed the stream without an answer: it has another label, is overloaded, or is no member. ' +
-      'Its log says which'
+      'Check its log, and that this is its gossip port'
   }
   return new MemberlistError('ERR_PROTOCOL', `${peer} ${what}.`, { data: { peer, reason } })
 }

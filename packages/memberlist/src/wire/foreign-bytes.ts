@@ -1,0 +1,29 @@
+// Metrics scrapers, port scanners and mistyped addresses bring other protocols to the gossip port.
+// Such bytes have neither our label nor our encryption, but that does not show that a member has
+// the wrong label or key. These checks tell a member's first bytes from those of other programs.
+
+import { ACK, COMPRESS, ENCRYPT, ERR, PING, PUSH_PULL, USER } from './message-type.ts'
+
+/** How many bytes `beginsLikeStream` needs. */
+export const SIGNATURE_LENGTH = 2
+
+const streamTypes: ReadonlySet<number> = new Set([PING, ACK, PUSH_PULL, USER, COMPRESS, ERR])
+
+/**
+ * Whether these bytes, without a label, are the start of a member's stream. The type alone is too
+ * weak a sign: a newline has the value of `ENCRYPT`, and many protocols begin with a zero.
+ */
+export function beginsLikeStream(bytes: Uint8Array, start: number, end: number): boolean {
+  if (end - start < SIGNATURE_LENGTH) return false
+  const type = bytes[start]
+  const next = bytes[start + 1]
+  // The top byte of the length. No member sends 32 MiB or more.
+  if (type === ENCRYPT) return next <= 1
+  // Every message starts with a struct, which is a msgpack map of up to 15 fields.
+  return streamTypes.has(type) && (next & 0xf0) === 0x80
+}
+
+/** Whether a packet without a label starts with a message type or an encryption version. */
+export function beginsLikePacket(bytes: Uint8Array, start: number): boolean {
+  return bytes[start] <= ERR
+}
