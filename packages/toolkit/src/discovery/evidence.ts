@@ -15,6 +15,7 @@ export interface Reason {
     | 'seeds-unreachable'
     | 'not-listed'
     | 'address-unreachable'
+    | 'name-conflict'
   readonly message: string
 }
 

@@ -147,7 +147,17 @@ export class Search {
     return this.polls.some(({ reachedAllAt: at }) => at === undefined || at < lastSearch.from)
   }
 
+  /** The address of another process with our name. The members ignore us until it is gone. */
+  get nameHolder(): string | undefined {
+    return this.polls.find(({ round }) => round?.nameHolder)?.round?.nameHolder
+  }
+
   reasons(): Reason[] {
+    const { nameHolder } = this
+    if (nameHolder !== undefined) {
+      const message = `Another process, at ${nameHolder}, has the name ${this.host.self().name}, so this process is not a member until that one is gone. Give each its own \`name\` (HEARSAY_NAME).`
+      return [{ code: 'name-conflict', message }]
+    }
     const message = this.polls.find(({ round }) => round?.addressProblem)?.round?.addressProblem
     const reasons = this.sourceReasons()
     return message === undefined ? reasons : [{ code: 'address-unreachable', message }, ...reasons]

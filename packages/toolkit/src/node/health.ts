@@ -17,9 +17,18 @@ export interface Health {
 
 export type Phase = 'joining' | 'ready' | 'leaving'
 
-export function healthOf(phase: Phase, reasons: readonly HealthReason[]): Health {
+export function healthOf(phase: Phase, found: readonly HealthReason[]): Health {
+  const reasons = causeFirst(found)
   if (phase !== 'ready') return { ready: false, status: phase, reasons }
   return { ready: true, status: reasons.length > 0 ? 'degraded' : 'healthy', reasons }
+}
+
+/** The members refuse the links of a process whose name is taken, which looks like a closed port. */
+function causeFirst(reasons: readonly HealthReason[]): readonly HealthReason[] {
+  const conflict = reasons.find(({ code }) => code === 'name-conflict')
+  if (conflict === undefined) return reasons
+  const others = reasons.filter((each) => each !== conflict && each.code !== 'link-unreachable')
+  return [conflict, ...others]
 }
 
 /** Emits a health whose status or reason codes differ from the previous one's. */

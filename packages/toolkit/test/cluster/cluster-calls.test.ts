@@ -197,6 +197,23 @@ describe('a cluster', () => {
     expect(machine.listeners.size).toBe(0)
   })
 
+  it('names a name conflict in its health if it meets the others only after its start', async () => {
+    const first = await deployment.join({ name: 'one' })
+    await join({ name: 'other' })
+    const heal = deployment.drop((from, to) => [from, to].includes(deployment.processes[2]))
+    const { cluster: late } = await deployment.join({ name: 'one' })
+    const codes = () => late.health().reasons.map(({ code }) => code)
+    heal()
+    for (const durationMs of [15_000, 60_000]) {
+      await deployment.advance(durationMs)
+      expect(codes()[0]).toBe('name-conflict')
+      expect(JSON.stringify(late.health())).not.toMatch(/ADVERTISE|firewall/)
+    }
+    await deployment.during(first.cluster.leave())
+    await deployment.advance(60_000)
+    expect(codes()).toEqual([])
+  })
+
   it('waits for nobody whose connection is refused, as after a crash that nobody noticed yet', async () => {
     await (await join({ name: 'one' })).map('m').set('k', 1)
     const crashed = await deployment.join()

@@ -277,6 +277,7 @@ export class Joining implements Feature {
   }
 
   private obstacle(): string {
+    if (this.search?.nameHolder !== undefined) return 'Another process has its name.'
     const { unknown } = this.node.view
     if (unknown.length > 0) {
       return `The state of ${listNames(unknown)} has not arrived; check that the link port is open.`

@@ -80,6 +80,7 @@ export class AddressJoiner {
     return {
       outcomes,
       nameTaken: list.nameTakenBy && this.nameTaken,
+      nameHolder: list.nameTakenBy && endpointText(list.nameTakenBy.host, list.nameTakenBy.port),
       addressProblem: list.addressProblem,
     }
   }

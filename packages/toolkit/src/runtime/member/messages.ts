@@ -100,6 +100,8 @@ export interface JoinReport {
   readonly outcomes: readonly AddressOutcome[]
   /** The error message, if another process has our name. */
   readonly nameTaken?: string | undefined
+  /** The address of the other process that has our name, for as long as that process runs. */
+  readonly nameHolder?: string | undefined
   /** Set while others cannot reach the address that this process advertises. */
   readonly addressProblem?: string | undefined
 }
