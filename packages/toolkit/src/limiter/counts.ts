@@ -6,51 +6,65 @@ import type { Standing, Tally } from './seen/tally.ts'
 /** The result of `take`. */
 export interface Taken {
   readonly allowed: boolean
-  /** How much is left in this window. */
+  /** How much of the key's limit is left in the current window. */
   readonly remaining: number
-  /** How long to wait before trying again. 0 if it was allowed. */
+  /** How long to wait before trying again, or 0 if the call was allowed. */
   readonly retryAfterMs: number
-  /** How long until the next window of this key. */
+  /** The time until the key's current window ends. */
   readonly resetAfterMs: number
 }
 
 /**
- * - `add` adds the cost if the limit allows it, and stops at 0. A cost of 0 only reads.
+ * The operations on a key's count. `set` and `delete` are called resets.
+ * - `add` adds the cost if the limit allows it. A negative cost lowers the count, but not below 0.
+ *   A cost of 0 only reads.
  * - `set` starts a new window with the cost as its count.
  * - `adjust` adds the cost, and lets the count go below 0.
- * - `extend` keeps the count, and lets its window last `windowMs` from now.
+ * - `extend` keeps the count, and makes its window last `windowMs` from now.
  * - `delete` ends the window.
  */
 export type Operation = 'add' | 'set' | 'adjust' | 'extend' | 'delete'
 
-/** A request to the process that counts. */
+/** One operation on a key's count, as it is sent to the process that owns the key. */
 export interface Take {
-  /** The name of the limiter and the application's key, with a line break in between. */
+  /** The limiter's name and the application's key, separated by a line break. */
   readonly key: string
   readonly operation: Operation
   readonly cost: number
-  /** Infinity for adapters, whose hosts compare the count with their own limit. */
+  /**
+   * The count above which the take is refused. Adapters pass Infinity, because their host library
+   * compares the count with its own limit.
+   */
   readonly limit: number
-  /** The limit of an adapter's host, if it is known. It only says when the key is used up. */
+  /**
+   * The limit of an adapter's host library, if known. It refuses nothing, and only shows when the
+   * key has used up its limit.
+   */
   readonly hostLimit?: number | undefined
   readonly windowMs: number
-  /** Its number by the caller's logical clock. Without one, it counts as made when it arrives. */
+  /**
+   * When the take was made, on the caller's logical clock. Without this, it counts as made when it
+   * arrives.
+   */
   at?: number | undefined
 }
 
 export interface Counted {
   readonly allowed: boolean
-  /** Whether the key had an open window before this take. */
+  /** Whether the key had an open window before this operation. */
   readonly existed: boolean
   readonly count: number
   readonly resetAfterMs: number
-  /** @internal The number of the key's last reset, or 0. Releases up to 0.6 do not say. */
+  /** @internal The logical time of the key's last reset, or 0. Releases up to 0.6 omit it. */
   readonly setAt?: number | undefined
-  /** @internal Whether it came before that reset, and has only read. Undefined without a number. */
+  /**
+   * @internal True if the take was made before the key's last reset, and so only read the count.
+   * Undefined if the take had no logical time.
+   */
   readonly isDropped?: boolean | undefined
 }
 
-/** The window of a key as it travels between processes, with its times relative to now. */
+/** A key's window as it is sent to another process, with times relative to now. */
 export interface Copy {
   readonly key: string
   readonly count: number
@@ -63,14 +77,17 @@ export interface Copy {
 interface Window {
   count: number
   endsAt: number
-  /** The number of the last reset, which is a `set` or a `delete`, or 0. */
+  /** The logical time of the key's last reset (a `set` or a `delete`), or 0. */
   setAt: number
   /**
-   * Grows with each change, and at least by as much as the count moves. So a window wins over an
-   * earlier copy of itself, and over any count that another process has seen of it.
+   * Grows with every change, by at least as much as the count changes. So a window always wins
+   * against an earlier copy of itself, and against any of its counts that another process has seen.
    */
   version: number
-  /** The count at which the key is used up, or Infinity. A copy does not carry it. */
+  /**
+   * The count at which the key has used up its limit, or Infinity if unknown. It is not sent in
+   * copies.
+   */
   limit: number
 }
 
@@ -81,22 +98,31 @@ interface Tombstone {
 }
 
 export const MAX_KEYS = 1_000_000
-/** What a window with a long key takes in memory. */
+/** The memory that a window uses, assuming a long key. */
 export const KEY_BYTES = 400
-/** A process that was away for longer than this can bring back a count that was deleted meanwhile. */
+/**
+ * How long a reset is remembered. A process that was disconnected for longer can bring back a count
+ * that was deleted in the meantime.
+ */
 const TOMBSTONE_MS = 3_600_000
-/** The caller of an older take may have decided it alone. That is half its shortest wait. */
+/**
+ * The age from which a take counts as expired, because its caller may have stopped waiting and
+ * decided it locally. This is half of the shortest wait for an owner.
+ */
 const EXPIRED_MS = 25
 const UNKNOWN = Number.POSITIVE_INFINITY
 const MAX_TOMBSTONES = 100_000
 
 /**
- * Counts takes. The window of a key starts with its first take and lasts that take's `windowMs`.
- * Refused takes do not count.
+ * The fixed-window counters of the keys that this process owns. A key's window starts with its
+ * first take, and lasts for that take's `windowMs`. Refused takes are not counted.
  */
 export class Counts {
   readonly entries: Expiring<Window>
-  /** They have their own bound, since an application may delete a key at every login. */
+  /**
+   * The recent resets. They have a separate size limit, because an application may delete a key at
+   * every login.
+   */
   readonly tombstones: Expiring<Tombstone>
   onNews: ((key: string, isUrgent?: boolean) => void) | undefined
   readonly logicalClock: LogicalClock
@@ -122,8 +148,9 @@ export class Counts {
   }
 
   /**
-   * After a stall, the calls of different processes arrive in any order. So a reset only applies if it
-   * is the latest, and a take that has expired does not count after a reset that was made later.
+   * Applies one operation. After this process has stalled, the calls of different processes arrive
+   * in any order. So a reset only applies if it is the latest, and an expired take is not counted
+   * if the key was reset after it was made.
    */
   take(take: Take, onNews = this.onNews): Counted {
     const { key, operation, cost, limit, windowMs, at } = take
@@ -190,12 +217,16 @@ export class Counts {
     const limit = Math.min(own?.limit ?? UNKNOWN, hostLimit)
     if (own !== undefined) own.limit = limit
     if (stamp < ownSetAt || count <= (own?.version ?? 0)) return
-    // A key that is used up keeps its number, so that an earlier reset cannot arrive late and free it.
+    // If the key has used up its limit, keep the reported time of its last reset, so that an
+    // earlier reset cannot arrive late and unblock it.
     const setAt = isUsedUp && at ? at : ownSetAt
     this.entries.set(now, key, { count, endsAt: now + windowMs, setAt, version: count, limit })
   }
 
-  /** A tombstone travels as a window that has ended, and is kept for longer. */
+  /**
+   * Returns the key's state for sending to another process. A tombstone is sent as a window that
+   * has ended, with a longer `keepMs`.
+   */
   copy(key: string): Copy | undefined {
     const now = this.clock.now()
     const window = this.entries.get(now, key)
@@ -207,20 +238,23 @@ export class Counts {
   }
 
   /**
-   * Keeps the newer of a copy and the window here. It never adds them up: a copy may arrive twice,
-   * and a count that is too high would block a client that did nothing wrong.
+   * Merges a copy from another process by keeping whichever is newer, the copy or the local window.
+   * The counts are never added up: a copy may arrive twice, and too high a count would block an
+   * innocent client.
    */
   merge(copy: Copy): void {
     const now = this.clock.now()
     const { key, count, resetAfterMs, keepMs, setAt } = copy
     const ownSetAt = this.setAtOf(key)
-    // The sender of an outdated copy remembers its count, and has to be corrected.
+    // The copy predates a reset. Its sender still remembers that outdated count, so send a notice
+    // to correct it.
     if (setAt < ownSetAt) {
       this.onNews?.(key)
       return
     }
     if (setAt > ownSetAt) this.reset(now, key, setAt, Math.min(keepMs, TOMBSTONE_MS))
-    // Earlier releases add 1 to the version, whatever the cost.
+    // Earlier releases add only 1 to the version for any cost, so their version can be below the
+    // count.
     const version = Math.max(copy.version, count)
     const own = this.entries.get(now, key)
     if (resetAfterMs > 0 && version > (own?.version ?? 0)) {
@@ -229,7 +263,10 @@ export class Counts {
     } else if (count > (own?.count ?? count)) this.onNews?.(key)
   }
 
-  /** Forgets a window that its owner has now. Returns false if it has changed since it was copied. */
+  /**
+   * Forgets a window after its new owner has received the copy. Returns false, and keeps the
+   * window, if it has changed since it was copied.
+   */
   release({ key, setAt, version }: Copy): boolean {
     const own = this.copy(key)
     if (own !== undefined && (own.setAt !== setAt || own.version !== version)) return false
@@ -255,8 +292,9 @@ export class Counts {
 }
 
 /**
- * Whether a reset frees a key that was used up, or blocks one that was reset. If this process stalled
- * before it had reported that, the others would go by its last, contrary notice.
+ * Whether the other processes must be told about a reset immediately, because it unblocks a key
+ * that had used up its limit, or blocks a key that was reset before. If this process stalled before
+ * telling them, they would keep acting on its previous notice, which said the opposite.
  */
 function isUrgent(window: Window | undefined, setAt: number, take: Take): boolean {
   const limit = Math.min(window?.limit ?? UNKNOWN, limitOf(take))
@@ -264,18 +302,18 @@ function isUrgent(window: Window | undefined, setAt: number, take: Take): boolea
   return take.cost >= limit && setAt > 0
 }
 
-/** The count after a take that was allowed. */
+/** Returns the count after an allowed take. */
 export function countAfter(before: number, { operation, cost }: Take): number {
   const lowest = operation === 'add' ? Math.min(0, before) : Number.MIN_SAFE_INTEGER
   return Math.max(lowest, Math.min(before + cost, Number.MAX_SAFE_INTEGER))
 }
 
-/** The count at which the key is used up. */
+/** Returns the count at which the key has used up its limit. */
 export function limitOf({ limit, hostLimit }: Take): number {
   return Math.min(limit, hostLimit ?? limit)
 }
 
-/** The name of the limiter that the key of a take belongs to. */
+/** Returns the limiter's name from the key of a take. */
 export function limiterOf(key: string): string {
   return key.slice(0, key.indexOf('\n'))
 }

@@ -14,50 +14,62 @@ import type { Refusals } from './refusals.ts'
 import type { Reserves } from './reserves.ts'
 
 export interface LimiterOptions {
-  /** How much each key may take in one window. */
+  /** The total cost that each key may use in one window. */
   readonly limit: number
-  /** The length of a window. It starts with the first take of a key. */
+  /** The length of a window. A key's window starts with its first `take`. */
   readonly windowMs: number
   /**
-   * With `false`, each process reserves part of what a key has left, and spends it without asking
-   * the others. The limit still holds, but `remaining` is an estimate, and a key may be refused with
-   * up to a quarter of its limit unused. Default: true.
+   * With `false`, each process reserves part of a key's remaining limit, and spends that reserve
+   * without asking the other processes. The limit is still never exceeded, but `remaining` is an
+   * estimate, and a key may be refused with up to a quarter of its limit unused. Default: true.
    */
   readonly exact?: boolean | undefined
 }
 
-/** Gets the count, and whether it is the owner's. */
+/**
+ * A callback that receives the result of a take, and whether that result came from the key's owner.
+ */
 export type Done = (counted: Counted, isFromOwner: boolean) => void
 
-/** What a limiter needs of its process. */
+/** The services that all limiters of a process share. */
 export interface LimiterHost {
   readonly logger: Logger
   readonly totals: { allowed: number; refused: number }
-  /** One for all limiters, so that their number does not multiply its size. */
+  /**
+   * The cache of refused keys. All limiters share it, so that its size does not grow with their
+   * number.
+   */
   readonly refusals: Refusals
   readonly reserves: Reserves
   /** @throws HearsayError ERR_CLOSED */
   checkOpen(): void
-  /** Has the take counted by the owner of its key, or here if the owner does not answer in time. */
+  /**
+   * Sends the take to the owner of its key, or counts it locally if the owner does not answer in
+   * time.
+   */
   count(take: Take, done: Done): void
-  /** Like `count`, and takes a reserve with it if that stays within the limit. */
+  /** Like `count`, but also requests a reserve if the limit has room for one. */
   countAndReserve(take: Take, limit: number, done: Done): void
-  /** Forgets what this process knows of the key without asking its owner. */
+  /** Clears this process's cached refusal, reserve and last seen count of a key. */
   lift(limiter: string, key: string): void
-  /** Calls `lift` at every other process. It never rejects. */
+  /** Calls `lift` in every other process. Never rejects. */
   liftElsewhere(limiter: string, key: string): Promise<unknown>
 }
 
 const LONGEST_KEY = 128
 
 /**
- * A rate limit for each key, counted over all processes. The owner of a key counts for it. While
- * the owner does not answer, each process goes on from the last count that it saw, and allows no more
- * than its own share: the limit divided by the number of processes, but at least 1.
+ * A rate limit for each key, counted across all processes. One process, the key's owner, keeps the
+ * count. While the owner does not answer, each process continues from the last count that it saw,
+ * and allows no more than its own share: the limit divided by the number of processes, but at least
+ * 1.
  */
 export class Limiter {
   readonly name: string
-  /** @internal The counts are kept elsewhere, so this object can be dropped at any time. */
+  /**
+   * @internal Always false: the counts are stored elsewhere, so this object can be dropped at any
+   * time.
+   */
   readonly isInUse = false
   private readonly host: LimiterHost
   private options: LimiterOptions
@@ -73,13 +85,15 @@ export class Limiter {
     this.host = host
   }
 
-  /** @internal Sets new rules, when the same limiter is requested again. */
+  /**
+   * @internal Replaces the options. Called when the application requests the same limiter again.
+   */
   change(options: LimiterOptions): void {
     this.options = checked(this.name, options)
   }
 
   /**
-   * Takes `cost` for this key, if that much is left.
+   * Uses `cost` of this key's limit, if that much is left.
    * @throws HearsayError ERR_CONFIG: the key is not a string, or the cost is above the limit;
    * ERR_CLOSED
    */
@@ -92,7 +106,8 @@ export class Limiter {
   }
 
   /**
-   * What is left for this key, and whether a `take` would be allowed. It consumes nothing.
+   * Returns how much of this key's limit is left, and whether a `take` would be allowed. It
+   * consumes nothing.
    * @throws HearsayError ERR_CONFIG: the key is not a string; ERR_CLOSED
    */
   async peek(key: string): Promise<Taken> {
@@ -107,8 +122,8 @@ export class Limiter {
   }
 
   /**
-   * Gives this key its whole limit back, at every process. It waits up to a second for those that
-   * do not answer.
+   * Gives this key its whole limit back, in every process. It waits up to a second for processes
+   * that do not answer.
    * @throws HearsayError ERR_CONFIG: the key is not a string; ERR_CLOSED
    */
   async reset(key: string): Promise<void> {
@@ -121,14 +136,20 @@ export class Limiter {
     return this.options.limit
   }
 
-  /** @internal Deletes the count at its owner. Other processes may still have a refusal or a reserve. */
+  /**
+   * @internal Deletes the count at the key's owner. Other processes may still have a cached refusal
+   * or a reserve.
+   */
   async resetHere(key: string): Promise<void> {
     this.check(key, this.options.limit)
     await this.count(key, 'delete', 0)
     this.host.lift(this.name, key)
   }
 
-  /** @internal For adapters, whose hosts compare the count with their own limit. */
+  /**
+   * @internal Applies an operation without enforcing a limit. It is meant for adapters, whose host
+   * library compares the count with its own limit.
+   */
   count(key: string, operation: Operation, cost: number, hostLimit?: number): Promise<Counted> {
     return new Promise((resolve) => {
       this.host.checkOpen()
@@ -139,7 +160,7 @@ export class Limiter {
     })
   }
 
-  /** @internal Like `count`, with reserves below the host's limit if that is known. */
+  /** @internal Like `count`, but uses reserves if the host library's limit is known. */
   async countInexactly(
     key: string,
     operation: Operation,
@@ -155,7 +176,7 @@ export class Limiter {
     }
     const counted = await this.count(key, operation, cost, limit)
     if (overwrites(take)) {
-      // A block or a deletion ends the window that the reserves belong to.
+      // Blocking or deleting a key ends its window, so every process must discard its reserve.
       host.reserves.lift(take.key)
       await host.liftElsewhere(this.name, key)
     }
@@ -228,15 +249,18 @@ export class Limiter {
   }
 }
 
-/** The key of a take. Half a character would not reach another process as it is. */
+/**
+ * Returns the key under which a take is counted. Lone surrogates are replaced, because they would
+ * not survive being sent to another process.
+ */
 export function wholeKey(limiter: string, key: string): string {
-  // V8 keeps a concatenation in pieces, which are slower to hash and to compare than a joined string.
+  // Use `join`, because V8 keeps the result of `+` in pieces, which are slower to hash and compare.
   return [limiter, shortened(key)].join('\n').toWellFormed()
 }
 
 /**
- * Keys often come from outside, such as the name in a login. Long ones are hashed, so none takes
- * much memory.
+ * Hashes a long key, so that no key uses much memory. Keys often come from untrusted input, such as
+ * the user name in a login.
  */
 function shortened(key: string): string {
   return key.length <= LONGEST_KEY ? key : createHash('sha256').update(key).digest('base64')

@@ -21,18 +21,27 @@ import { Reserves } from './reserves.ts'
 import { GuessedWindows } from './seen/guessed-windows.ts'
 import { copies, earlierTakes, numberedTakes, results, takes } from './wire.ts'
 
-/** Figures on all limiters of this process. All but `keys` count from its start. */
+/**
+ * Statistics for all limiters of this process. Except for `keys`, they are totals since the process
+ * started.
+ */
 export interface LimiterStats {
-  /** The keys that this process keeps a count for now. */
+  /** The number of keys whose counts this process currently keeps. */
   readonly keys: number
-  /** Calls of `take` here, by their result. The hosts of adapters decide for themselves. */
+  /**
+   * The number of `take` calls in this process that were allowed, and in `refused` that were not.
+   * Adapters are not included, because their host libraries make that decision.
+   */
   readonly allowed: number
   readonly refused: number
-  /** Calls that this process counted alone, because the owner of the key did not answer in time. */
+  /**
+   * The number of calls that this process counted locally, because the key's owner did not answer
+   * in time.
+   */
   readonly fallbacks: number
-  /** Counts that this process has moved to their new owners. */
+  /** The number of counts that this process has moved to their new owners. */
   readonly handedOver: number
-  /** Counts that were dropped early, because this process had too many keys. */
+  /** The number of counts that were dropped early, because this process had too many keys. */
   readonly evicted: number
 }
 
@@ -57,7 +66,7 @@ const KIND: Omit<Kind<Take, Counted, Copy>, 'table'> = {
   }),
 }
 
-/** The limiters of this process, and the keys that it counts for everyone. */
+/** The limiters of this process, and the counts of the keys that it owns for the whole cluster. */
 export class Limiters extends OwnedState<Take, Counted, Copy> {
   readonly counts: Counts
   protected readonly legacy = legacyTakes(this)
@@ -101,7 +110,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     const limiter = new Limiter(name, options, this.host)
     this.byName.keep(name, limiter)
-    // The others need our time before the first call, which may already meet a stall.
+    // Send our logical time to the other processes now. They need it before the first call, whose
+    // owner may already be stalled.
     this.counts.logicalClock.next(this.node.clock.now())
     void this.notices.informNewcomers()
     return limiter
@@ -123,8 +133,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   protected countAlone(take: Take): Counted {
     this.totals.fallbacks++
     if (overwrites(take)) {
-      // A block or a deletion must not be lost, so it is handed over when the owner is back.
-      // The others know of it from its announcement, and would take a notice for the owner's.
+      // A block or a deletion must not be lost, so store it here and hand it over when the owner is
+      // back. Send no notice: the other processes know of it from the announcement of the late
+      // take, and would mistake a notice for one from the owner.
       this.counts.take(take, () => undefined)
       this.handover.check([take])
     }
@@ -136,7 +147,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     this.counts.logicalClock.catchUp()
     const { refusals } = this.host
     if (refusals.byKey.size === 0) return
-    // A `lift` gets lost if its link is missing or breaks, or if its sender goes.
+    // Recheck cached refusals after a link has opened, because a `lift` message is lost if the link
+    // is down or its sender exits.
     for (const { openMs } of this.node.linkStates) refusals.doubt(this.node.clock.now() - openMs)
   }
 
@@ -155,7 +167,10 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     return keepAlive.during(Promise.allSettled(lifts))
   }
 
-  /** A reserve is an ordinary take with a higher cost, so owners of every release grant it. */
+  /**
+   * Counts a take and requests a reserve with it. The request is an ordinary take with a higher
+   * cost, so owners of every release can grant it.
+   */
   private countAndReserve(take: Take, limit: number, done: Done): void {
     const { key, cost } = take
     const isRemote = this.peers.otherOwner(key) !== undefined
@@ -180,8 +195,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   }
 
   /**
-   * The owner drops a take that is numbered before the key's last reset. If its caller still waits,
-   * it may have been made later, so it is repeated once, with a number above that reset.
+   * Sends a take to its owner. The owner drops a take whose logical time is before the key's last
+   * reset. If the caller is still waiting, the take may really have been made after that reset, so
+   * it is repeated once with a later time.
    */
   private count(take: Take, done: Done, isRepeat = false): void {
     this.route(take, (counted) => {

@@ -1,10 +1,10 @@
 import type { Clock } from '../runtime/runtime.ts'
 
 /**
- * Numbers calls in the order in which they were made at any process. It runs with the monotonic
- * clock, and jumps to any higher number that it hears, so all processes follow the one that is
- * furthest ahead. It keeps up with the wall time, with which releases up to 0.6 number their resets.
- * Each call passes the monotonic time in ms.
+ * A logical clock that orders the rate limit calls of all processes. It advances with the monotonic
+ * clock, and jumps to any higher time that it receives, so all processes follow the one that is
+ * furthest ahead. It never lags behind the wall clock, which releases up to 0.6 use to order their
+ * resets. The argument `now` is the monotonic time in ms.
  */
 export class LogicalClock {
   private readonly clock: Pick<Clock, 'now' | 'wallNow'>
@@ -16,7 +16,10 @@ export class LogicalClock {
     this.catchUp()
   }
 
-  /** The monotonic clock stands still while the machine is suspended. */
+  /**
+   * Advances this clock to the wall clock if it lags, as it does after the machine was suspended
+   * and the monotonic clock stopped.
+   */
   catchUp(): void {
     this.offset = Math.max(this.offset, this.clock.wallNow() - this.clock.now())
   }
@@ -25,7 +28,7 @@ export class LogicalClock {
     return this.last > 0
   }
 
-  /** A number above all that this process has given out or heard. */
+  /** Returns a time that is later than every time that this process has issued or received. */
   next(now: number): number {
     this.last = Math.max(now + this.offset, this.last * (1 + Number.EPSILON))
     return this.last

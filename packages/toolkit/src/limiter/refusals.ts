@@ -3,26 +3,27 @@ import type { Clock } from '../runtime/runtime.ts'
 import { type Counted, type Take, type Taken, takenOf } from './counts.ts'
 
 const RECHECK_MS = 1_000
-/** After a split, a reset may take this long to reach the owner of its key. */
+/** After a network split, a reset may take this long to reach the owner of its key. */
 const SETTLE_MS = 10_000
 
 interface Refusal {
   readonly limit: number
   readonly remaining: number
   readonly endsAt: number
-  /** The number of the reset that it follows, or 0. */
+  /** The logical time of the key's last reset before this refusal, or 0. */
   readonly setAt: number
   askedAt: number
   answeredAt: number
 }
 
 /**
- * The keys that their owner has refused, until the window ends. Only a reset gives something back
- * before, so the same answer holds for whatever costs as much: who goes on trying costs no other
- * process anything. Beyond the bound some are forgotten, and their owners are asked again.
+ * Caches the owners' refusals until each key's window ends. Only a reset frees up a limit earlier,
+ * so the same answer holds for any take that costs at least as much. A refused client that keeps
+ * trying therefore puts no load on other processes. When the cache is full, some refusals are
+ * forgotten, and their owners are asked again.
  */
 export class Refusals {
-  /** Counts resets. A refusal that was on its way during one may be outdated. */
+  /** The number of resets so far. A refusal that was in flight during a reset may be outdated. */
   lifts = 0
   readonly byKey: Expiring<Refusal>
   private readonly clock: Pick<Clock, 'now'>
@@ -33,7 +34,9 @@ export class Refusals {
     this.byKey = new Expiring(bound)
   }
 
-  /** Undefined: the owner has to say. */
+  /**
+   * Returns the cached refusal that applies to the take, or undefined if the owner has to be asked.
+   */
   find({ key, cost, limit }: Take): Taken | undefined {
     if (this.byKey.size === 0) return undefined
     const now = this.clock.now()
@@ -53,12 +56,18 @@ export class Refusals {
     this.byKey.delete(key)
   }
 
-  /** This process may have missed resets until that time. */
+  /**
+   * Records that this process may have missed resets until the given time, so that cached refusals
+   * are rechecked.
+   */
   doubt(at: number): void {
     this.doubtsUntil = Math.max(this.doubtsUntil, at + SETTLE_MS)
   }
 
-  /** Whether the caller should ask the owner for a reset that was missed. */
+  /**
+   * Returns whether the caller should ask the owner about a missed reset of this key. It returns
+   * true at most once a second.
+   */
   beginCheck(key: string): boolean {
     const now = this.clock.now()
     const refusal = this.byKey.get(now, key)
@@ -68,7 +77,10 @@ export class Refusals {
     return true
   }
 
-  /** Only a later reset lifts a refusal. A lower count does not, since the owner may have lost it. */
+  /**
+   * Processes the owner's current count of a refused key. Only a later reset clears the refusal. A
+   * lower count does not, because the owner may have lost the count.
+   */
   checked(key: string, { setAt = 0 }: Counted): void {
     const now = this.clock.now()
     const refusal = this.byKey.get(now, key)

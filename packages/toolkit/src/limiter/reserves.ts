@@ -3,49 +3,58 @@ import type { Share } from '../node/load/memory.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import { type Counted, KEY_BYTES, type Take } from './counts.ts'
 
-/** All processes together reserve at most this part of what a key has left. */
+/** All processes together reserve at most this fraction of a key's remaining limit. */
 const RESERVED_PART = 1 / 4
-/** A reserve is at most so many times what the process has used, so a quiet key wastes little. */
+/**
+ * A reserve is at most this multiple of the amount that the process has used, so that little is
+ * wasted on a quiet key.
+ */
 const GROWTH = 4
-/** The owner's clock may run this much faster or slower than ours. */
+/** The owner's clock may run faster or slower than ours by this fraction. */
 const DRIFT = 0.03
 const MAX_KEYS = 100_000
 
 type Wanted = Omit<Take, 'operation'>
 
-/** What this process knows of a key in one window. */
+/** This process's reserve for one key in one window. */
 interface Reserve {
-  /** What the owner has counted, and this process has not spent yet. */
+  /** The reserved amount that this process has not spent yet. The owner has already counted it. */
   left: number
   used: number
-  /** What the owner has counted or may have, and this process cannot spend. */
+  /**
+   * The reserved amount that this process cannot spend, although the owner has counted it or may
+   * have.
+   */
   lost: number
   isRequested: boolean
-  /** The limit under which `left` was granted, and the owner's last count. */
+  /** The limit under which the reserve was granted. `count` is the owner's last reported count. */
   limit: number
   count: number
   resetsAt: number
   /** The earliest time at which the window can end at the owner. */
   spendUntil: number
-  /** The same on the wall clock, which goes on while the machine is suspended. */
+  /** `spendUntil` on the wall clock, which keeps running while the machine is suspended. */
   spendUntilWall: number
-  /** The latest such time. */
+  /** The latest time at which the window can end at the owner. */
   endsAt: number
 }
 
-/** A request for a reserve, which travels with a take. */
+/** A request for a reserve, which is sent together with a take. */
 export interface Refill {
-  /** How much to take on top of the cost. */
+  /** The amount to reserve, in addition to the take's cost. */
   readonly amount: number
-  /** The owner has answered. `allowed` says whether it has counted the amount. */
+  /**
+   * Call this with the owner's answer. `allowed` says whether the owner has granted the reserve.
+   */
   answered(counted: Omit<Counted, 'existed'>, validMs?: number): void
   unanswered(): void
 }
 
 /**
- * What this process has taken from the owners in advance. The owner counts a reserve when it grants
- * it, and the reserve ends no later than its window, so spending it cannot exceed the limit.
- * Nothing is given back, since other processes rely on a refusal until the window ends.
+ * The reserves of this process: parts of a key's limit that it has taken in advance, and can spend
+ * without asking the owner. The owner counts a reserve when it grants it, and the reserve expires
+ * no later than the key's window, so spending it never exceeds the limit. Unused reserves are not
+ * returned, because other processes rely on a refusal staying valid until the window ends.
  */
 export class Reserves {
   private readonly clock: Pick<Clock, 'now' | 'wallNow'>
@@ -56,7 +65,10 @@ export class Reserves {
     this.byKey = new Expiring(MAX_KEYS, { share, entryBytes: KEY_BYTES, part: 1 / 8 })
   }
 
-  /** Undefined if the reserve does not cover the cost. */
+  /**
+   * Pays for a take from the key's reserve. Returns undefined if the reserve does not cover the
+   * cost.
+   */
   spend({ key, cost, limit }: Wanted): Counted | undefined {
     const now = this.clock.now()
     const reserve = this.byKey.get(now, key)
@@ -72,7 +84,7 @@ export class Reserves {
     }
   }
 
-  /** How much of the owner's count this process can still spend. */
+  /** Returns how much of the key's reserve this process can still spend. */
   left(key: string): number {
     const now = this.clock.now()
     const reserve = this.byKey.get(now, key)
@@ -80,8 +92,9 @@ export class Reserves {
   }
 
   /**
-   * Undefined if this take should go to the owner as it is.
-   * @param holders how many reserves of the key can be unspent at once
+   * Prepares a request for a new reserve. Returns undefined if the take should go to the owner
+   * without one.
+   * @param holders the number of reserves for this key that can exist at the same time
    */
   refill(wanted: Wanted, holders: number, most = Number.POSITIVE_INFINITY): Refill | undefined {
     const { key, cost, limit } = wanted
@@ -97,7 +110,8 @@ export class Reserves {
     if (amount <= 0) return undefined
     reserve.isRequested = true
     const sentAtWall = this.clock.wallNow()
-    // After `lift`, these change a reserve that is no longer found, which is what a reset needs.
+    // If `lift` removes the reserve meanwhile, these callbacks update an object that is no longer
+    // in the map. A reset thus also discards a reserve that is in flight.
     return {
       amount,
       unanswered: () => {
@@ -109,9 +123,10 @@ export class Reserves {
         reserve.isRequested = false
         reserve.count = count
         if (!allowed) return
-        // The owner rounds the time up.
+        // Subtract 1 ms, because the owner rounds the time up.
         const safeMs = (1 - DRIFT) * validMs - 1
-        // The rest of the last reserve is not carried over, since its window may have ended.
+        // The remainder of the previous reserve is not carried over, because its window may have
+        // ended.
         const isNewWindow = sentAt + safeMs > reserve.endsAt
         reserve.lost = isNewWindow ? 0 : reserve.lost + reserve.left
         reserve.left = amount
@@ -132,7 +147,10 @@ export class Reserves {
     this.byKey.sweep(now, count)
   }
 
-  /** Evicting a reserve would waste it, so a key that finds no room is counted exactly. */
+  /**
+   * Creates an empty reserve for a key. If the map is full, the key is counted exactly instead,
+   * because evicting another key's reserve would waste it.
+   */
   private open({ key, limit, windowMs }: Wanted, now: number): Reserve | undefined {
     if (this.byKey.isFull) return undefined
     const endsAt = now + windowMs

@@ -3,10 +3,15 @@ import type { Codec } from './owned/wire.ts'
 
 const operations: readonly Operation[] = ['add', 'set', 'adjust', 'extend', 'delete']
 
-/** Is added to the operation or to the flags of a result if a number follows. */
+/**
+ * The flag, in a take's operation byte or a result's flags, which says that a logical time follows.
+ */
 const NUMBERED = 8
 
-/** A negative limit stands for the limit of a host, which does not refuse the take. */
+/**
+ * Creates a codec for takes. On the wire, a negative limit means the limit of an adapter's host
+ * library, which does not cause a refusal.
+ */
 const takesWith = (hasHostLimits: boolean, hasNumbers: boolean): Codec<Take> => ({
   write(writer, { key, cost, limit, hostLimit, windowMs, operation, at }) {
     const isHosts = hasHostLimits && hostLimit !== undefined && !Number.isFinite(limit)
@@ -31,12 +36,18 @@ const takesWith = (hasHostLimits: boolean, hasNumbers: boolean): Codec<Take> => 
   },
 })
 
-/** Releases up to 0.5 refuse a negative limit, and those up to 0.6 a number. */
+/**
+ * The codec for releases up to 0.5, which reject a negative limit. Releases up to 0.6 also reject a
+ * logical time, so they get `takes`.
+ */
 export const earlierTakes = takesWith(false, false)
 export const takes = takesWith(true, false)
 export const numberedTakes = takesWith(true, true)
 
-/** Only the caller of a numbered take can read a number. */
+/**
+ * The codec for results. A result only includes the time of the last reset if the take had a
+ * logical time, since older callers cannot read it.
+ */
 export const results: Codec<Counted> = {
   write(writer, { allowed, existed, count, resetAfterMs, setAt = 0, isDropped }) {
     const numbered = isDropped === undefined ? 0 : NUMBERED

@@ -8,20 +8,29 @@ import type { Task, Tasks } from './tasks.ts'
 export interface Watcher {
   readonly timeoutMs: number
   readonly stuckMs: number
-  /** The oldest task has outlasted half of `timeoutMs`, or got an answer since. Undefined: it has ended. */
+  /**
+   * Called when the oldest task has run for over half of `timeoutMs`, and again whenever one of its
+   * calls is answered. Called with undefined when that task ends.
+   */
   slow(task: Task | undefined): void
-  /** The task has outlasted `timeoutMs`, and is the only one of its name that has. */
+  /**
+   * Called when a task has run longer than `timeoutMs`, unless an older task with the same name has
+   * too.
+   */
   stuck(task: Task): void
-  /** The task has outlasted `stuckMs`. */
+  /** Called when a task has run longer than `stuckMs`. */
   giveUp(task: Task): void
 }
 
 const SHORTEST_CHECK_MS = 50
 const LONGEST_CHECK_MS = 3_600_000
 
-/** The running tasks of one object. They share a timer, so that a call costs none. */
+/**
+ * Tracks the running tasks of one object (its `open`, calls and `close`), and reports those that
+ * run too long. The tasks share one timer, so that a call does not need its own.
+ */
 export class Activity {
-  /** The oldest comes first. */
+  /** The running tasks, oldest first. */
   readonly running = new Set<Task>()
   private readonly clock: Clock
   private readonly slices: Slices
@@ -52,7 +61,9 @@ export class Activity {
     if (this.running.delete(task) && task.isSlow) this.watcher.slow(undefined)
   }
 
-  /** Runs `open` or `close` in a slice, since thousands are due at once in a deploy. */
+  /**
+   * Runs `open` or `close` in a time slice, because a deploy makes thousands of them due at once.
+   */
   async run(name: string, work: () => unknown, origin?: Origin): Promise<unknown> {
     const task = this.begin(name, origin)
     try {
@@ -62,19 +73,23 @@ export class Activity {
     }
   }
 
-  /** Stops watching what still runs. */
+  /** Stops tracking the tasks that are still running. */
   clear(): void {
     for (const task of this.running) this.end(task)
     this.cancelTimer?.()
     this.cancelTimer = undefined
   }
 
-  /** It checks earlier if a task that begins from now on could be due by then. */
+  /**
+   * Schedules the next check for `time`, or earlier if a task that starts now could become overdue
+   * before then.
+   */
   private checkAt(time: number): void {
     const { clock, watcher } = this
     const delayMs = Math.min(time - clock.now(), watcher.timeoutMs / 2, watcher.stuckMs)
     const boundedMs = Math.max(SHORTEST_CHECK_MS, Math.min(delayMs, LONGEST_CHECK_MS))
-    // If this thread was blocked, what a task waits for may have come already.
+    // Read the sockets before checking. If this thread was blocked, the reply that a task is
+    // waiting for may already have arrived.
     this.cancelTimer = clock.after(boundedMs, () => clock.defer(() => this.check()))
   }
 

@@ -23,9 +23,12 @@ export interface Callee {
   readonly isConcurrent: boolean
   readonly activity: Activity
   hasLease(): boolean
-  /** A call has ended. */
+  /** Called when a call has ended. */
   used(): void
-  /** The running calls may be waiting for nested ones, so callers should bring those here. */
+  /**
+   * Called while the object closes if its running calls may be waiting for nested calls to it.
+   * Callers should then send those nested calls to this instance.
+   */
   finishing(): void
 }
 
@@ -36,7 +39,7 @@ interface Decoded {
   readonly bytes: number
 }
 
-/** A call whose memory is counted, until it is dropped or its method has ended. */
+/** A call that counts against the memory budget until it is dropped or its method has returned. */
 interface Admitted extends Decoded {
   readonly caller: Caller
 }
@@ -55,24 +58,27 @@ const NO_METHOD = failure('ERR_NO_HANDLER', 'it has no such method', false)
 const TOO_MANY = failure('ERR_OVERLOAD', 'too many calls wait for it already', false)
 const TOO_LATE = failure('ERR_OVERLOAD', 'its turn came too late to answer in time', false)
 
-/** How long a running call must have waited for another object before nested calls are let in. */
+/**
+ * While an object closes, how long a running call must have waited for another object before nested
+ * calls are admitted.
+ */
 const FIRST_PAUSE_MS = 25
 const pauseMs = backoff(FIRST_PAUSE_MS, 400)
 
-/** Runs the calls of one open object, in order and in slices. */
+/** Runs the calls to one open object in order, within the time slices for application code. */
 export class CallQueue implements Job {
   isScheduled = false
-  /** Resolves after `close`, when no call runs any more. */
+  /** Resolves after `close` was called, once no call is running any more. */
   readonly ended: Promise<void>
   private readonly node: ClusterNode
   private readonly counts: ObjectCounts
   private readonly callee: Callee
   private readonly queue = new Queue<Queued>()
-  /** The methods whose promise has not settled. */
+  /** The running calls whose method has returned a promise that has not settled yet. */
   private readonly pending = new Map<Task, Unanswered>()
   private readonly admission: RequestAdmission
   private state: 'open' | 'closing' | 'ended' = 'open'
-  /** How many of the queued calls may run although the object is closing. */
+  /** How many of the queued calls may still run although the object is closing. */
   private passes = 0
   private cutAt = Number.POSITIVE_INFINITY
   private cancelTimer: CancelTimer | undefined
@@ -99,17 +105,23 @@ export class CallQueue implements Job {
   private readonly respond: Responder<Decoded> = (request, caller) =>
     this.state === 'open' && this.callee.hasLease() ? this.admit(request, caller) : REFUSED
 
-  /** Takes a nested call while the object closes. It runs only if closing would hang otherwise. */
+  /**
+   * Queues a nested call while the object closes. The call only runs if closing would otherwise
+   * hang.
+   */
   private readonly hold: Responder<Decoded> = (request, caller) => this.admit(request, caller)
 
-  /** Starts the next call, or drops it. */
+  /**
+   * Starts the next queued call, or rejects it if it is too late or the lease is lost. Returns
+   * whether another call can start.
+   */
   step(): boolean {
     const next = this.mayStart ? this.shift() : undefined
     if (next === undefined) return false
     const { call, deadline, resolve } = next
     this.passes--
     this.node.slices.countAsync()
-    // The last call delays no other, so it runs however late it is.
+    // The last call in the queue delays no other call, so it runs however late it is.
     const isLate = this.queue.size > 0 && this.admission.isLate(deadline, call[0])
     if (!this.callee.hasLease()) this.drop(next, REFUSED)
     else if (isLate) this.drop(next, TOO_LATE)
@@ -118,8 +130,9 @@ export class CallQueue implements Job {
   }
 
   /**
-   * Refuses every call that has not begun. Its caller takes it to the next instance.
-   * @param cutAt when a concurrent object stops waiting for those that have
+   * Refuses every call that has not started. Its caller then sends it to the object's next
+   * instance.
+   * @param cutAt the time at which a concurrent object stops waiting for its running calls
    */
   close(cutAt: number): void {
     this.cutAt = Math.min(this.cutAt, cutAt)
@@ -136,7 +149,10 @@ export class CallQueue implements Job {
     }
   }
 
-  /** Answers the running calls without waiting for them, so that no later result is confirmed. */
+  /**
+   * Answers all running calls with the given error without waiting for them, so that their later
+   * results never reach a caller.
+   */
   cut(answer: OutgoingResponse): void {
     for (const [task, each] of this.pending) {
       this.callee.activity.end(task)
@@ -222,7 +238,8 @@ export class CallQueue implements Job {
     this.finish(task, unanswered.bytes, answer)
     while (this.queue.size > 0 && this.mayStart && slices.hasTime) this.step()
     if (this.queue.size > 0 && this.mayStart) slices.schedule(this)
-    // Last, because a method that has just begun may have blocked the thread beyond the lease.
+    // Check the lease last, because a method that was just started may have blocked the thread
+    // until after the lease ended.
     unanswered.resolve(this.confirmed(answer))
   }
 
@@ -256,7 +273,11 @@ export class CallQueue implements Job {
     for (let next = this.shift(); next !== undefined; next = this.shift()) this.drop(next, REFUSED)
   }
 
-  /** Letting in every nested call at once could keep a busy object from ever closing. */
+  /**
+   * While the object closes, periodically admits the queued nested calls if a running call seems to
+   * be waiting for them. Admitting every nested call immediately could keep a busy object from ever
+   * closing.
+   */
   private unblockLater(attempt: number): void {
     const { clock, slices } = this.node
     const delayMs = Math.max(0, Math.min(pauseMs(attempt), this.cutAt - clock.now()))

@@ -3,35 +3,48 @@ import type { Clock } from '../runtime/runtime.ts'
 
 const FIRST_LIMIT = 64
 const ROUND_MS = 250
-/** How long a close may wait in a pool's queue. */
+/** How long a `close` may acceptably wait in the queue of a connection pool. */
 const QUEUED_MS = 1_000
-/** If a smaller part of them ends in a round, they are slow, hang, or wait for a queued object. */
+/**
+ * If less than this fraction of the running closes ends in a round, they are slow, hanging, or
+ * waiting for an object that is still queued.
+ */
 const STALLED = 1 / 10
-/** By default, Docker kills a process this long after the signal. The process cannot find that out. */
+/**
+ * By default, Docker kills a process this long after the stop signal. The process cannot query the
+ * actual setting.
+ */
 const DOCKER_GRACE_MS = 10_000
-/** Covers the wait for the end of a round, and the work of starting thousands of closes. */
+/** A safety margin for waiting until the end of a round, and for starting thousands of closes. */
 const MARGIN_MS = 1_000
 
 /**
- * Paces the `close` functions of one type of object while the process leaves. Thousands at once would
- * time out in the queue of the application's connection pool.
+ * Limits how many `close` functions of one object type run at once while the process leaves.
+ * Thousands at once would time out in the queue of the application's connection pool.
  *
- * Holding a `close` back costs it time. So the limit grows to the number that ends in `QUEUED_MS`, at
- * most doubling in a round, and it is lifted halfway to the deadline. Closes that are slow without
- * waiting for each other gain nothing from it, so for them it is lifted in time for Docker's kill.
+ * Delaying a `close` uses up its time, though. So the limit is adjusted in rounds: it grows to the
+ * number of closes that finish within `QUEUED_MS`, at most doubling per round, and it is removed
+ * halfway to the deadline. Closes that are slow without waiting for each other gain nothing from a
+ * limit, so for them it is removed early enough to finish before Docker kills the process.
  */
 export class CloseQueue {
   private readonly clock: Clock
   private readonly liftAt: number
   private readonly graceEndsAt: number
-  /** All three are by the key of the object. */
+  /**
+   * The closes that are waiting to start, by the object's key. `running` and `preferred` use the
+   * same keys.
+   */
   private readonly waiting = new Map<string, () => void>()
-  /** When each began. */
+  /** The running closes, each with its start time. */
   private readonly running = new Map<string, number>()
   private readonly preferred = new Set<string>()
   private limit = FIRST_LIMIT
   private isInRound = false
-  /** How long closes took. Those under `ROUND_MS` are left out, since they may have saved nothing. */
+  /**
+   * The shortest and longest durations of closes. Closes under `ROUND_MS` are ignored, because they
+   * may have had nothing to save.
+   */
   private shortestMs = Number.POSITIVE_INFINITY
   private shortestInRoundMs = Number.POSITIVE_INFINITY
   private longestMs = 0
@@ -40,11 +53,11 @@ export class CloseQueue {
     this.clock = clock
     this.graceEndsAt = signalledAt + DOCKER_GRACE_MS
     this.liftAt = (clock.now() + deadline) / 2
-    // The deadline would come before a pool's timeout.
+    // With so little time left, use no limit: the deadline would come before a pool's timeout.
     if (this.liftAt <= clock.now() + QUEUED_MS) this.limit = Number.POSITIVE_INFINITY
   }
 
-  /** Resolves when the object may run its `close`. It has to call `end` afterwards. */
+  /** Resolves when the object may run its `close`. The caller must call `end` afterwards. */
   begin(key: string): Promise<void> {
     return new Promise((start) => {
       this.waiting.set(key, start)
@@ -64,19 +77,25 @@ export class CloseQueue {
     this.advance()
   }
 
-  /** Moves an object to the front, also if it has yet to be queued. */
+  /** Moves an object to the front of the queue, even if it is only queued later. */
   prefer(key: string): void {
     if (!this.running.has(key)) this.preferred.add(key)
   }
 
-  /** In a pool's queue every close waits, so none is about as quick as the first ones were. */
+  /**
+   * Whether the closes are slow without waiting for each other. If they were queueing for a pool,
+   * all of them would wait, and none would be about as fast as the first ones were.
+   */
   private get areIndependent(): boolean {
-    // Until one has taken this long, such a queue may still be building up.
+    // Until some close has taken this long, a pool's queue may still be building up.
     if (this.longestMs < QUEUED_MS) return false
     return this.shortestInRoundMs < this.shortestMs + QUEUED_MS / 2
   }
 
-  /** A process that has outlived Docker's grace period has a longer one. */
+  /**
+   * Whether Docker's default grace period is about to end. A process that has outlived it must have
+   * a longer one.
+   */
   private get isGraceEnding(): boolean {
     const leftMs = this.graceEndsAt - this.clock.now()
     return leftMs > 0 && leftMs <= this.longestMs + MARGIN_MS
@@ -100,14 +119,17 @@ export class CloseQueue {
     const { clock, running, liftAt } = this
     this.isInRound = true
     this.shortestInRoundMs = Number.POSITIVE_INFINITY
-    // Closes that have nothing to save end first, since they say nothing about the pace of the others.
+    // Let the closes that have nothing to save finish first, because they say nothing about the
+    // speed of the rest.
     await nextTurn(clock)
     const [before, begunAt] = [[...running.keys()], clock.now()]
     await sleep(clock, Math.max(0, Math.min(ROUND_MS, liftAt - begunAt)))
-    // If this thread was blocked, what the closes wait for may have come already.
+    // Read the sockets first. If this thread was blocked, the replies that the closes are waiting
+    // for may already have arrived.
     await nextTurn(clock)
     const ended = before.filter((key) => !running.has(key)).length / before.length
-    // A block may have given them more time or held them up, so a late round must be clear either way.
+    // A blocked event loop may have given the closes extra time or delayed them. So if the round
+    // ran long, both tests below assume the case that argues against raising the limit.
     const rounds = (clock.now() - begunAt) / ROUND_MS
     const growth = (ended / rounds) * (QUEUED_MS / ROUND_MS)
     const isLifted = clock.now() >= liftAt || (this.isGraceEnding && this.areIndependent)

@@ -5,12 +5,12 @@ import { sharedController } from '../common/shared-signal.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { FINISHING, OBJECT, OPENING } from './protocol.ts'
 
-/** One instance of an object, as its process lists it. */
+/** One instance of an object, as its process announces it in the member state. */
 export class Entry {
   readonly member: string
   readonly handler: string
   readonly stage: 'opening' | 'open' | 'finishing'
-  /** The instance has refused a call, or is no longer listed. */
+  /** True once the instance has refused a call, or is no longer announced. */
   isOver = false
   private controller: AbortController | undefined
 
@@ -33,13 +33,16 @@ export class Entry {
   }
 }
 
-/** What an entry takes here and as a route, beside the member state that it comes from. */
+/**
+ * The memory that an entry uses here and in the router, not counting the member state that it comes
+ * from.
+ */
 const ENTRY_BYTES = 512
 const NONE: readonly Entry[] = []
 
-/** Where the objects of all processes live, according to their member state. */
+/** Tracks in which process each object lives, based on the member state of all processes. */
 export class Directory {
-  /** Emits the key of an object whose entries have changed. */
+  /** Emits an object's key when its entries have changed. */
   readonly changes: Emitter<[key: string]>
   private readonly entries = new Map<string, readonly Entry[]>()
   private readonly loads = new Map<string, number>()
@@ -51,12 +54,15 @@ export class Directory {
     node.state.watch(OBJECT, text, (member, id, value) => this.update(member, id, value))
   }
 
-  /** The latest comes first. A process that has crashed or is frozen may still list the object. */
+  /**
+   * Returns an object's instances, newest first. There can be several, because a crashed or frozen
+   * process may still list the object.
+   */
   entriesOf(key: string): readonly Entry[] {
     return this.entries.get(key) ?? NONE
   }
 
-  /** The number of objects, of any name, at a process. */
+  /** Returns the number of objects of all types that a process has. */
   loadOf(member: string): number {
     return this.loads.get(member) ?? 0
   }

@@ -19,15 +19,21 @@ import {
   WANTED,
 } from './protocol.ts'
 
-/** How long a process that leaves waits for a caller whose thread is blocked. */
+/**
+ * How long a leaving process waits for a caller whose event loop is blocked to confirm that it has
+ * no calls in flight.
+ */
 const CALLERS_MS = 5_000
-/** The part of the drain time for which a concurrent object waits for calls. `close` gets the rest. */
+/**
+ * The fraction of the drain time for which a concurrent object waits for its running calls. The
+ * rest is left for `close`.
+ */
 const CALLS_SHARE = 0.8
 const cutTime = (from: number, deadline: number): number => from + CALLS_SHARE * (deadline - from)
-/** What hearsay keeps for an open object, beside the object itself. */
+/** The memory that hearsay uses for an open object, not counting the object itself. */
 const INSTANCE_BYTES = 8_192
 
-/** The objects that live in this process. */
+/** Opens, tracks and closes the objects that live in this process. */
 export class ObjectHost implements Feature {
   readonly instances = new Map<string, Instance>()
   private readonly node: ClusterNode
@@ -35,10 +41,16 @@ export class ObjectHost implements Feature {
   private readonly parts: HostParts
   private readonly definitions = new Map<string, Definition>()
   private readonly warnSoon: () => void
-  /** Why leases were lost in this turn. They usually go all at once. */
+  /**
+   * The reasons why leases were lost in this turn of the event loop. Leases are usually all lost
+   * together, and get one warning.
+   */
   private causes: string[] = []
   private isPastDeadline = false
-  /** Since the signal: the names whose objects open elsewhere, and those that had to come back. */
+  /**
+   * During shutdown, the object types that now open in other processes (`away`), and those that had
+   * to return here (`back`).
+   */
   private readonly vacated = new Map<string, 'away' | 'back'>()
 
   constructor(node: ClusterNode, parts: HostParts) {
@@ -54,7 +66,10 @@ export class ObjectHost implements Feature {
     node.keepAlive.hold()
   }
 
-  /** A second definition of a name, as after a hot reload, applies to objects that open from now on. */
+  /**
+   * Registers an object type. Defining a name again, as after a hot reload, affects only the
+   * objects that open afterwards.
+   */
   define(definition: Definition): void {
     const { node } = this
     this.definitions.set(definition.name, definition)
@@ -63,7 +78,10 @@ export class ObjectHost implements Feature {
     node.state.set(HANDLES + DEFINES + definition.name, true)
   }
 
-  /** Whether this process can still open such objects for its own calls, although it is leaving. */
+  /**
+   * Whether this process can still open objects of this type for its own calls, although it is
+   * leaving.
+   */
   canReopen(name: string): boolean {
     return this.definitions.has(name) && !this.isPastDeadline
   }
@@ -79,8 +97,8 @@ export class ObjectHost implements Feature {
   }
 
   /**
-   * Moves the objects that another process can take. The rest stay, since the servers still bring
-   * requests for them.
+   * At the start of a shutdown, moves the objects that another process can take. The rest stay
+   * open, because the application's servers are still receiving requests for them.
    */
   vacate(startsAt: number, deadline: number): Promise<unknown> {
     const { node } = this
@@ -96,12 +114,15 @@ export class ObjectHost implements Feature {
     return node.leaving.until(hasMoved, deadline)
   }
 
-  /** The remaining objects close here, while `close` can still use the other features. */
+  /**
+   * Closes the remaining objects, at a time when their `close` can still use the other features.
+   */
   drain(deadline: number): Promise<unknown> {
     const cutAt = cutTime(this.node.clock.now(), deadline)
     const { tasks } = this.parts
     tasks.isTracking = true
-    // Otherwise a call that hangs would let the last process open objects until it has to drop them.
+    // Stop assuming that calls may be nested at `cutAt`. Otherwise one hanging call would let the
+    // last process keep opening objects until it has to drop them.
     tasks.guessUntil = Math.min(tasks.guessUntil, cutAt)
     this.withdraw([...this.definitions.keys()], cutAt, deadline)
     return this.untilEmpty(deadline)
@@ -111,7 +132,7 @@ export class ObjectHost implements Feature {
     const { node } = this
     await this.completeWork(deadline)
     if (this.parts.counts.opened === 0) return
-    // A process that is still joining can call objects too.
+    // Ask all members, because a process that is still joining can call objects too.
     const callers = node.membership.members.filter(({ name }) => !node.isLost(name))
     const options = { timeoutMs: CALLERS_MS }
     await Promise.allSettled(
@@ -119,7 +140,10 @@ export class ObjectHost implements Feature {
     )
   }
 
-  /** A call that was on its way may have opened an object again during the handover. */
+  /**
+   * Waits again until all objects are closed, because a call that was in flight may have reopened
+   * one during the handover.
+   */
   async completeWork(deadline: number): Promise<void> {
     const { node, instances } = this
     if (await this.untilEmpty(deadline)) return
@@ -144,7 +168,11 @@ export class ObjectHost implements Feature {
     return this.vacated.get(name) === 'away'
   }
 
-  /** A name comes back for good, or processes that stop together would pass it to and fro. */
+  /**
+   * Sends an object type away if another process can take it, and takes it back if none can any
+   * more. A type that has come back stays, or processes that stop together would pass it back and
+   * forth.
+   */
   private place(name: string, cutAt: number, deadline: number): void {
     const { node, vacated } = this
     const isTaker = (member: string): boolean => member !== node.self.name && node.canReach(member)
@@ -165,7 +193,8 @@ export class ObjectHost implements Feature {
     const queues = new Map(
       names.map((name) => [name, new CloseQueue(clock, endsAt, leaving.signalledAt)]),
     )
-    // Each aborts a signal, whose listeners are the application's.
+    // Close the objects in time slices, because each close aborts a signal and so runs the
+    // application's listeners.
     const closings = new TaskQueue(slices)
     for (const instance of this.instances.values()) {
       const queue = queues.get(instance.status.type)
@@ -190,7 +219,8 @@ export class ObjectHost implements Feature {
     }
     const key = keyOf(name, id)
     const known = instances.get(key)
-    // Each request that waited for an `open` that never ends would stay in memory.
+    // Do not wait for a stuck instance. Every request that waited for an `open` that never ends
+    // would stay in memory.
     if (known?.stuckTask !== undefined) {
       return { outcome: 'unable', problem: `${known.stuckTask} is stuck at ${node.self.name}.` }
     }

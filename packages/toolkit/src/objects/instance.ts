@@ -19,13 +19,19 @@ import type { ListedObject, ObjectCounts } from './stats.ts'
 import type { Task, Tasks } from './tasks.ts'
 import { explainWaits, WAITS, waitFor } from './waits.ts'
 
-/** An object's control over its own life. `open` gets it as its third argument. */
+/** Lets an object control its own life cycle. It is the third argument of `open`. */
 export interface ObjectLife {
-  /** Aborts when closing begins, or the lease is lost. End timers and long polls with it. */
+  /**
+   * Aborts when the object begins to close, or loses its lease. Use it to end timers and long
+   * polls.
+   */
   readonly signal: AbortSignal
-  /** Keeps the object from idling until the result is called or disposed of. A deploy still closes it. */
+  /**
+   * Keeps the object from closing when idle, until the returned function is called or disposed of.
+   * A deploy still closes it.
+   */
   keepOpen(): Stop
-  /** Closes the object after the running calls. The next call opens it anew. */
+  /** Closes the object once its running calls have ended. The next call opens it again. */
   close(): void
 }
 
@@ -39,7 +45,7 @@ export interface Definition {
   close(object: object, lease: Lease): unknown
 }
 
-/** What the objects of one process share. */
+/** The services that all objects of one process share. */
 export interface HostParts {
   readonly leases: ObjectLeases
   readonly failures: OpenFailures
@@ -48,26 +54,36 @@ export interface HostParts {
 }
 
 export interface InstanceEvents {
-  /** The instance is no longer listed, and this process may open the object again. */
+  /**
+   * Called when the instance is no longer announced, so that this process may open the object
+   * again.
+   */
   removed(): void
   lost(reason: string): void
   stuck(): void
 }
 
-/** However short `idleMs` is, the call for which an object was opened has this long to arrive. */
+/**
+ * However short `idleMs` is, an object stays open this long for the call that caused it to open.
+ */
 const FIRST_CALL_MS = 1_000
 const SHORTEST_CHECK_MS = 10
 const LONGEST_CHECK_MS = 3_600_000
 const TAKEN: OpenResult = { outcome: 'taken' }
 
-/** The life of one object in this process: lease, `open`, calls, `close`, release. */
+/**
+ * The life cycle of one object in this process: it acquires the lease, runs `open`, serves calls,
+ * runs `close`, and releases the lease.
+ */
 export class Instance {
-  /** It rejects with what `open` threw. */
+  /**
+   * Resolves with the result of opening the object, or rejects with the error that `open` threw.
+   */
   readonly opened: Promise<OpenResult>
-  /** Set while the instance takes calls. */
+  /** The name of the request handler for calls. Only set while the instance accepts calls. */
   handler: string | undefined
   object: object | undefined
-  /** Set when all objects of this type close together. */
+  /** Set when all objects of this type close together, during a shutdown. */
   closeQueue: CloseQueue | undefined
   private readonly node: ClusterNode
   private readonly parts: HostParts
@@ -78,12 +94,21 @@ export class Instance {
   private readonly activity: Activity
   private holding: Holding | undefined
   private calls: CallQueue | undefined
-  /** Aborts when no more calls are taken. Many objects never look at it, and need none. */
+  /**
+   * Aborts when the instance stops accepting calls. Created on first use, because many objects
+   * never read the signal.
+   */
   private controller: AbortController | undefined
   private isClosing = false
-  /** `life.close()` came during `open`. Without serving a call first, it would open for ever. */
+  /**
+   * True if `life.close()` was called during `open`. The object then serves one call first, or that
+   * call would reopen it forever.
+   */
   private closesAfterCall = false
-  /** The calls have ended, and `calls` takes only those that `close` leads to. */
+  /**
+   * True once the ordinary calls have ended. From then on, `calls` only accepts calls that result
+   * from the object's `close`.
+   */
   private isDrained = false
   private isRemoved = false
   private pins = 0
@@ -113,7 +138,7 @@ export class Instance {
     this.opened = this.open()
   }
 
-  /** Aborts when closing begins, and when the lease is lost. */
+  /** Aborts when the object begins to close, or loses its lease. */
   get signal(): AbortSignal {
     if (this.controller === undefined) {
       this.controller = sharedController()
@@ -134,13 +159,13 @@ export class Instance {
     }
   }
 
-  /** Names the task that has outlasted `timeoutMs`, if there is one. */
+  /** Describes the oldest task if it has run longer than `timeoutMs`. */
   get stuckTask(): string | undefined {
     const { oldest } = this.activity
     return oldest?.isStuck === true ? this.labelOf(oldest) : undefined
   }
 
-  /** Keeps the object from idling until the returned function is called. */
+  /** Keeps the object from closing when idle, until the returned function is called. */
   pin(): () => void {
     let isPinned = true
     this.pins++
@@ -152,8 +177,8 @@ export class Instance {
   }
 
   /**
-   * Lets running calls finish, and then closes the object and releases its lease.
-   * @param cutAt when a concurrent object stops waiting for them
+   * Lets the running calls finish, and then closes the object and releases its lease.
+   * @param cutAt the time at which a concurrent object stops waiting for its running calls
    */
   close(cutAt = this.node.clock.now() + this.definition.timeoutMs): void {
     if (!this.isDrained) this.calls?.close(cutAt)
@@ -164,14 +189,17 @@ export class Instance {
     detached(() => this.controller?.abort())
   }
 
-  /** Gives the lease up although work is still running. */
+  /** Drops the object and releases its lease, although work is still running. */
   abandon(why: string): void {
     this.remove()
     this.holding?.lose(why)
     void this.release()
   }
 
-  /** A process that leaves opens an object only for work that is finishing, and closes it at once. */
+  /**
+   * The idle timeout, which is 0 in a leaving process. Such a process only opens objects for work
+   * that is finishing, and closes them right away.
+   */
   private get idleMs(): number {
     return this.node.phase === 'leaving' ? 0 : this.definition.idleMs
   }
@@ -198,7 +226,8 @@ export class Instance {
       void this.serve(object, holding, lease)
       return { outcome: 'open' }
     } catch (error) {
-      // Aborted work throws, but that is no fault of `open`, and the next attempt may succeed.
+      // `open` may have thrown only because it was aborted. That is not its fault, and the next
+      // attempt may succeed.
       if (!this.hasLease() || this.isClosing) return await this.release()
       this.parts.failures.failed(definition.name, key)
       await this.release()
@@ -206,7 +235,7 @@ export class Instance {
     }
   }
 
-  /** The lease may be lost while the work waits for its slice. */
+  /** Runs `open` or `close`, unless the lease is lost while it waits for its time slice. */
   private run(name: string, work: () => unknown, origin?: Origin): Promise<unknown> {
     return this.activity.run(name, () => (this.hasLease() ? work() : undefined), origin)
   }
@@ -250,7 +279,10 @@ export class Instance {
     callsBack?.cut(CUT_OFF)
   }
 
-  /** Resolves when the instance takes no more calls, and the last one has ended or been cut off. */
+  /**
+   * Starts accepting calls. Resolves when the instance has stopped accepting them, and the last one
+   * has ended or been cut off.
+   */
   private takeCalls(object: object, handler: string): Promise<void> {
     const { node } = this
     const { ended } = this.listen(object, handler)
@@ -278,7 +310,10 @@ export class Instance {
     return this.calls
   }
 
-  /** The signals abort first, so that no timer of this instance runs beside the next one. */
+  /**
+   * Releases the lease. The signals abort first, so that no timer of this instance still runs when
+   * the next instance opens.
+   */
   private async release(): Promise<OpenResult> {
     const { holding } = this
     this.close()
@@ -291,7 +326,10 @@ export class Instance {
     return TAKEN
   }
 
-  /** Work that still runs gets what is left of the lease at the store to notice its signal. */
+  /**
+   * Drops the object after its lease was lost. If work is still running, the lease is left to
+   * expire at the store, which gives that work time to notice its signal.
+   */
   private lose(holding: Holding, reason: string): void {
     if (this.isRemoved) return
     const isBusy = this.activity.running.size > 0
@@ -301,7 +339,10 @@ export class Instance {
     else void this.release()
   }
 
-  /** In a concurrent object, a task that waits keeps no other call from running. */
+  /**
+   * Announces which object a slow task is waiting for, to help diagnose cycles. Concurrent objects
+   * skip this, because a waiting task does not block their other calls.
+   */
   private listWait(task: Task | undefined): void {
     if (this.definition.isConcurrent) return
     const called = task?.calledObject(this.node.clock.now())

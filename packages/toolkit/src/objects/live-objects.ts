@@ -9,7 +9,10 @@ import { ObjectRouter } from './router.ts'
 import { type ListedObject, ObjectCounts } from './stats.ts'
 import { Tasks } from './tasks.ts'
 
-/** Puts the objects together. The router and the host start when the application first needs them. */
+/**
+ * Creates and connects the parts behind `cluster.objects`. The router and the host start when the
+ * application first needs them.
+ */
 export class LiveObjects {
   readonly counts = new ObjectCounts()
   private readonly node: ClusterNode
@@ -24,7 +27,7 @@ export class LiveObjects {
     this.tasks = new Tasks(node)
   }
 
-  /** Takes this process's calls to their objects. */
+  /** The router, which sends this process's calls to their objects. */
   get router(): ObjectRouter {
     if (this.startedRouter !== undefined) return this.startedRouter
     const { node, counts, tasks } = this
@@ -36,7 +39,7 @@ export class LiveObjects {
     return this.startedRouter
   }
 
-  /** Keeps the objects that live here. */
+  /** The host of the objects that live in this process. */
   get host(): ObjectHost {
     if (this.startedHost !== undefined) return this.startedHost
     const { node, counts, tasks, leasing } = this

@@ -29,7 +29,10 @@ export function bind(object: object, call: CallRequest): (() => unknown) | undef
   return method && (() => method.apply(object, given))
 }
 
-/** The name may come from a browser, so it reaches no getter, constructor or `Object.prototype`. */
+/**
+ * Looks up a method by name. The name may come from a browser, so the lookup never reaches a
+ * getter, the constructor or `Object.prototype`.
+ */
 function methodOf(object: object, name: string): Method | undefined {
   if (name in Object.prototype) return undefined
   for (let each: unknown = object; each !== null; each = Object.getPrototypeOf(each)) {

@@ -7,7 +7,10 @@ import { leaseNameOf } from './protocol.ts'
 
 const BATCHES = { size: 250, concurrency: 1 }
 
-/** Thousands of objects open or close at once in a deploy, and must not swamp the store. */
+/**
+ * Acquires and releases the leases of objects in batches. A deploy opens and closes thousands of
+ * objects at once, which must not overload the store.
+ */
 export class ObjectLeases {
   private readonly node: ClusterNode
   private readonly backend: Backend
@@ -23,7 +26,10 @@ export class ObjectLeases {
     )
   }
 
-  /** Makes one attempt. There must be no other in progress for this key. */
+  /**
+   * Makes one attempt to acquire an object's lease. No other attempt may be in progress for the
+   * same key.
+   */
   acquire(key: string): Promise<Decision> {
     return this.acquiring.add(leaseNameOf(key))
   }
@@ -32,7 +38,7 @@ export class ObjectLeases {
     return this.releasing.add(holding)
   }
 
-  /** Forgets a lost lease once the store has let it expire. */
+  /** Releases a lost lease only after it has had time to expire at the store. */
   expire(holding: Holding): void {
     this.node.clock.after(this.backend.leaseMs, () => void this.release(holding))
   }

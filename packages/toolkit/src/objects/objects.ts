@@ -20,19 +20,25 @@ export interface ObjectsOptions {
   readonly timeoutMs?: number | undefined
 }
 
-/** Lets objects of a name live in this process. */
+/** Defines a type of object, so that objects of this type can live in this process. */
 export interface ObjectDefinition<Live extends object> extends ObjectsOptions {
   /** Creates or loads the object on its first use. The lease's signal aborts when the lease ends. */
   readonly open: (id: string, lease: Lease, life: ObjectLife) => Live | PromiseLike<Live>
-  /** Runs when the object is idle, or before this process leaves. Never after the lease was lost. */
+  /**
+   * Runs when the object is idle, or before this process leaves. It never runs after the lease was
+   * lost.
+   */
   readonly close?: ((object: Live, lease: Lease) => unknown) | undefined
   /** How long an object stays open without a call. Default 30,000. */
   readonly idleMs?: number | undefined
-  /** Lets a call begin while earlier ones are waiting for something. Default false. */
+  /**
+   * Lets a call begin while earlier calls to the same object are still awaiting something. Default
+   * false.
+   */
   readonly concurrent?: boolean | undefined
   /**
-   * Gives an object up, as if its lease were lost, when an `open`, call or `close` has run for this
-   * long. By default it is only reported, after `timeoutMs`.
+   * Abandons an object, as if its lease were lost, when its `open`, a call or its `close` has run
+   * for this long. By default such an object is only reported, after `timeoutMs`.
    */
   readonly stuckMs?: number | undefined
 }
@@ -46,34 +52,46 @@ export type ObjectStub<Live> = {
     : never
 }
 
-/** Where an object lives. If that is this process, it does not idle until this is disposed of. */
+/**
+ * Says in which process an object lives. If that is this process, the object does not close when
+ * idle until this location is disposed of.
+ */
 export interface ObjectLocation<Live> extends Disposable {
   readonly member: Member
-  /** The object itself, if it lives in this process. Using it bypasses its queue of calls. */
+  /**
+   * The object itself, if it lives in this process. Using it directly bypasses its queue of calls.
+   */
   readonly object: Live | undefined
-  /** Aborts when the object no longer lives there. */
+  /** Aborts when the object no longer lives in that process. */
   readonly signal: AbortSignal
 }
 
 /** One live object for each id in the whole cluster. `cluster.objects` returns it. */
 export interface Objects<Live> {
   /**
-   * Gives a stub whose methods call those of the object, and open it if need be. They reject with a
-   * HearsayError that has `mayHaveRun`.
+   * Returns a stub whose methods call the object's methods, and open the object if needed. They
+   * reject with a HearsayError that has `mayHaveRun`.
    * @throws HearsayError ERR_NAME
    */
   get(id: string): ObjectStub<Live>
   /**
-   * Opens the object if need be, and says where it lives.
-   * @throws HearsayError ERR_NAME, ERR_HANDLER, ERR_NO_HANDLER, ERR_OVERLOAD, ERR_TIMEOUT, ERR_CLOSED
+   * Opens the object if needed, and returns where it lives.
+   * @throws HearsayError ERR_NAME, ERR_HANDLER, ERR_NO_HANDLER, ERR_OVERLOAD, ERR_TIMEOUT,
+   * ERR_CLOSED
    */
   locate(id: string): Promise<ObjectLocation<Live>>
 }
 
-/** A location that is dropped without being disposed of must not keep its object open for good. */
+/**
+ * Unpins an object whose location is garbage-collected without being disposed of. Otherwise the
+ * object would stay open forever.
+ */
 const dropped = new FinalizationRegistry<() => void>((unpin) => unpin())
 
-/** Loggers and helpers call these on any value, so a stub answers them itself. */
+/**
+ * Loggers and utility functions call these methods on any value, so a stub handles them locally
+ * instead of calling the object.
+ */
 const INSPECTIONS = new Set(['valueOf', 'hasOwnProperty', 'isPrototypeOf', 'propertyIsEnumerable'])
 const CONVERSIONS = new Set([Symbol.toPrimitive, 'toString', 'toLocaleString'])
 
@@ -87,7 +105,7 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
   private readonly stubs: ProxyHandler<ObjectId> = {
     get: (object, method) => {
       if (CONVERSIONS.has(method)) return () => `[${object.name} ${object.id}]`
-      // `await` and `JSON.stringify` look for these, and must not start a call.
+      // `await` and `JSON.stringify` look for these properties, and must not start a call.
       if (typeof method === 'symbol' || method === 'then' || method === 'toJSON') return undefined
       if (INSPECTIONS.has(method)) return Reflect.get(object, method) as unknown
       return (...given: unknown[]) => this.call(object, method, given)
@@ -189,12 +207,16 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
     )
   }
 
-  /** Gives undefined if the instance has begun to close since it answered. */
+  /**
+   * Returns the location of a local object, or undefined if it has begun to close since it
+   * answered.
+   */
   private local({ key }: ObjectId, entry: Entry): ObjectLocation<Live> | undefined {
     const instance = this.all.host.instances.get(key)
     if (instance?.handler !== entry.handler) return undefined
     const unpin = instance.pin()
-    // The function is what is watched, because a caller may keep it and drop the location.
+    // Register the dispose function for finalization instead of the location, because a caller may
+    // keep only the function.
     const dispose = (): void => {
       if (dropped.unregister(dispose)) unpin()
     }

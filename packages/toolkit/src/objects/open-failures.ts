@@ -1,15 +1,19 @@
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 
-/** Fewer failures in a row may be the fault of their ids. */
+/**
+ * The number of consecutive failures that trips the breaker. Fewer may be caused by the particular
+ * ids, and not by this process.
+ */
 const FAILURES_TO_TRIP = 3
 const LONGEST_BACKOFF = 8
 const REMEMBERED_KEYS = 1_000
 const REMEMBERED_MS = 60_000
 
 /**
- * A circuit breaker for `open`. A process at which it fails stays the emptiest, so callers would
- * bring it every new object. It declines them instead, except for a few that show when it has healed.
+ * A circuit breaker for `open`. A process in which `open` keeps failing has the fewest objects, so
+ * callers would send it every new object. It declines them instead, except for a few that show when
+ * it has recovered.
  */
 export class OpenFailures {
   private readonly node: ClusterNode
@@ -21,7 +25,7 @@ export class OpenFailures {
     this.node = node
   }
 
-  /** How often in a row `open` has failed for objects of this name. */
+  /** How many times in a row `open` has failed for objects of this type. */
   countOf(name: string): number {
     return this.streaks.get(name)?.failures ?? 0
   }
@@ -40,12 +44,13 @@ export class OpenFailures {
     this.keys.delete(key)
   }
 
-  /** Whether another process had better open this object. */
+  /** Whether to decline opening this object, so that another process opens it instead. */
   declines(name: string, key: string): boolean {
     if (this.keys.has(key)) return true
     const streak = this.streaks.get(name)
     if (streak === undefined || streak.failures < FAILURES_TO_TRIP) return false
-    // Counting objects instead of time keeps this below a fair share at any rate of new objects.
+    // Try one of every few objects. Counting objects instead of time keeps the tries below this
+    // process's fair share, at any rate of new objects.
     const interval = this.node.view.joined.length * Math.min(streak.failures, LONGEST_BACKOFF)
     return ++streak.declined % interval !== 0
   }

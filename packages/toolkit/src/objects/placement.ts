@@ -5,35 +5,53 @@ import type { ClusterNode } from '../node/node.ts'
 import type { Directory, Entry } from './directory.ts'
 import { OPEN, type OpenRequest, type OpenResult, WANTED } from './protocol.ts'
 
-/** One object, as a caller names it. */
+/** Identifies one object by its type's name and its id. */
 export interface ObjectId {
   readonly name: string
   readonly id: string
   readonly key: string
-  /** `DEFINES` and the name. */
+  /**
+   * The handler name that the processes which define this type announce: `DEFINES` followed by
+   * `name`.
+   */
   readonly defines: string
 }
 
-/** What the attempts to open one object have shown so far. */
+/** The results of the attempts to open one object so far. */
 export class Attempts {
-  /** Why it is not open yet. Undefined: no process defines it. */
+  /** Why the object is not open yet. Undefined if no process defines its type. */
   problem: string | undefined
-  /** The processes that could not open it, and whether they were full. The others go first. */
+  /**
+   * The processes that could not open the object, each with whether it was full. Other processes
+   * are tried first.
+   */
   readonly refusals = new Map<string, boolean>()
-  /** The processes at which `open` has failed of late, and how often. They come last. */
+  /**
+   * The processes in which `open` has failed recently, each with its number of failures. They are
+   * tried last.
+   */
   readonly declines = new Map<string, number>()
-  /** The leaving process that knows that calls wait for the object. */
+  /** The leaving process that has been told that calls are waiting for the object. */
   notified: string | undefined
 }
 
-/** A slow `open` is waited for in several requests, so that a process that freezes is noticed. */
+/**
+ * The timeout of one request to open an object. A slow `open` is awaited with repeated requests, so
+ * that a frozen process is noticed.
+ */
 const OPEN_MS = 2_000
 
-/** Decides where calls of an object go, and where it opens if it is nowhere. */
+/**
+ * Decides which instance gets an object's calls, and in which process the object opens if it is not
+ * open anywhere.
+ */
 export class Placement {
   private readonly node: ClusterNode
   private readonly directory: Directory
-  /** The objects that we have asked each process to open. A burst would all go to one otherwise. */
+  /**
+   * How many objects we are currently asking each process to open. Without this, a burst of new
+   * objects would all go to the same process.
+   */
   private readonly asked = new Map<string, number>()
 
   constructor(node: ClusterNode, directory: Directory) {
@@ -41,7 +59,7 @@ export class Placement {
     this.directory = directory
   }
 
-  /** The instance that takes calls, if there is one. */
+  /** Returns the object's instance that accepts calls, if there is one. */
   find(object: ObjectId): Entry | undefined {
     for (const entry of this.directory.entriesOf(object.key)) {
       if (this.isUsable(object, entry)) return entry
@@ -49,19 +67,24 @@ export class Placement {
     return undefined
   }
 
-  /** The instance that takes only nested calls, because it is closing. */
+  /**
+   * Returns the object's instance that is closing and accepts only nested calls, if there is one.
+   */
   findFinishing({ key }: ObjectId): Entry | undefined {
     return this.directory
       .entriesOf(key)
       .find(({ stage, isOver, member }) => stage === 'finishing' && !isOver && this.isHeard(member))
   }
 
-  /** Whether this process is leaving, and no other can open the object. */
+  /** Whether this process is leaving, and no other process can open the object. */
   isLast(object: ObjectId): boolean {
     return this.node.phase === 'leaving' && this.hostsOf(object).length === 0
   }
 
-  /** A call to a silent process would end with `mayHaveRun`, so it had better wait here. */
+  /**
+   * Whether calls may be sent to an instance. A call to an unreachable process would fail with
+   * `mayHaveRun`, so it is better to keep it waiting here.
+   */
   isUsable({ defines }: ObjectId, { member, stage, isOver }: Entry): boolean {
     const { node } = this
     if (isOver || stage !== 'open') return false
@@ -70,8 +93,9 @@ export class Placement {
   }
 
   /**
-   * Makes one attempt to have the object opened, and says whether to go on without a pause.
-   * @throws HearsayError ERR_HANDLER, ERR_OVERLOAD: the waiting calls fail
+   * Makes one attempt to get the object opened. Resolves with true if the next attempt should
+   * follow without a pause.
+   * @throws HearsayError ERR_HANDLER, ERR_OVERLOAD, with which the waiting calls fail
    */
   async open(object: ObjectId, attempts: Attempts): Promise<boolean> {
     const hosts = this.isLast(object) ? [this.node.self.name] : this.hostsOf(object)
@@ -96,7 +120,10 @@ export class Placement {
     )
   }
 
-  /** It closes that object first. If the request fails, the object merely waits for its turn. */
+  /**
+   * Asks a leaving process to close this object before its others. If the request fails, the object
+   * just waits for its turn.
+   */
   private notifyIfLeaving(member: string, object: ObjectId, attempts: Attempts): void {
     if (attempts.notified === member || this.hostsOf(object).includes(member)) return
     attempts.notified = member
@@ -121,7 +148,10 @@ export class Placement {
     return hosts.filter((member) => !refusals.has(member))
   }
 
-  /** Among equals the key decides, so that simultaneous callers ask the same process. */
+  /**
+   * Chooses the process with the fewest failures and then the fewest objects. Ties are broken by
+   * the key, so that simultaneous callers ask the same process.
+   */
   private choose({ key }: ObjectId, able: string[], { declines }: Attempts): string | undefined {
     const soundest = leastBy(able, (member) => declines.get(member) ?? -1)
     const loadOf = (member: string): number =>
@@ -148,7 +178,8 @@ export class Placement {
         throw new HearsayError('ERR_HANDLER', text, cause, false)
       }
       const isListed = this.directory.entriesOf(key).some((entry) => entry.member === member)
-      // Between two requests, a failure of `open` would go unnoticed.
+      // `open` is still running. Ask again at once, because a failure between two requests would go
+      // unnoticed.
       if (code === 'ERR_TIMEOUT' && isListed) return true
       result = { outcome: 'unable', problem: `${member} does not answer.` }
     }

@@ -1,21 +1,25 @@
 /**
- * An object lives at the process that holds its lease. That process lists it in its member state,
- * with the name of a handler that belongs to this one instance.
+ * The protocol for live objects. An object lives in the process that holds its lease. That process
+ * lists the object in its member state, with the name of a request handler that belongs to this one
+ * instance. Callers find the handler there, and send their calls to it. A "nested" call is one that
+ * an object makes.
  *
- * What must hold, and what would break it:
- * - No twin. Only the lease permits `open`, and it is released after `close`. The directory is a hint:
- *   a stale entry or a timeout costs a refused attempt.
- * - No answer from a former holder. The lease is checked against the clock before and after a method,
- *   because a process that was frozen runs its work before its timers.
- * - At most once. A call is sent again only if it was refused or never left.
- * - Order. An instance that has refused a call refuses all later ones, and the caller sends them
- *   again in their first order.
- * - No deadlock in closing. A running call of a concurrent object may wait, through other objects, for
- *   a call of this one. So an instance that closes lists a second handler when that seems to be so,
- *   and callers bring it the calls that objects have made. Only those overtake others.
- *   During `close`, the state may be saved already, so it takes only the calls that `close` has led to.
- * - No error in a deploy. A call that meets a closing connection may have run, so a process leaves
- *   only after its callers have confirmed that none is on its way.
+ * The guarantees, and how they are kept:
+ * - There is never a second instance. Only the lease permits `open`, and it is released after
+ *   `close`. The directory is only a hint: a stale entry or a timeout just causes a refused
+ *   attempt.
+ * - A former lease holder never answers. The lease is checked against the clock before and after
+ *   each method, because a process that was frozen runs its pending work before its timers.
+ * - A call runs at most once. It is only sent again if it was refused, or never left the caller.
+ * - Calls stay in order. An instance that has refused a call refuses all later calls, and the
+ *   caller resends them in their original order.
+ * - Closing cannot deadlock. A running call of a concurrent object may be waiting, through other
+ *   objects, for another call to the same object. When that seems to be the case, a closing
+ *   instance lists a second handler, to which callers send nested calls. Only those calls overtake
+ *   others. While `close` runs, the state may already be saved, so the instance only accepts calls
+ *   that result from that `close`.
+ * - A deploy causes no errors. A call that meets a closing connection may or may not have run, so a
+ *   process only leaves after its callers have confirmed that no call is in flight.
  */
 
 import { Buffer } from 'node:buffer'
@@ -26,33 +30,46 @@ import { RESERVED } from '../common/checks.ts'
 import type { ErrorCode } from '../common/errors.ts'
 import { fields, flag, optional, text } from '../common/shapes.ts'
 
-// The names of the requests, and the prefixes in the member state. They are part of the wire.
+// The names of the requests and the prefixes of the member state entries. They are part of the wire
+// format.
 export const OPEN = 'hearsay:object-open'
 export const LEAVING = 'hearsay:object-leaving'
-/** Says that a call waits for an object that is closing. Releases up to 0.7 have no handler for it. */
+/**
+ * The request that tells a process that a call is waiting for one of its closing objects. Releases
+ * up to 0.7 have no handler for it.
+ */
 export const WANTED = 'hearsay:object-wanted'
-/** With a name, it stands among the handlers of each process that defines such objects. */
+/**
+ * Each process that defines an object type announces a handler with this prefix, followed by the
+ * type's name.
+ */
 export const DEFINES = 'hearsay:objects:'
-/** With a key, it is the entry of an object. The value is its handler, or `OPENING`. */
+/**
+ * The prefix of an object's member state entry, followed by its key. The value is the name of its
+ * handler, or `OPENING`.
+ */
 export const OBJECT = 'object:'
 export const OPENING = ''
-/** Ends the name of the handler that takes nested calls while an instance closes. */
+/** The suffix of the handler that accepts nested calls while an instance closes. */
 export const FINISHING = ':finishing'
 
 export const objectLimits = {
   objects: 10_000,
-  /** The calls of one process to one object. They must leave room on the link for other requests. */
+  /**
+   * The maximum number of pending calls from one process to one object. They must leave room on the
+   * link for other requests.
+   */
   calls: 10_000,
-  /** The objects that one process is waiting to find or have opened. */
+  /** The maximum number of objects that one process can be locating or waiting to have opened. */
   searches: 10_000,
-  /** The calls that wait for their turn at one object. */
+  /** The maximum number of calls that wait for their turn at one object. */
   queued: 10_000,
 } as const
 
 export interface OpenRequest {
   readonly name: string
   readonly id: string
-  /** Another process could open it instead. */
+  /** True if the receiver may decline, because another process could open the object instead. */
   readonly mayDecline?: boolean
 }
 
@@ -62,17 +79,20 @@ export const isOpenRequest = fields<OpenRequest>({
   mayDecline: optional(flag),
 })
 
-/** If `open` throws, the request fails instead. */
+/** The reply to a request to open an object. If `open` throws, the request fails instead. */
 export type OpenResult =
   | { readonly outcome: 'open' | 'taken' | 'full' }
-  /** This process cannot open it now, but another one may. */
+  /** This process cannot open the object now, but another process may be able to. */
   | { readonly outcome: 'unable'; readonly problem: string }
-  /** `open` has failed here of late, for this object or for `failures` others in a row. */
+  /**
+   * `open` has recently failed in this process, for this object or for `failures` other objects in
+   * a row.
+   */
   | { readonly outcome: 'declined'; readonly failures: number }
 
 /**
- * A method, its arguments, and the positions of those that are undefined, which JSON lacks. An empty
- * call only confirms that the instance is open.
+ * A call to an object: the method, its arguments, and the positions of undefined arguments, which
+ * JSON cannot represent. An empty call only confirms that the instance is open.
  */
 export type CallRequest = readonly [
   method?: string,
@@ -81,17 +101,23 @@ export type CallRequest = readonly [
   origin?: Origin,
 ]
 
-/** The object whose `close` has led to a call, and the handler that takes calls back until that ends. */
+/**
+ * Identifies the object whose `close` has caused a call, and the handler that accepts calls back to
+ * that object until its `close` ends.
+ */
 export type Origin = readonly [key: string, member: string, handler: string]
 
-/** An error of a call that comes from hearsay, and not from the method. */
+/** A call's error that comes from hearsay, and not from the object's method. */
 export interface CallFailure {
   readonly code: ErrorCode
   readonly reason: string
   readonly mayHaveRun: boolean
 }
 
-/** The same as from a process where the instance is gone: nothing ran, and the caller looks again. */
+/**
+ * The reply that refuses a call. It is the same as from a process that no longer has the instance:
+ * nothing ran, and the caller looks for the object again.
+ */
 export const REFUSED: OutgoingResponse = { outcome: 'no-handler', form: 0, data: new Uint8Array(0) }
 
 export function failure(code: ErrorCode, reason: string, mayHaveRun: boolean): OutgoingResponse {

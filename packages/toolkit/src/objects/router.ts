@@ -21,14 +21,20 @@ import { explainWaits } from './waits.ts'
 
 interface Call {
   readonly number: number
-  /** Undefined: it only locates the object, and resolves with its entry. */
+  /**
+   * The method to call. If undefined, the call only locates the object, and resolves with its
+   * directory entry.
+   */
   readonly method: string | undefined
   readonly form: number
   readonly data: Uint8Array | string
   readonly headers: string | undefined
   readonly startedAt: number
   readonly deadline: number
-  /** It was made by an `open`, call or `close` of an object, or may have been. */
+  /**
+   * True if the call was made, or may have been made, from inside an object's `open`, method or
+   * `close`.
+   */
   readonly isNested: boolean
   readonly task: Task | undefined
   readonly wait: Wait
@@ -36,13 +42,16 @@ interface Call {
   reject(error: unknown): void
 }
 
-/** The calls of this process to one object. It is kept while its instance is listed. */
+/**
+ * The state of this process's calls to one object. It is kept for as long as the object's instance
+ * is listed.
+ */
 class Route {
   readonly object: ObjectId
-  /** Where the latest call went. */
+  /** The instance to which the latest call was sent. */
   entry: Entry | undefined
   inFlight = 0
-  /** Set while calls wait for an instance. Later ones must not overtake them. */
+  /** Set while calls are waiting for an instance. Later calls must not overtake them. */
   search: Search | undefined
 
   constructor(object: ObjectId) {
@@ -61,19 +70,25 @@ interface Parts {
   readonly placement: Placement
   readonly counts: ObjectCounts
   readonly tasks: Tasks
-  /** Whether this process can still open such objects itself, although it is leaving. */
+  /** Whether this process can still open objects of a type itself, although it is leaving. */
   readonly canReopen: (name: string) => boolean
 }
 
-/** Callers poll, because the lease of a process that has crashed expires without a message. */
+/**
+ * The pause between attempts to open an object. Callers have to poll, because a crashed process's
+ * lease expires without any message.
+ */
 const pauseMs = backoff(5, 1_000)
-/** How long later calls wait for the former instance to refuse earlier ones. */
+/**
+ * How long later calls wait for the former instance to refuse earlier calls, so that the calls stay
+ * in order.
+ */
 const ORDER_MS = 1_000
 const LEAVING_POLL_MS = 5
-/** What the first call to an object that is not open takes in addition. */
+/** The extra memory that the first call to an object uses if the object is not open. */
 const SEARCH_BYTES = 4_096
 
-/** Takes the calls of this process to wherever their objects live. */
+/** Sends this process's calls to the processes in which their objects live. */
 export class ObjectRouter implements Feature {
   private readonly node: ClusterNode
   private readonly placement: Placement
@@ -104,7 +119,10 @@ export class ObjectRouter implements Feature {
     node.requests.handle(LEAVING, anything, (_, asking) => this.untilDoneWith(asking))
   }
 
-  /** The arguments are encoded at once, so that the caller may change them afterwards. */
+  /**
+   * Calls an object. The arguments are encoded immediately, so the caller may modify them
+   * afterwards.
+   */
   call(
     object: ObjectId,
     request: CallRequest,
@@ -202,7 +220,11 @@ export class ObjectRouter implements Feature {
     return isNested && method !== undefined ? this.placement.findFinishing(object) : undefined
   }
 
-  /** The last process opens objects again only for work that has begun, so that it comes to an end. */
+  /**
+   * Whether a call must be rejected because this is the last process and it is leaving. It only
+   * reopens objects for nested calls of work that has already begun, so that the shutdown can
+   * finish.
+   */
   private isShutOut(object: ObjectId, isNested: boolean): boolean {
     if (!this.placement.isLast(object)) return false
     return !isNested || !this.canReopen(object.name)
@@ -251,7 +273,8 @@ export class ObjectRouter implements Feature {
     search.waiting.add(call)
     call.wait.limit(Math.max(0, call.deadline - clock.now()), timeOut)
     if (this.hasStopped) this.rejectWaiting(route, closed())
-    // The search serves all waiting calls, so it runs in the context of none.
+    // The search serves all waiting calls, so it must not run in the async context of any one of
+    // them.
     if (isNew) detached(() => void this.search(route, search))
   }
 
@@ -260,7 +283,8 @@ export class ObjectRouter implements Feature {
     const { object } = route
     const { waiting, attempts, changed } = search
     this.searches++
-    // An entry that looks usable may have just failed a call, and is not tried again within this turn.
+    // An entry that looks usable may have just failed a call. Pause, so that it is not retried in
+    // the same turn of the event loop.
     if (route.entry !== undefined) await changed.wait(pauseMs(0))
     let entry: Entry | undefined
     for (let polls = 0; waiting.size > 0; ) {
@@ -286,7 +310,10 @@ export class ObjectRouter implements Feature {
     for (const call of inOrder(search)) this.resume(route, search, entry, call)
   }
 
-  /** Deals with the calls that are not to wait for the next instance. */
+  /**
+   * Handles the waiting calls that must not wait for the next instance: nested calls go to the
+   * closing instance, and calls that can never run are rejected.
+   */
   private sortOut(route: Route, search: Search): void {
     const { object } = route
     if (this.placement.findFinishing(object) === undefined && !this.placement.isLast(object)) return
@@ -328,7 +355,10 @@ export class ObjectRouter implements Feature {
     if (isUnused && this.routes.get(key) === route) this.routes.delete(key)
   }
 
-  /** Resolves when this process has no call on its way to one that leaves, and will send no more. */
+  /**
+   * Resolves when this process has no call in flight to the leaving process that asks, and will
+   * send it no more.
+   */
   private async untilDoneWith(asking: Asking): Promise<void> {
     const { view, clock } = this.node
     const isDone = (): boolean =>
@@ -340,7 +370,10 @@ export class ObjectRouter implements Feature {
   }
 }
 
-/** No directory lists the handler of an object whose `close` runs, so its entry serves one call. */
+/**
+ * Returns the entry for a call back to the object whose `close` has caused it. No directory lists
+ * that handler, so the entry is valid for this one call.
+ */
 function wayBack({ key }: ObjectId, origin: Origin | undefined): Entry | undefined {
   if (origin?.[0] !== key) return undefined
   const entry = new Entry(origin[1], origin[2])

@@ -1,13 +1,20 @@
 export interface ObjectStats {
-  /** The objects that live in this process, including those that are opening or closing. */
+  /**
+   * The number of objects that live in this process, including those that are opening or closing.
+   */
   readonly open: number
   readonly opened: number
-  /** How many ended without `close`, because their lease was lost or they were given up. */
+  /**
+   * The number of objects that ended without `close`, because they lost their lease or were
+   * abandoned.
+   */
   readonly lost: number
-  /** The calls that this process has made, and those of them that have no answer yet. */
+  /**
+   * The number of calls that this process has made. `waiting` counts those that have no answer yet.
+   */
   readonly calls: number
   readonly waiting: number
-  /** The calls that its objects have run. */
+  /** The number of calls that this process's objects have run. */
   readonly handled: number
 }
 
@@ -24,7 +31,10 @@ export interface ListedObject {
   readonly type: string
   readonly id: string
   readonly queued: number
-  /** The age of its oldest running call, `open` or `close`. 0 if it is idle. */
+  /**
+   * How long the object's oldest running call, `open` or `close` has been running, or 0 if the
+   * object is idle.
+   */
   readonly runningMs: number
   readonly isStuck: boolean
 }

@@ -5,14 +5,17 @@ import type { ObjectId } from './placement.ts'
 import type { Origin } from './protocol.ts'
 
 const storage = new AsyncLocalStorage<Task>()
-/** Up to its first `await`, a task is known without the storage. */
+/**
+ * The task that is running synchronously. Up to a task's first `await`, this identifies it without
+ * `AsyncLocalStorage`.
+ */
 let onStack: Task | undefined
 
 interface Call {
   readonly startedAt: number
 }
 
-/** One `open`, call or `close` of an object. */
+/** One execution of an object's `open`, one of its methods, or its `close`. */
 export class Task {
   readonly name: string
   readonly startedAt: number
@@ -20,11 +23,14 @@ export class Task {
   readonly origin: Origin | undefined
   isRunning = true
   isStuck = false
-  /** It has outlasted half of `timeoutMs`. */
+  /** True if the task has run for more than half of `timeoutMs`. */
   isSlow = false
-  /** Is called when one of its calls ends while it runs. */
+  /** Called when a call that this task made to an object ends while the task is still running. */
   onAnswer: (() => void) | undefined
-  /** Its known calls of objects that have no answer yet, oldest first, and when they last changed. */
+  /**
+   * The task's known calls to objects that have no answer yet, oldest first. `changedAt` is when
+   * this map last changed.
+   */
   private unanswered: Map<Call, ObjectId> | undefined
   private changedAt = 0
 
@@ -51,7 +57,10 @@ export class Task {
     if (this.isRunning) this.onAnswer?.()
   }
 
-  /** The object of its oldest unanswered call, unless that is too recent to have made the task slow. */
+  /**
+   * Returns the target of the task's oldest unanswered call, unless that call is too recent to
+   * explain why the task is slow.
+   */
   calledObject(now: number): ObjectId | undefined {
     const [call, object] = this.unanswered?.entries().next().value ?? []
     return call !== undefined && call.startedAt <= (this.startedAt + now) / 2 ? object : undefined
@@ -72,14 +81,18 @@ function runOnStack<Result>(task: Task, work: () => Result): Result {
   }
 }
 
-/** Tells the calls that objects make, which are nested, from those of the rest of the program. */
+/**
+ * Distinguishes nested calls, which objects make, from the calls that the rest of the program
+ * makes.
+ */
 export class Tasks {
   /**
-   * Before Node 24, an `AsyncLocalStorage` slows every promise of the process. So it is used only
-   * where closing depends on it: with concurrent objects, and while the process leaves.
+   * Whether tasks are tracked with `AsyncLocalStorage`. Before Node 24, that slows down every
+   * promise in the process. So it is only used when closing depends on it: with concurrent objects,
+   * and while the process leaves.
    */
   isTracking = false
-  /** Until then, any code may belong to a task that is not tracked. */
+  /** Until this time, any call is assumed to be nested while an untracked task is running. */
   guessUntil = Number.POSITIVE_INFINITY
   private readonly clock: Clock
   private untracked = 0
@@ -88,13 +101,13 @@ export class Tasks {
     this.clock = clock
   }
 
-  /** The task whose code runs now, if that is known. */
+  /** The task whose code is running now, if that is known. */
   get current(): Task | undefined {
     const task = storage.getStore() ?? onStack
     return task?.isRunning === true ? task : undefined
   }
 
-  /** Whether the code that runs now belongs to a task, or might. */
+  /** Whether the code that is running now belongs to a task, or might belong to one. */
   get isNested(): boolean {
     return this.current !== undefined || (this.untracked > 0 && this.clock.now() < this.guessUntil)
   }

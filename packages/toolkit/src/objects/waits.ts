@@ -1,22 +1,32 @@
-// An object that awaits another runs no further call, so objects that await each other only end by a
-// timeout. A process lists such waits in its member state, and a caller that times out names them.
+// Helps to diagnose deadlocks between objects. An object that awaits a call to another object runs
+// no further calls, so a cycle of such waits only ends with a timeout. Each process lists the waits
+// of its slow objects in its member state, and a caller that times out names them in its error.
 
 import { labelOf } from '../common/ids.ts'
 import { fields, flag, text } from '../common/shapes.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { ObjectId } from './placement.ts'
 
-/** With the key of an object, it is the entry of a `Wait`. It is part of the wire. */
+/**
+ * The prefix of the member state entry that holds a `Wait`, followed by the object's key. It is
+ * part of the wire format.
+ */
 export const WAITS = 'object-waits:'
 const LONGEST_CHAIN = 5
 
-/** A slow task, and the object that has not answered its call. Whether it awaits that call is unknown. */
+/**
+ * A slow task, and the object that has not answered the task's call. We cannot tell whether the
+ * task actually awaits that call.
+ */
 export interface Wait {
-  /** Names the method and its object. */
+  /** Describes the slow task by its method and object. */
   readonly task: string
   readonly key: string
   readonly label: string
-  /** Release 0.7 also lists calls that any other code may have made. */
+  /**
+   * True if this task certainly made the call. Release 0.7 also lists calls that other code may
+   * have made.
+   */
   readonly isCertain: boolean
 }
 
@@ -26,7 +36,10 @@ export function waitFor({ key, name, id }: ObjectId, task: string): Wait {
   return { task, key, label: labelOf(name, id), isCertain: true }
 }
 
-/** The sentences that say what the object was waiting for, each after a space. There may be none. */
+/**
+ * Returns sentences that describe the chain of calls for which an object was waiting, each with a
+ * leading space. The result is empty if no wait is known.
+ */
 export function explainWaits({ membership, state }: ClusterNode, key: string): string {
   const seen = new Set<string>()
   let explanation = ''

@@ -22,11 +22,14 @@ interface Held {
 }
 
 const TRANSFERS_AT_ONCE = 32
-/** The time after the deadline in which the streams that it has cut short can move. */
+/** The extra time after the deadline for moving the streams that were aborted at the deadline. */
 const LAST_TRANSFERS_MS = 1_000
 const COPY_MS = 10_000
 
-/** Moves each stream to another process once it is finished. Producers get until the deadline. */
+/**
+ * Moves each stream of a leaving process to another process once the stream has finished. Producers
+ * may run until the deadline.
+ */
 export async function handOverStreams(
   node: ClusterNode,
   held: Held,
@@ -38,7 +41,7 @@ export async function handOverStreams(
   const remaining = (): StreamLog[] =>
     [...logs.values()].filter((log) => log.end !== undefined && !log.isHandedOver)
   const moveFinished = async (timeoutMs: number): Promise<void> => {
-    // Small streams go first, since large ones may use up the time.
+    // Move small streams first, because large streams may use up all the time.
     const queue = remaining()
       .sort((one, other) => one.bytes - other.bytes)
       .values()
@@ -66,7 +69,10 @@ export async function handOverStreams(
   }
 }
 
-/** A process of an older release has no handler, and a full one refuses. Then the next is asked. */
+/**
+ * Offers a stream to one successor after the other until one accepts. A process of an older release
+ * has no handler for the offer, and a full process refuses it.
+ */
 async function move(node: ClusterNode, log: StreamLog): Promise<void> {
   const { key, generation, chunks, end, memoryBytes } = log
   for (const member of takersOf(node)) {
@@ -82,7 +88,10 @@ async function move(node: ClusterNode, log: StreamLog): Promise<void> {
   }
 }
 
-/** Gives up when the sender does, or if the stream takes more memory than it has announced. */
+/**
+ * Pulls a whole stream from the process that offered it. Returns undefined if that process gives
+ * up, or if the stream needs more memory than the offer said.
+ */
 export async function pullAll(
   node: ClusterNode,
   { key, generation, memoryBytes }: Offer,

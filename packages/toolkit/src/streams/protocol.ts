@@ -1,14 +1,19 @@
 /**
- * A stream is a log in the memory of one process, and readers pull pages of it by request.
+ * The protocol for streams. A stream is a log of chunks in the memory of one process, its holder,
+ * and readers pull it page by page. Each start of a stream under the same id has a new
+ * "generation".
  *
- * What must hold, and what would break it:
- * - Exact chunks. A pull names a generation and an index, so repeating it is harmless, and chunks of
- *   a replaced stream cannot mix with those of the new one.
- * - An end that cannot get lost. It is part of the last page, and every other way out is an error.
- * - No hang. The holder answers each pull within `POLL_MS`, also with nothing, so silence means trouble.
- * - No false "unknown". The holder lists the stream in its member state, but that takes a moment to
- *   spread. So whoever finds no entry asks all processes.
- * - One stream per id. Generations are ordered, and a process that learns of a later one drops its own.
+ * The guarantees, and how they are kept:
+ * - Readers get exactly the stream's chunks. A pull names a generation and an index, so repeating
+ *   it is harmless, and chunks of a replaced stream cannot mix with those of the new stream.
+ * - The end of a stream cannot get lost. It is part of the last page, and any other way for a read
+ *   to end is an error.
+ * - A reader never hangs. The holder answers each pull within `POLL_MS`, with an empty page if
+ *   necessary, so a missing reply means a failure.
+ * - An existing stream is never reported as unknown. The holder lists the stream in its member
+ *   state, but that takes a moment to spread. So a process that finds no entry asks all processes.
+ * - There is one stream per id. Generations are ordered, and a process that learns of a later
+ *   generation drops its own.
  */
 
 import { Buffer } from 'node:buffer'
@@ -19,7 +24,8 @@ import { type ErrorCode, errorCodes, HearsayError } from '../common/errors.ts'
 import { amount, fields, integer, optional, text, where } from '../common/shapes.ts'
 import type { Thrown } from '../node/requests/responses.ts'
 
-// The names of the requests, and the prefix of the member state. They are part of the wire.
+// The names of the requests and the prefix of the member state entries. They are part of the wire
+// format.
 export const FIND = 'hearsay:stream-find'
 export const PULL = 'hearsay:stream-pull'
 export const CANCEL = 'hearsay:stream-cancel'
@@ -30,58 +36,73 @@ export const STREAM = 'stream:'
 
 export const POLL_MS = 2_000
 export const PAGE_BYTES = 256 * 1024
-/** A longer chunk is kept as bytes, which need no escaping, and gets a page to itself. */
+/**
+ * A chunk above this size is stored as bytes, which need no escaping, and is sent in a page of its
+ * own.
+ */
 export const LARGE_CHUNK_BYTES = 1024 * 1024
-/** The room that a response needs for the page around its only chunk. */
+/** The space that a reply needs for the page structure around a single chunk. */
 const ENVELOPE_BYTES = 1024
 
 export const streamLimits = {
   chunkBytes: linkLimits.requestBytes - ENVELOPE_BYTES,
   envelopeBytes: ENVELOPE_BYTES,
-  /** What a chunk costs besides its data. */
+  /** The memory that each chunk uses in addition to its data. */
   chunkOverheadBytes: 64,
-  /** Every heap allows a stream of this size. It moves in one request, in which escaping can double it. */
+  /**
+   * A stream of this size is allowed with any heap size. It is handed over in one request, in which
+   * escaping can double its size.
+   */
   smallStreamBytes: 8 * 1024 * 1024,
-  /** The memory that a larger stream may take, if that is at most half of the share. */
+  /**
+   * The maximum memory of a larger stream. It is also limited to half of the memory share for
+   * streams.
+   */
   streamBytes: 64 * 1024 * 1024,
   streams: 10_000,
   /**
-   * Calls and readers that wait for an answer. They must leave room on the links for other requests.
-   * One stream gets half of what the others leave.
+   * The maximum number of calls and readers that wait for a reply, so that the links have room for
+   * other requests. One stream may use half of the slots that other streams leave free.
    */
   waiting: 10_000,
 } as const
 
-/** JSON text, or the form and the bytes of a value that JSON cannot hold. */
+/**
+ * An encoded chunk: JSON text, or the encoding's tag and the bytes for a value that JSON cannot
+ * represent.
+ */
 export type Chunk = string | readonly [form: number, data: Uint8Array]
 
-/** How a stream ended: as the producer meant it to, or with an error for its readers. */
+/** How a stream ended: normally, or with an error that its readers receive. */
 export type End = 'done' | Failure
 
 export interface Failure {
   readonly code: ErrorCode
   readonly message: string
-  /** What the producer threw. */
+  /** The error that the producer threw. */
   readonly cause?: Thrown
 }
 
 export interface StreamId {
   readonly key: string
-  /** Sorts after that of every stream which this one replaces. */
+  /**
+   * Identifies one start of the stream. It sorts after the generation of every stream that this one
+   * replaces.
+   */
   readonly generation: string
 }
 
 export interface Pull extends StreamId {
   readonly from: number
-  /** The page ends with the chunk that reaches this size. Default `PAGE_BYTES`. */
+  /** The page ends with the chunk that brings it to this size. Default: `PAGE_BYTES`. */
   readonly maxBytes?: number
 }
 
 export interface Page {
   readonly chunks: readonly Chunk[]
-  /** Only the last page has it. */
+  /** How the stream ended. Only the last page has this field. */
   readonly end?: End | undefined
-  /** No further chunk exists yet. Releases up to 0.4 do not say so. */
+  /** True if no further chunk exists yet. Releases up to 0.4 omit this field. */
   readonly isCurrent?: boolean | undefined
 }
 
@@ -89,7 +110,10 @@ export interface Transfer extends StreamId, Page {
   readonly keepMs: number
 }
 
-/** Asks a successor to pull a stream that is too large for one request. Releases up to 0.6 cannot. */
+/**
+ * Asks a successor to pull a stream that is too large for one request. Releases up to 0.6 do not
+ * support this.
+ */
 export interface Offer extends StreamId {
   readonly keepMs: number
   readonly memoryBytes: number
@@ -100,7 +124,10 @@ const TIME_DIGITS = 9
 const GENERATION = /^[0-9a-z]{17}$/
 const CURSOR = /^([0-9a-z]{17})-([1-9]\d{0,8})$/
 
-/** The wall time orders generations that know nothing of each other, as after a split. */
+/**
+ * Creates a generation that sorts after `former`. It starts with the wall time, which orders
+ * generations that were created independently, as during a network split.
+ */
 export function generationAfter(former: string, wallMs: number, instanceId: string): string {
   const formerMs = Number.parseInt(former.slice(0, TIME_DIGITS), 36) || 0
   const time = Math.max(Math.floor(wallMs), formerMs + 1)
@@ -111,7 +138,7 @@ export function isGeneration(value: unknown): value is string {
   return typeof value === 'string' && GENERATION.test(value)
 }
 
-/** A position in a stream: the number of chunks that a reader has had. */
+/** A position in a stream: the number of chunks that a reader has received. */
 export interface Cursor {
   readonly generation: string
   readonly count: number
@@ -121,7 +148,11 @@ export function formatCursor(generation: string, count: number): string {
   return `${generation}-${count}`
 }
 
-/** A missing header is undefined, null or empty, by framework. @throws HearsayError ERR_CONFIG */
+/**
+ * Parses the `after` option. Undefined, null and the empty string all mean no cursor, because
+ * frameworks represent a missing header in different ways.
+ * @throws HearsayError ERR_CONFIG
+ */
 export function parseCursor(text: unknown): Cursor | undefined {
   if (text === undefined || text === null || text === '') return undefined
   const match = typeof text === 'string' ? CURSOR.exec(text) : null
@@ -132,7 +163,8 @@ export function parseCursor(text: unknown): Cursor | undefined {
 
 /** @throws HearsayError ERR_DATA */
 export function encodeChunk(value: unknown): Chunk {
-  // A refusal would end the whole stream, and its producer often only passes on what others computed.
+  // Encode leniently. Rejecting one value would end the whole stream, and a producer often only
+  // passes on values that other code has computed.
   const encoded = encodeValue(value, true)
   if (!('text' in encoded)) return [encoded.form, encoded.data]
   const { form, text } = encoded
@@ -148,7 +180,10 @@ export function sizeOf(chunk: Chunk): number {
   return typeof chunk === 'string' ? Buffer.byteLength(chunk) : chunk[1].length
 }
 
-/** What a chunk takes in memory. Text with one character beyond Latin-1 takes two bytes for each. */
+/**
+ * Estimates the memory that a chunk uses. Text with any character beyond Latin-1 needs two bytes
+ * per character.
+ */
 export function memoryOf(chunk: Chunk): number {
   const size = sizeOf(chunk)
   if (typeof chunk !== 'string') return size + BINARY_CHUNK_BYTES

@@ -3,10 +3,13 @@ import { PAGE_BYTES, POLL_MS, PULL, type Pull } from './protocol.ts'
 
 const PULL_MS = POLL_MS + 3_000
 export const SMALL_PAGE_BYTES = 16 * 1024
-/** The part of the memory for waiting calls that pages of the full size may take. */
+/** The fraction of the memory for waiting calls that full-size pages may use. */
 const LARGE_PAGES_SHARE = 1 / 8
 
-/** The requests for pages. Readers at the same position share one, so a hot stream costs little. */
+/**
+ * Sends the requests for pages of streams. Readers at the same position share one request, so a
+ * stream with many readers is cheap.
+ */
 export class Pulls {
   private readonly node: ClusterNode
   private readonly inFlight = new Map<string, Promise<unknown>>()
@@ -15,7 +18,10 @@ export class Pulls {
     this.node = node
   }
 
-  /** What a pull of this position would add to the memory. */
+  /**
+   * Returns the memory that this pull would add, which is 0 if the same page is already being
+   * requested.
+   */
   bytesOf(member: string, pull: Pull): number {
     if (this.inFlight.has(idOf(member, pull))) return 0
     const roomBytes = LARGE_PAGES_SHARE * this.node.memory.shares.calls.maxBytes

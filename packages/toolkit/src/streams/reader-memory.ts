@@ -4,33 +4,40 @@ import type { ClusterNode } from '../node/node.ts'
 import { type Chunk, memoryOf, type Page } from './protocol.ts'
 import { SMALL_PAGE_BYTES } from './pulls.ts'
 
-/** The part of the memory for waiting calls that unread chunks may take. */
+/** The fraction of the memory for waiting calls that unread chunks may use. */
 const UNREAD_SHARE = 1 / 4
 
-/** The chunks of a page after its first. Readers that have shared a pull share them too. */
+/**
+ * The chunks of a page except its first. Readers that shared the request for the page also share
+ * these chunks.
+ */
 interface Unread {
-  /** Empty once they have been evicted. */
+  /** The unread chunks, or an empty list once they have been evicted. */
   chunks: readonly Chunk[]
   readonly bytes: number
   readers: number
 }
 
-/** What one reader keeps in memory. */
+/** The memory that one reader currently holds. */
 export interface Held {
   unread?: Unread | undefined
-  /** For the chunk that the application has, since each reader decodes a copy of its own. */
+  /**
+   * The memory reserved for the chunk that the application is processing, since each reader decodes
+   * its own copy.
+   */
   copy?: Wait | undefined
 }
 
 /**
- * Counts what readers keep. Unread chunks can be pulled again, so those that have waited longest make
- * room for new ones, and slow readers cause no refusals.
+ * Accounts for the memory that stream readers hold. Unread chunks can be pulled again, so the
+ * oldest are evicted to make room for new ones, and slow readers do not cause other calls to be
+ * refused.
  */
 export class ReaderMemory {
   private readonly share: Share
   private readonly copies: WaitBudget
   private readonly byPage = new WeakMap<Page, Unread>()
-  /** The oldest comes first. */
+  /** The unread chunks of all pages, oldest first. */
   private readonly unread = new Set<Unread>()
   private unreadBytes = 0
 
@@ -39,7 +46,10 @@ export class ReaderMemory {
     this.copies = new WaitBudget(node)
   }
 
-  /** The reader takes the first chunk at once, so that it advances whatever is evicted. */
+  /**
+   * Stores a page's chunks except the first. The reader consumes the first chunk immediately, so it
+   * makes progress even if the rest is evicted.
+   */
   keepUnread(held: Held, page: Page): void {
     if (page.chunks.length <= 1) return
     const known = this.byPage.get(page)
@@ -52,12 +62,16 @@ export class ReaderMemory {
     held.unread = undefined
   }
 
-  /** Replaces the reader's former copy. False if there is no room. */
+  /**
+   * Reserves memory for the reader's decoded copy of a chunk, replacing its previous reservation.
+   * Returns false if there is no room.
+   */
   reserveCopy(held: Held, key: string, bytes: number): boolean {
     const { share, copies } = this
     held.copy?.end()
     if (bytes <= SMALL_PAGE_BYTES) return true
-    // A chunk leaves half of the room to other calls. One reader at a time can have any chunk.
+    // A chunk may use half of the free memory, leaving the rest to other calls. If no other reader
+    // holds a copy, a chunk of any size is allowed.
     const mostBytes = Math.floor(share.room / 2)
     if (bytes > mostBytes && copies.size > 0) return share.refuse()
     held.copy = copies.begin(key, Math.min(bytes, mostBytes))

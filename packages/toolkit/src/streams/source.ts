@@ -2,8 +2,9 @@ import { detached } from '@hearsay/memberlist/internal'
 import type { Slices } from '../node/load/slices.ts'
 
 /**
- * Reads what a producer has returned, in slices, and closes it when the signal aborts. A loop alone
- * would close it only after its next chunk, which a silent source never sends.
+ * Iterates over the source that a producer has returned, within the time slices for application
+ * code, and closes the source when the signal aborts. A plain loop would only close it after its
+ * next chunk, which a silent source never sends.
  * @throws TypeError
  */
 export function chunksOf(
@@ -19,7 +20,8 @@ export function chunksOf(
       .then(() => END)
     return closing
   }
-  // The stream has ended already, so nobody is left to learn of an error.
+  // Ignore errors from closing, because the stream has already ended and no reader could receive
+  // them.
   const abort = (): void => void detached(close).catch(() => undefined)
   if (signal.aborted) abort()
   else signal.addEventListener('abort', abort)
@@ -35,9 +37,12 @@ interface NodeStream {
 
 const END: IteratorResult<unknown> = { done: true, value: undefined }
 
-/** The iterators of web and Node streams hold a `return` back until the pending `next` has settled. */
+/**
+ * Returns an iterator whose `return` takes effect at once. The built-in iterators of web and Node
+ * streams delay `return` until the pending `next` has settled.
+ */
 function iteratorOf(source: unknown): AsyncIterator<unknown> {
-  // A string is iterable too, but would be sent letter by letter.
+  // Accept only objects. A string is iterable too, but would be sent one character at a time.
   const given = (typeof source === 'object' && source !== null ? source : {}) as Partial<
     ReadableStream & NodeStream & Iterable<unknown>
   >

@@ -28,12 +28,15 @@ import { REPLACED } from './stream-store.ts'
 
 /** One chunk of a stream. */
 export interface StreamChunk<Data> {
-  /** Pass it as `after` to go on behind this chunk. It is fit for `Last-Event-ID`. */
+  /**
+   * The chunk's id. Pass it as `after` to continue after this chunk. It can be used as
+   * `Last-Event-ID`.
+   */
   readonly id: string
   readonly data: Data
 }
 
-/** A stream that somebody wants. */
+/** The stream that a call asks for. */
 export interface Wanted {
   readonly key: string
   readonly label: string
@@ -46,35 +49,46 @@ export interface Holder {
   readonly generation: string
 }
 
-/** A process that says it has a stream, and how many chunks that has. */
+/**
+ * A process that has confirmed that it has a stream, with the stream's current number of chunks.
+ */
 export type Found = Holder & Cursor
 
-/** A page without the chunks that can be evicted. A reader that kept the page itself would prevent that. */
+/**
+ * A page without its evictable chunks. A reader that kept a reference to the whole page would keep
+ * them in memory.
+ */
 interface Pulled extends Omit<Page, 'chunks'> {
   first: Chunk | undefined
   readonly count: number
 }
 
-/** How long a call waits for a process of which nothing says that it has the stream. */
+/** How long a call waits for the reply of a process that is not known to have the stream. */
 export const PATIENCE_MS = 500
 const FIND_MS = 10_000
 const RETRY_MS = 100
-/** The pause after a pull was refused, as it is after a stall or under load. */
+/** The pause before retrying a pull that was refused, which happens after a stall or under load. */
 const REFUSED_MS = 500
 const MOST_FAILED_PULLS = 3
-/** A reader that takes no chunk for this long may have been dropped without being closed. */
+/** A reader that consumes no chunk for this long may have been abandoned without being closed. */
 const IDLE_READER_MS = 5_000
-/** The time in which the last chunk gets through the application's transforms to its response. */
+/**
+ * How long to allow for the last chunk to pass through the application's transforms and into its
+ * response.
+ */
 const LAST_CHUNK_MS = 250
 
-/** Finds streams at whichever process has them, and reads them. */
+/** Finds streams in whichever process holds them, and reads them. */
 export class StreamClient {
-  /** The calls and readers that wait for an answer. */
+  /** The calls and readers that are waiting for a reply. */
   readonly waits: WaitBudget
   private readonly node: ClusterNode
   private readonly pulls: Pulls
   private readonly memory: ReaderMemory
-  /** A reader that is dropped without being closed never gets to its `finally`. */
+  /**
+   * Frees the memory of a reader that is garbage-collected without being closed, and so never
+   * reaches its `finally` block.
+   */
   private readonly dropped = new FinalizationRegistry<Held>((held) => this.memory.release(held))
   private readers = 0
   private readAt = Number.NEGATIVE_INFINITY
@@ -86,13 +100,19 @@ export class StreamClient {
     this.memory = new ReaderMemory(node)
   }
 
-  /** Whether the application is reading a stream, so that a shutdown lets its responses end. */
+  /**
+   * Whether the application is reading a stream. If so, a shutdown gives its responses time to
+   * finish.
+   */
   get isReading(): boolean {
     const patienceMs = this.readers > 0 ? IDLE_READER_MS : LAST_CHUNK_MS
     return this.waits.size > 0 || this.node.clock.now() < this.readAt + patienceMs
   }
 
-  /** Runs work that the application waits for. @throws HearsayError ERR_OVERLOAD */
+  /**
+   * Runs a call's work if the limits on waiting calls allow it.
+   * @throws HearsayError ERR_OVERLOAD
+   */
   async admit<Result>(
     { key, label }: Wanted,
     work: (wait: Wait) => Promise<Result>,
@@ -110,7 +130,7 @@ export class StreamClient {
     }
   }
 
-  /** The processes that list the stream, with the latest generation first. */
+  /** Returns the processes that list the stream in their member state, latest generation first. */
   holders(key: string): Holder[] {
     const { membership, state } = this.node
     const holders: Holder[] = []
@@ -121,7 +141,10 @@ export class StreamClient {
     return this.sorted(holders)
   }
 
-  /** Asks all processes that answer soon, since a new entry may not have arrived here yet. */
+  /**
+   * Asks all responsive processes whether they have the stream, because a new member state entry
+   * may not have arrived here yet.
+   */
   async survey(key: string): Promise<Found[]> {
     const { node } = this
     const peers = node.membership.peers.filter(
@@ -136,7 +159,8 @@ export class StreamClient {
   }
 
   /**
-   * Gives undefined only if there is no sign of the stream.
+   * Finds the process that has a stream. Resolves with undefined only if there is no sign of the
+   * stream anywhere.
    * @throws HearsayError ERR_TIMEOUT, ERR_MEMBER_GONE, ERR_ABORTED, ERR_CLOSED
    */
   async find(wanted: Wanted): Promise<Found | undefined> {
@@ -181,7 +205,10 @@ export class StreamClient {
     }
   }
 
-  /** Yields the chunks from an index on. It follows a stream that moves. */
+  /**
+   * Yields a stream's chunks, starting at index `from`. If the stream moves to another process,
+   * reading continues there.
+   */
   async *read(wanted: Wanted, first: Found, from: number): AsyncGenerator<StreamChunk<unknown>> {
     const { key, label, signal } = wanted
     const { generation } = first
@@ -210,11 +237,13 @@ export class StreamClient {
             takenBytes += bytes
             this.readAt = this.node.clock.now()
             yield { id: formatCursor(generation, ++from), data: decodeChunk(chunk) }
-            // A loop may keep its last chunk until it gets the next, which matters for a large one.
+            // Keep the reservation for a large chunk, because the application's loop may hold its
+            // last chunk until it gets the next.
             if (bytes <= LARGE_CHUNK_BYTES) held.copy?.end()
             chunk = held.unread?.chunks[taken]
           }
-          // The generator would keep it while it waits for the next page.
+          // Drop the reference, or the generator would keep this chunk in memory while it waits for
+          // the next page.
           page.first = undefined
           memory.releaseUnread(held)
           const isWhole = taken === page.count
@@ -290,7 +319,10 @@ export class StreamClient {
       : undefined
   }
 
-  /** After a handover two processes have the same generation, and the one that stays comes first. */
+  /**
+   * Sorts holders by generation, latest first. After a handover two processes have the same
+   * generation, and the one that is not leaving comes first.
+   */
   private sorted<Each extends Holder>(holders: Each[]): Each[] {
     const rank = ({ member, generation }: Holder): string =>
       generation + (this.node.view.standingOf(member)?.isLeaving ? '0' : '1')
@@ -299,8 +331,9 @@ export class StreamClient {
 }
 
 /**
- * A reader that has caught up waits for long and gets little, so it reserves less memory. One whose
- * chunks were evicted asks only for as much as it had read, and gets back to full pages by steps.
+ * Chooses the size of the next page. A reader that has caught up waits a long time for little data,
+ * so it reserves less memory. A reader whose chunks were evicted asked only for as much as it had
+ * consumed, and returns to full pages step by step.
  */
 function nextPageBytes({ isCurrent }: Pulled, lastBytes: number): number {
   if (isCurrent === true) return SMALL_PAGE_BYTES

@@ -16,7 +16,7 @@ import {
 } from './protocol.ts'
 
 const PAGE_CHUNKS = 2_000
-/** What a stream takes without any chunk. */
+/** The memory that a stream without any chunks uses. */
 export const LOG_BYTES = 2_048
 
 /** The chunks of one stream, and how it ended. */
@@ -25,12 +25,17 @@ export class StreamLog implements StreamId {
   readonly generation: string
   readonly keepMs: number
   readonly chunks: Chunk[] = []
-  /** What counts against the limit of one stream, and what counts against the memory budget. */
+  /**
+   * The size that counts against the limit for one stream. `memoryBytes` is the size that counts
+   * against the memory budget.
+   */
   bytes = 0
   memoryBytes = LOG_BYTES
   end: End | undefined
   expiresAt = Number.POSITIVE_INFINITY
-  /** A successor has a copy. This one serves its readers until the process ends. */
+  /**
+   * True once a successor has a copy. This log keeps serving its readers until the process ends.
+   */
   isHandedOver = false
   private readonly grown: Condition
   private readonly controller = new AbortController()
@@ -42,7 +47,7 @@ export class StreamLog implements StreamId {
     this.grown = new Condition(clock)
   }
 
-  /** Tells the producer to stop. */
+  /** Aborts when the producer should stop. */
   get signal(): AbortSignal {
     return this.controller.signal
   }
@@ -60,7 +65,9 @@ export class StreamLog implements StreamId {
     if (end !== 'done') detached(() => this.controller.abort())
   }
 
-  /** Waits a while if there is nothing new. */
+  /**
+   * Returns the requested page. If there are no new chunks, it first waits up to `POLL_MS` for one.
+   */
   page(pull: Pull): Page | Promise<Page> {
     const hasNews = (): boolean => pull.from < this.chunks.length || this.end !== undefined
     return hasNews()
@@ -75,7 +82,8 @@ export class StreamLog implements StreamId {
     let to = from
     for (let bytes = 0; to < last && bytes < pageBytes; to++) {
       const size = sizeOf(chunks[to])
-      // Other chunks or the stack of an error could make the response too large.
+      // Send a large chunk alone. Other chunks or an error's stack trace could make the reply too
+      // large.
       if (size > LARGE_CHUNK_BYTES && to === from) return { chunks: [chunks[to]] }
       if (size > LARGE_CHUNK_BYTES) break
       bytes += size

@@ -34,12 +34,15 @@ import { LOG_BYTES, StreamLog } from './stream-log.ts'
 const CANCELLED: End = { code: 'ERR_ABORTED', message: 'It was cancelled.' }
 const LEFT: End = { code: 'ERR_MEMBER_GONE', message: 'Its process left before it was finished.' }
 export const REPLACED = { code: 'ERR_ABORTED', message: 'It was started again.' } as const
-/** The weight of a finished stream in the estimate of how large the next ones get. */
+/** The weight of each finished stream in the moving average of stream sizes. */
 const WEIGHT = 1 / 16
-/** What a stream takes beside its log until it ends: the loop that reads its producer. */
+/**
+ * The memory that a running stream uses in addition to its log, for the loop that reads its
+ * producer.
+ */
 const PRODUCER_BYTES = 2_560
 
-/** The streams that this process holds, and its answers to their readers. */
+/** Stores the streams that this process holds, and answers their readers' requests. */
 export class StreamStore implements Feature {
   readonly share: Share
   readonly logs = new Map<string, StreamLog>()
@@ -73,7 +76,7 @@ export class StreamStore implements Feature {
   }
 
   /**
-   * Begins a stream that replaces the given generation. The caller has to finish it.
+   * Starts a stream that replaces the generation `former`. The caller must `finish` it.
    * @throws HearsayError ERR_OVERLOAD, ERR_CLOSED
    */
   create(key: string, former: string, keepMs: number): StreamLog {
@@ -114,7 +117,8 @@ export class StreamStore implements Feature {
       const most = Math.max(smallStreamBytes, streamBytes)
       throw new HearsayError('ERR_TOO_LARGE', `A stream may have ${most} bytes.`)
     }
-    // Large streams leave half of the share to small ones.
+    // Large streams may fill only half of the memory share, so that there is always room for small
+    // streams.
     const isCrowding = !isSmall && this.share.bytes + memoryBytes > halfBytes
     if (isCrowding || !this.share.reserve(memoryBytes)) {
       const message = `The streams of a process may have ${this.share.maxBytes} bytes, and large ones half of that. Lower \`keepMs\`.`
@@ -123,7 +127,7 @@ export class StreamStore implements Feature {
     log.append(chunk)
   }
 
-  /** Ends a stream whose producer still runs, and says whether it did. */
+  /** Ends a stream. Returns false if it had already ended. */
   finish(log: StreamLog, end: End): boolean {
     if (log.end !== undefined) return false
     this.counts.producing--
@@ -144,7 +148,7 @@ export class StreamStore implements Feature {
     return handOverStreams(this.node, this, deadline)
   }
 
-  /** A stream may have started while other features were handing over. */
+  /** Repeats the handover if a stream has started while the other features were handing over. */
   async completeWork(deadline: number): Promise<void> {
     this.isClosing = true
     if (this.counts.started > this.startedAtHandOver) await this.handOver(deadline)
@@ -165,7 +169,10 @@ export class StreamStore implements Feature {
     return log?.generation === generation ? log : undefined
   }
 
-  /** Once half of the share is used, room is kept for the running streams, so that they can finish. */
+  /**
+   * Whether a new stream fits. Room is set aside for the running streams to reach their usual size,
+   * up to the amount already in use, so this only refuses once half of the memory share is used.
+   */
   private hasRoom(key: string, bytes: number): boolean {
     const { share, logs } = this
     const former = logs.get(key)
@@ -181,7 +188,8 @@ export class StreamStore implements Feature {
     this.logs.set(log.key, log)
     this.share.add(log.memoryBytes)
     this.node.state.set(STREAM + log.key, log.generation)
-    // The next thing that runs may block this thread, and then only the entry announces the stream.
+    // Send the entry now. The code that runs next may block this thread, and other processes would
+    // then know of the stream only from that entry.
     this.node.state.flush()
   }
 

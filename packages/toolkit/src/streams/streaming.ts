@@ -3,19 +3,21 @@ import { StreamClient } from './stream-client.ts'
 import { StreamStore } from './stream-store.ts'
 
 export interface StreamStats {
-  /** The streams that this process holds, finished ones included. */
+  /** The number of streams that this process holds, including finished streams. */
   readonly count: number
   readonly producing: number
   readonly bytes: number
   readonly maxBytes: number
-  /** The readers and calls in this process that wait for an answer. */
+  /** The number of readers and calls in this process that are waiting for a reply. */
   readonly waiting: number
   readonly started: number
   /** How many producers threw or exceeded a limit. */
   readonly failed: number
 }
 
-/** Puts the streams together. All names share one store and one client. */
+/**
+ * Creates the parts behind `cluster.streams`. Streams of all names share one store and one client.
+ */
 export class Streaming {
   readonly store: StreamStore
   readonly client: StreamClient

@@ -19,18 +19,24 @@ export interface StreamsOptions {
 }
 
 export interface ReadOptions {
-  /** The id of the last chunk that the reader has. Default: it reads from the beginning. */
+  /**
+   * The id of the last chunk that the reader has already received. By default, reading starts at
+   * the beginning.
+   */
   readonly after?: string | null | undefined
-  /** Ends the reading with ERR_ABORTED. The producer goes on. */
+  /** Aborting this signal ends the reading with ERR_ABORTED. The producer keeps running. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** Generates the chunks of a stream. The signal aborts when no more of them are wanted. */
+/** Generates the chunks of a stream. The signal aborts when no more chunks are wanted. */
 export type Producer<Data> = (context: {
   readonly signal: AbortSignal
 }) => AsyncIterable<Data> | Iterable<Data> | PromiseLike<AsyncIterable<Data> | Iterable<Data>>
 
-/** A producer of a web stream. Its type is iterable only if `lib` has `dom.asynciterable`. */
+/**
+ * A producer that returns a web stream. It needs its own type, because web streams are only typed
+ * as iterable if `lib` includes `dom.asynciterable`.
+ */
 type WebProducer<Data> = (context: {
   readonly signal: AbortSignal
 }) => WebStream<Data> | PromiseLike<WebStream<Data>>
@@ -39,23 +45,27 @@ interface WebStream<Data> {
   getReader(): { read(): Promise<{ done: false; value: Data } | { done: true }> }
 }
 
-/** Streams by id, which every process can read from any position. `cluster.streams` returns it. */
+/**
+ * A set of streams, identified by id, which every process can read from any position.
+ * `cluster.streams` returns it.
+ */
 export interface Streams<Data> {
   /**
-   * Runs the producer in this process, and resolves once readers can find the stream. It replaces
-   * an earlier stream of this id.
+   * Runs the producer in this process, and resolves once readers can find the stream. The new
+   * stream replaces any earlier stream with the same id.
    * @throws HearsayError ERR_NAME, ERR_OVERLOAD, ERR_CLOSED
    */
   start(id: string, produce: Producer<Data> | WebProducer<Data>): Promise<void>
   /**
-   * Gives the chunks so far and those to come, or undefined if the stream is unknown or has expired.
-   * The loop throws unless the producer reached its end.
-   * @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_MEMBER_GONE, ERR_TIMEOUT, ERR_OVERLOAD, ERR_ABORTED, ERR_CLOSED
+   * Returns an iterable of the stream's existing and future chunks, or undefined if the stream is
+   * unknown or has expired. Iterating throws if the stream ends before its producer has finished.
+   * @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_MEMBER_GONE, ERR_TIMEOUT, ERR_OVERLOAD,
+   * ERR_ABORTED, ERR_CLOSED
    */
   read(id: string, options?: ReadOptions): Promise<AsyncIterable<StreamChunk<Data>> | undefined>
   /**
-   * Aborts the producer, wherever it runs, and says whether one ran. Readers get its chunks and then
-   * ERR_ABORTED.
+   * Aborts the stream's producer, in whichever process it runs, and resolves with whether one was
+   * running. Readers get the chunks produced so far, and then ERR_ABORTED.
    * @throws HearsayError ERR_NAME, ERR_MEMBER_GONE, ERR_TIMEOUT, ERR_CLOSED
    */
   cancel(id: string): Promise<boolean>
@@ -124,7 +134,7 @@ export class NamedStreams<Data> implements Streams<Data> {
     })
   }
 
-  /** It ends work, so it is never refused for load. */
+  /** Cancelling reduces the load, so this call is never refused because of overload. */
   cancel(id: string): Promise<boolean> {
     return this.call('cancel', id, async (wanted) => {
       const found = await this.client.find(wanted)
@@ -167,7 +177,8 @@ export class NamedStreams<Data> implements Streams<Data> {
       node.requests.request(member, REPLACE, { key, generation }, { timeoutMs: PATIENCE_MS }),
     )
     void this.run(log, label, produce, headers)
-    // A holder that does not answer drops its stream when it sees our entry.
+    // Ignore failed requests. A holder that does not answer drops its stream when it sees our
+    // member state entry.
     await Promise.allSettled(replaced)
   }
 
@@ -199,7 +210,7 @@ export class NamedStreams<Data> implements Streams<Data> {
       try {
         this.store.append(log, encodeChunk(data))
       } catch (error) {
-        // The stream ends before the loop does, which waits for the producer to clean up.
+        // Fail the stream now, because leaving the loop waits for the producer to clean up.
         this.fail(log, label, error instanceof HearsayError ? error.code : 'ERR_DATA', error)
         throw error
       }
@@ -207,9 +218,12 @@ export class NamedStreams<Data> implements Streams<Data> {
     this.store.finish(log, 'done')
   }
 
-  /** What a producer throws after its signal has aborted is only its way to stop. */
+  /**
+   * Ends a stream with an error, and reports it. If the stream has already ended, the error is
+   * ignored, because a producer often throws when its signal aborts.
+   */
   private fail(log: StreamLog, label: string, code: ErrorCode, error: unknown): void {
-    // Readers learn as much of the error as the caller of a handler would.
+    // Readers get the same details of the error as the caller of a request handler would.
     const cause = described(error)
     const end = { code, message: cause.message, ...(code === 'ERR_HANDLER' && { cause }) }
     if (!this.store.finish(log, end)) return

@@ -7,8 +7,9 @@ import * as wire from '../wire.ts'
 const TAKE = 'hearsay:take'
 
 /**
- * Release 0.1 has one request, with the operations `add` and `set`, where setting 0 deletes. Its
- * results have what remains in place of the count.
+ * Translates to and from the rate limit protocol of release 0.1. It has a single request with the
+ * operations `add` and `set`, where setting 0 deletes the key. Its results carry the remaining
+ * amount instead of the count.
  */
 export function legacyTakes(state: OwnedState<Take, Counted, Copy>): Legacy<Take, Counted, Copy> {
   const { peers } = state
@@ -38,7 +39,10 @@ function decodeTakes(data: Uint8Array): Take[] | undefined {
   )
 }
 
-/** The count can only be told from what remains of a finite limit. */
+/**
+ * Converts a take for release 0.1. The limit must be finite, because the count has to be computed
+ * from the remaining amount.
+ */
 function old(take: Take): Take {
   const limit = Math.min(take.limit, Number.MAX_SAFE_INTEGER)
   return { ...take, limit, operation: overwrites(take) ? 'set' : 'add' }

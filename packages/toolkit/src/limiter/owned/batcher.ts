@@ -1,12 +1,17 @@
 import type { Clock } from '../../runtime/runtime.ts'
 import type { OwnerPeers } from './peers.ts'
 
-/** Keeps a request far below the size that it may have. */
+/**
+ * The maximum number of takes in one request, which keeps it far below the size limit for requests.
+ */
 export const MAX_BATCH = 1_000
 
-/** Gets undefined if the owner did not answer in time. */
+/** A callback for the owner's result. It receives undefined if the owner did not answer in time. */
 export type Answered<Result> = (result: Result | undefined) => void
-/** It calls `deliver` once, so that nothing comes between a timeout and the counting of its takes. */
+/**
+ * Sends a batch to a member. It must call `deliver` exactly once for the whole batch, so that
+ * nothing else runs between a timeout and the local counting of the batch's takes.
+ */
 type Send<Take, Result> = (
   member: string,
   takes: readonly Take[],
@@ -15,19 +20,22 @@ type Send<Take, Result> = (
 ) => Promise<void>
 
 interface Batch<Take, Result> {
-  /** The view by which the first take was routed. */
+  /** The digest of the key owners at the time when the batch's first take was routed. */
   readonly view: string
   readonly takes: Take[]
   readonly callbacks: Answered<Result>[]
 }
 
-/** Sends a single take at once. The busier a server is, the more takes share a request. */
+/**
+ * Batches takes by owner. A take is sent at once if no other is in flight, and otherwise at the end
+ * of the turn of the event loop. So the busier a server is, the more takes share a request.
+ */
 export class TakeBatcher<Take, Result> {
   private readonly clock: Clock
   private readonly peers: Pick<OwnerPeers, 'view'>
   private readonly send: Send<Take, Result>
   private underWay = 0
-  /** What goes out when this turn of the event loop ends, by owner. */
+  /** The batches to send at the end of this turn of the event loop, by owner. */
   private waiting = new Map<string, Batch<Take, Result>>()
 
   constructor(clock: Clock, peers: Pick<OwnerPeers, 'view'>, send: Send<Take, Result>) {

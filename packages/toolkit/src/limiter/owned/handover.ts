@@ -6,18 +6,22 @@ import type { Keyed, Kind, Legacy, Table } from './kind.ts'
 import type { OwnerPeers } from './peers.ts'
 import { decode, encode, keyCodec } from './wire.ts'
 
-/** A take waits for a fetch, so that gets only this part of the time for an answer. */
+/**
+ * The fraction of a take's timeout that a fetch may use. The take waits for the fetch, and must
+ * still be answered in time.
+ */
 const FETCH_PART = 0.6
 const STORE_MS = 2_000
-/** A leaving process gives up when no owner has taken anything for this long. */
+/** A leaving process gives up its handover if no new owner has accepted an entry for this long. */
 const STALLED_MS = 4_000
 
 /**
- * Moves entries to the owners of their keys.
+ * Moves rate limit entries to the owners of their keys.
  *
- * When the owners change, each process sends away the entries that are no longer its own, and
- * forgets them once they are acknowledged. Until all have, which `Progress` keeps track of, an owner
- * fetches the entry of a key before it counts, so a block holds during the move, too.
+ * When the set of owners changes, each process sends the entries that it no longer owns to their
+ * new owners, and forgets them once they are acknowledged. `Progress` tracks which processes have
+ * finished. Until all have, an owner fetches a key's entry from them before it counts, so a blocked
+ * key stays blocked during the move.
  */
 export class CountHandover<Copy extends Keyed> {
   /** The number of entries that other processes have taken over. */
@@ -28,9 +32,9 @@ export class CountHandover<Copy extends Keyed> {
   private readonly table: Table<unknown, unknown, Copy>
   private readonly seen: LastSeen
   private readonly legacy: () => Legacy<never, unknown, Copy>
-  /** The view for which every key here was checked. */
+  /** The digest of the owners for which every local key was last checked. */
   private checkedView: string | undefined
-  /** Keys that have to be checked again, because they were written since or could not be sent. */
+  /** Keys to check again, because they were written after the last check or could not be sent. */
   private pending = new Set<string>()
   private isRunning = false
   private progressAt = 0
@@ -66,7 +70,7 @@ export class CountHandover<Copy extends Keyed> {
     )
   }
 
-  /** Gets the entries of these keys from the processes that may still have them. */
+  /** Fetches the entries of these keys from the processes that may still have them. */
   async fetch(takes: readonly Keyed[]): Promise<void> {
     const { kind, node, peers } = this
     const keys = [...new Set(takes.map(({ key }) => key))]
@@ -82,7 +86,10 @@ export class CountHandover<Copy extends Keyed> {
     )
   }
 
-  /** Nobody else may know these counts, and their new owner can stall or crash, too. */
+  /**
+   * Saves the local counts of these keys as "last seen" counts. No other process may know them, and
+   * their new owner can stall or crash too.
+   */
   remember(keys: readonly Keyed[], knownTo: string | undefined): void {
     for (const { key } of keys) {
       const standing = this.table.standingOf(key)
@@ -91,14 +98,16 @@ export class CountHandover<Copy extends Keyed> {
   }
 
   /**
-   * These takes go to another owner, which their entries may not have reached yet.
-   * @param view the view by which they were routed. In a later one, their keys may be ours.
+   * Called when takes are sent to another owner. If the keys' entries may not have reached that
+   * owner yet, their local counts are saved as "last seen" counts.
+   * @param view the digest of the owners when the takes were routed. If it has changed since, the
+   * keys may be ours again.
    */
   overtaken(takes: readonly Keyed[], view: string): void {
     if (!this.isDone || view !== this.peers.view) this.remember(takes, undefined)
   }
 
-  /** These keys were written here, although some may belong to another process. */
+  /** Queues for handover any of these locally written keys that belong to another process. */
   check(written: readonly Keyed[]): void {
     for (const { key } of written) {
       if (this.peers.otherOwner(key) !== undefined) this.pending.add(key)
@@ -108,13 +117,17 @@ export class CountHandover<Copy extends Keyed> {
 
   announce(): void {
     const { progress } = this.peers
-    // With `empty`, a change of members costs no message in an application without limiters.
+    // Reporting `empty` means that a membership change causes no messages in an application without
+    // limiters.
     if (this.table.size === 0) progress.report('empty')
     else if (this.pending.size > 0) progress.report('left over')
     else progress.report(this.isDone ? 'done' : 'sending')
   }
 
-  /** Sends what belongs to others. What they do not take stays for the next call. */
+  /**
+   * Sends the entries that belong to other processes. Entries that are not accepted stay for the
+   * next call.
+   */
   async run(): Promise<void> {
     this.peers.progress.inquire()
     if (this.isRunning || this.isDone) return
@@ -131,7 +144,10 @@ export class CountHandover<Copy extends Keyed> {
     this.announce()
   }
 
-  /** Resolves when this leaving process has nothing left that another one could take. */
+  /**
+   * Hands over this leaving process's entries. Resolves when none is left that another process
+   * could take, or warns if the handover does not finish.
+   */
   async finish(deadline: number): Promise<void> {
     const { clock, leaving } = this.node
     const { table } = this
@@ -145,7 +161,10 @@ export class CountHandover<Copy extends Keyed> {
     )
   }
 
-  /** The last process to leave has nobody to hand over to, which is no fault. */
+  /**
+   * Whether another owner can take over the entries. The last process to leave has none, which is
+   * not an error.
+   */
   get hasSuccessor(): boolean {
     const { view, self } = this.node
     const { owners } = this.peers
@@ -156,7 +175,10 @@ export class CountHandover<Copy extends Keyed> {
     return !this.isRunning && this.pending.size === 0 && this.checkedView === this.peers.view
   }
 
-  /** Goes through the keys in slices, so that a large table does not block the event loop. */
+  /**
+   * Sends the keys in batches and yields between them, so that a large table does not block the
+   * event loop.
+   */
   private async send(keys: Iterable<string>): Promise<void> {
     const silent = new Set<string>()
     let slice: string[] = []
@@ -176,7 +198,10 @@ export class CountHandover<Copy extends Keyed> {
     await this.sendSlice(slice, silent)
   }
 
-  /** @param silent owners that did not answer in this pass, and must not hold up the others again */
+  /**
+   * @param silent the owners that have not answered in this pass. They are skipped, so that they do
+   * not delay the rest again.
+   */
   private async sendSlice(keys: readonly string[], silent: Set<string>): Promise<void> {
     const byOwner = new Map<string, Copy[]>()
     for (const key of keys) {
@@ -190,10 +215,12 @@ export class CountHandover<Copy extends Keyed> {
     const sendTo = async ([owner, copies]: [string, Copy[]]): Promise<void> => {
       if (!silent.has(owner) && !(await this.store(owner, copies))) silent.add(owner)
       const { moved } = this
-      // While the copies were on their way, this process may have been their owner again.
+      // Save the counts again, because this process may have owned the keys once more while the
+      // copies were in flight.
       if (this.peers.remembers(owner)) this.remember(copies, this.peers.instanceOf(owner))
       for (const copy of copies) {
-        // If the receiver sees other owners, it may have sent the entry back in the meantime.
+        // Keep an entry that has been written again: a receiver that sees different owners may have
+        // sent it back in the meantime.
         const isSafe =
           !silent.has(owner) &&
           !this.pending.has(copy.key) &&
@@ -208,7 +235,8 @@ export class CountHandover<Copy extends Keyed> {
 
   private async store(owner: string, copies: readonly Copy[]): Promise<boolean> {
     const { peers } = this
-    // The legacy request overwrites the owner's count, so it is only for an owner that needs it.
+    // Wait until the owner's release is known. The legacy request overwrites the owner's count, so
+    // it must only go to an owner that needs it.
     if (!peers.isKnown(owner)) return false
     if (peers.isLegacy(owner)) return await this.legacy().store(owner, copies, STORE_MS)
     if (peers.remembers(owner)) this.remember(copies, peers.instanceOf(owner))

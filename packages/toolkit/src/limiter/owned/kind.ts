@@ -8,60 +8,88 @@ export interface Keyed {
   at?: number | undefined
 }
 
-/** The entries that one process holds. A copy is an entry on its way to another process. */
+/**
+ * The rate limit entries that one process holds. A `Copy` is an entry in the form in which it is
+ * sent to another process.
+ */
 export interface Table<Take, Result, Copy> {
   readonly entries: Expiring<{ readonly endsAt: number }>
-  /** The number of keys that have something to hand over, even if it is no entry. */
+  /**
+   * The number of keys with state to hand over, including keys that only have a record of a reset.
+   */
   readonly size: number
-  /** Is called when a key has been used up, or its count has gone down. */
+  /** Called when a key has used up its limit, or its count has decreased. */
   onNews: ((key: string, isUrgent?: boolean) => void) | undefined
   keys(): Iterable<string>
   take(take: Take): Result
   standingOf(key: string): Standing | undefined
-  /** Raises the count to what another process has seen, unless the entry here is newer. */
+  /**
+   * Raises a key's count to the count that another process has seen, unless the local entry is
+   * newer.
+   */
   restore(tally: Tally): void
   copy(key: string): Copy | undefined
-  /** A copy may arrive twice, or after a newer one. */
+  /** Merges an entry from another process. The same copy may arrive twice, or after a newer one. */
   merge(copy: Copy): void
-  /** Forgets an entry that its owner has now. Returns false if it has changed since it was copied. */
+  /**
+   * Forgets an entry after its new owner has received the copy. Returns false, and keeps the entry,
+   * if it has changed since it was copied.
+   */
   release(copy: Copy): boolean
-  /** Forgets an entry that has yet to be handed over, if it is older than this reset. */
+  /**
+   * Forgets an entry that is waiting to be handed over, if it predates the reset at logical time
+   * `stamp`.
+   */
   discard?(key: string, stamp: number): void
-  /** The number of the key's last reset, or 0. */
+  /** The logical time of the key's last reset, or 0. */
   setAtOf?(key: string): number
-  /** How many small copies this one is worth in a request. Default: 1. */
+  /** The size of the key's copy in a request, as a multiple of a small copy. Default: 1. */
   weightOf?(key: string): number
 }
 
 export interface Scope {
-  /** Names the handlers, the member state and the capabilities, so it is part of the wire. */
+  /**
+   * The name used in request handlers, member state and capabilities. It is part of the wire
+   * format.
+   */
   readonly name: 'limiter' | 'throttling'
-  /** Only the processes that announce this handler own keys. Default: all. */
+  /**
+   * If set, only the processes that announce this handler own keys. By default all processes do.
+   */
   readonly handler?: string
 }
 
-/** One kind of state that the owners of its keys hold. */
+/** The counter table and codecs of one rate limit algorithm. */
 export interface Kind<Take, Result, Copy> extends Scope {
-  /** How long an owner may take, beyond the way there. */
+  /** How long to wait for an owner's answer, in addition to the network's round trips. */
   readonly answerMs: number
   readonly table: Table<Take, Result, Copy>
   readonly takes: Codec<Take>
-  /** For an owner of a release that remembers no counts, if it cannot read `takes`. */
+  /**
+   * The codec for an owner whose release does not remember last seen counts. Only needed if that
+   * release cannot read `takes`.
+   */
   readonly earlierTakes?: Codec<Take>
-  /** For an owner that reads the numbers of takes. Without it, takes get none. */
+  /**
+   * The codec for an owner that can read the logical time of a take. Without this codec, takes get
+   * no logical time.
+   */
   readonly numberedTakes?: Codec<Take>
   readonly results: Codec<Result>
   readonly copies: Codec<Copy>
-  /** The take in terms of a fixed window, which is how a process counts alone. */
+  /**
+   * Converts a take to the fixed-window algorithm, which a process uses when it has to count
+   * without the owner.
+   */
   asWindowTake(take: Take): WindowTake
   standingAfter(take: Take, result: Result): Standing
 }
 
-/** The requests to a process of a release that had its own protocol for a kind. */
+/** The requests to a process of an older release that used its own protocol for this algorithm. */
 export interface Legacy<Take, Result, Copy> {
   count(member: string, takes: readonly Take[], timeoutMs: number): Promise<Result[] | undefined>
-  /** Resolves with whether the copies have arrived. */
+  /** Sends entries to a member, and resolves with whether they have arrived. */
   store(member: string, copies: readonly Copy[], timeoutMs: number): Promise<boolean>
-  /** Brings the member's entries of these keys into the table. */
+  /** Fetches the member's entries for these keys, and merges them into the local table. */
   fetch?(member: string, keys: readonly string[], timeoutMs: number): Promise<unknown>
 }

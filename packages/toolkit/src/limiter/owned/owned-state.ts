@@ -18,16 +18,28 @@ import type { RoundTrips } from './round-trips.ts'
 import type { SlowOwners } from './slow-owners.ts'
 import { addressed, decode, decodeCount, encode, FORWARDED, viewFor } from './wire.ts'
 
-/** The shortest wait for an owner, beyond the way there. The caller's own client waits, too. */
+/**
+ * The shortest wait for an owner's answer, in addition to the network's round trips. It is short
+ * because the application's own client is waiting too.
+ */
 export const ANSWER_MS = 50
-/** While counts move, the owner has to ask another process, which may be further away. */
+/**
+ * The number of round trips that a take's timeout allows for. While counts are moving, the owner
+ * has to ask another process, which may be further away.
+ */
 const ROUND_TRIPS = 3
-/** How long a leaving process spends on having the keys that are used up made known. */
+/**
+ * How long a leaving process spends telling the owners about the keys that have used up their
+ * limits.
+ */
 const SPREAD_MS = 200
 const UPKEEP_MS = 1_000
 const SWEPT_PER_UPKEEP = 10_000
 
-/** How fast the other processes answer. All kinds of state share it, so `health()` reports it once. */
+/**
+ * Timing data about the other processes. All rate limit algorithms share it, so that `health()`
+ * reports a slow owner only once.
+ */
 export interface OwnerTimings {
   readonly roundTrips: RoundTrips
   readonly slowOwners: SlowOwners
@@ -38,7 +50,13 @@ export interface Cache {
   sweep(now: number, count: number): void
 }
 
-/** State that the owner of each key holds for all processes, and that moves when the owners change. */
+/**
+ * The distributed part of a rate limit algorithm. Each key has one owner among the processes, which
+ * keeps its count for the whole cluster. This class sends each take to that owner, answers the
+ * takes of other processes, and moves the counts when the owners change. If an owner does not
+ * answer in time, the caller "counts alone", continuing from the last count that it saw. A "view"
+ * is a digest of the set of owners.
+ */
 export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   implements Feature
 {
@@ -47,7 +65,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   readonly timings: OwnerTimings
   readonly handover: CountHandover<Copy>
   protected abstract readonly legacy: Legacy<Take, Result, Copy>
-  /** What else expires, beside the table. */
+  /** Further caches whose expired entries are swept together with the table's. */
   protected abstract readonly caches: readonly Cache[]
   protected readonly seen: LastSeen
   protected readonly notices: Notices
@@ -56,7 +74,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   private readonly kind: Kind<Take, Result, Copy>
   private readonly own: TakeBatcher<Take, Result>
   private readonly forwarded: TakeBatcher<Take, Result>
-  /** The last takes that wait for a fetch. Later ones queue behind them, to keep their order. */
+  /**
+   * The promise of the latest takes that are waiting for a fetch. Later takes queue behind it, to
+   * keep their order.
+   */
   private queue: Promise<unknown> | undefined
   private readonly warnings = new WarningInterval()
   private reportedEvictions = 0
@@ -84,7 +105,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const decoded = (data: Uint8Array) => decodeCount(kind.takes, data)
     peers.respond(peers.handlers.count, decoded, ({ view: head, takes }, caller) => {
       const view = viewFor(peers.instanceOf(node.self.name), head)
-      // The caller has told an earlier process with this name what it saw, so it has to count alone.
+      // The request is addressed to an earlier process with our name. We lack the counts that the
+      // caller sent to that process, so return no results, which makes the caller count alone.
       if (view === undefined) return encoded([])
       if (view === peers.view && this.isSettled) {
         const { isDone } = this.recovery
@@ -98,7 +120,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     })
   }
 
-  /** Counts a take that its owner did not answer. */
+  /** Counts a take locally, because its owner did not answer. */
   protected abstract countAlone(take: Take): Result
 
   get longestRoundTripMs(): number {
@@ -116,7 +138,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
 
   async handOver(deadline: number): Promise<void> {
     const { clock, view } = this.node
-    // Takes that were sent before the others learned of our leaving still have to be forwarded.
+    // Wait briefly, to forward the takes that other processes sent before they learned that we are
+    // leaving.
     if (this.kind.table.size > 0 && view.active.length > 1) {
       await sleep(clock, 2 * ANSWER_MS + this.longestRoundTripMs)
     }
@@ -137,7 +160,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     this.cancelUpkeep?.()
   }
 
-  /** The sender sees other owners than we do, so the entries may have moved on from here. */
+  /**
+   * Forwards takes to the owners of their keys. Their sender sees different owners than we do, so
+   * the entries may have moved away from this process.
+   */
   forward(takes: readonly Take[]): Promise<Result[]> {
     const count = (take: Take): Promise<Result> =>
       new Promise((resolve) => {
@@ -146,7 +172,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     return Promise.all(takes.map(count))
   }
 
-  /** Has the take counted by the owner of its key. */
+  /** Sends a take to the owner of its key, or counts it directly if this process is the owner. */
   protected route(take: Take, answered: Answered<Result>, batcher = this.own): void {
     const { keepAlive, self } = this.node
     const owner = this.peers.otherOwner(take.key)
@@ -166,23 +192,27 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * A caller that has given up has counted its takes alone, and gives that count to the new owner.
-   * Forwarding them would count them twice. Here they only add to a copy, and copies are not added up.
+   * Forwards a caller's takes, unless the caller has given up. It has then counted them locally,
+   * and will send that count to the new owner, so forwarding would count them twice. Counting them
+   * here is safe, because they only add to a copy, and copies are never added up.
    */
   private async forwardFor(caller: Caller | undefined, takes: readonly Take[]): Promise<Result[]> {
     const { kind, node, peers } = this
     if (caller === undefined || !peers.remembers(caller.from)) return await this.forward(takes)
-    // After a stall, the caller's cancellation is waiting right behind its request.
+    // Wait one turn: after a stall, the caller's cancellation may be queued right behind its
+    // request.
     await nextTurn(node.clock)
     if (!caller.isGone) {
       const ask = (take: Take): Promise<Result | undefined> =>
         new Promise((resolve) => this.route(take, resolve, this.forwarded))
       const results = await Promise.all(takes.map(ask))
-      // Without results the caller counts alone. It may know more of its keys than this process does.
+      // If an owner did not answer, return no results, so that the caller counts locally. It may
+      // know more about its keys than this process does.
       return results.includes(undefined) ? [] : (results as Result[])
     }
     for (const take of takes) {
-      // The caller hands over a reset itself, with its number.
+      // Skip resets of keys that we do not own. The caller hands those over itself, with their
+      // logical time.
       const isOurs = peers.otherOwner(take.key) === undefined
       if (isOurs || !overwrites(kind.asWindowTake(take))) this.countHere(take)
     }
@@ -210,9 +240,11 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const timeoutMs = answerMs + ROUND_TRIPS * peers.roundTrips.msTo(member)
     const owner = peers.instanceOf(member)
     const remembers = peers.remembers(member)
-    // A process whose release we do not know yet cannot be told what we saw.
+    // We cannot send our last seen counts to an owner whose release is still unknown. So note which
+    // keys have used up their limits, and ignore its answers for those.
     const refused = remembers || peers.isKnown(member) ? undefined : this.usedUpAmong(takes)
-    // The process that a forwarded take came from announces it.
+    // Forwarded takes are not announced here if they are late. The process that made them does
+    // that.
     const announced = () => (isForwarded ? [] : takes.map((take) => kind.asWindowTake(take)))
     const waiting = lateTakes.begin(member, sentAt + timeoutMs / 2, announced)
     let results: (Result | undefined)[] | undefined
@@ -232,7 +264,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
         if (read?.length !== takes.length) return undefined
         if (!remembers) return read
         const accepted = this.accept(sentAt, owner, takes, read)
-        // The member's next message may be a take for one of these keys.
+        // The owners have changed, so resend the last seen counts. Do it now, because the member's
+        // next message may be a take for one of these keys.
         if (view !== peers.view) this.recovery.repeat()
         return accepted
       })
@@ -253,7 +286,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     return new Set(takes.filter((take) => this.seen.refuses(this.kind.asWindowTake(take))))
   }
 
-  /** Remembers the owner's answers. Those that it leaves out have to be counted alone. */
+  /**
+   * Records the owner's answers as the last seen counts. An answer that cannot be trusted is
+   * replaced by undefined, so that its take is counted locally.
+   */
   private accept(
     at: number,
     owner: string,
@@ -272,9 +308,11 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   private timedOut(member: string, owner: string, takes: readonly Take[]): void {
     const { kind, node, seen } = this
     this.timings.slowOwners.timedOut(member)
-    // An owner that is only slow still counts the takes. One without a link has to be told later.
+    // An owner that is only slow will still count these takes. An owner without a link has to be
+    // sent the counts later.
     const willCount = node.canReach(member)
-    // If a key has become ours during the wait, what we saw of it is now in the table.
+    // If a key has become ours during the wait, its last seen count has moved into the table. Copy
+    // it back for counting alone.
     this.handover.remember(takes, undefined)
     const knownTo = willCount ? owner : undefined
     for (const take of takes) seen.unanswered(kind.asWindowTake(take), knownTo)
@@ -290,7 +328,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     return result
   }
 
-  /** @param view the view in which these keys are ours */
+  /**
+   * Fetches the keys' entries from their former owners, and then counts the takes.
+   * @param view the digest of the owners under which these keys are ours
+   */
   private async fetchAndCount(
     takes: readonly Take[],
     view: string,

@@ -13,7 +13,10 @@ const HANDLERS = ['count', 'fetch', 'store', 'restore', 'notice', 'late'] as con
 type HandlerName = (typeof HANDLERS)[number]
 const NOTHING = new Uint8Array(0)
 
-/** The other processes that hold one kind of state: what they have announced, and requests to them. */
+/**
+ * The other processes that own keys of one rate limit algorithm: which of them owns a key, which
+ * features each supports, and how to send them requests.
+ */
 export class OwnerPeers {
   readonly progress: Progress
   readonly roundTrips: RoundTrips
@@ -37,8 +40,9 @@ export class OwnerPeers {
   }
 
   /**
-   * Without owners, each process allows a whole limit. So `minimum` only applies beside a release up
-   * to 0.5, which hands nothing over below it.
+   * The processes that own keys. Without owners, each process would allow a whole limit. So the
+   * list is only empty below `minimum` if a release up to 0.5 is present, because those releases
+   * hand nothing over below it.
    */
   get owners(): readonly string[] {
     const { view } = this.node
@@ -46,12 +50,14 @@ export class OwnerPeers {
     return view.hasMinimum || !all.some((name) => this.isEarlierRelease(name)) ? all : NOBODY
   }
 
-  /** Among how many processes a limit is shared out. */
+  /** The number of processes among which a limit is divided when they count without the owner. */
   get processes(): number {
     return Math.max(1, this.owners.length)
   }
 
-  /** Processes with the same digest agree on the owner of every key. */
+  /**
+   * A digest of the set of owners. Processes with the same digest agree on the owner of every key.
+   */
   get view(): string {
     const { owners } = this
     if (owners !== this.digested) {
@@ -62,13 +68,16 @@ export class OwnerPeers {
     return this.digest
   }
 
-  /** Returns undefined if this process counts the key: as its owner, or because it has none. */
+  /**
+   * Returns the key's owner, or undefined if this process counts the key, either as its owner or
+   * because there is no owner.
+   */
   otherOwner(key: string): string | undefined {
     const owner = ownerOf(key, this.owners)
     return owner === this.node.self.name ? undefined : owner
   }
 
-  /** Whether the member's state has arrived, which tells its release. */
+  /** Whether the member's state has arrived, which shows what its release supports. */
   isKnown(member: string): boolean {
     return this.node.state.instanceOf(member) !== undefined
   }
@@ -90,12 +99,15 @@ export class OwnerPeers {
     return this.node.capabilities.has(member, 'limiterNumbers')
   }
 
-  /** Unlike `!remembers`, it is false until the member's state has arrived. */
+  /**
+   * Whether the member is known not to remember last seen counts. Unlike `!remembers`, this is
+   * false until the member's state has arrived.
+   */
   isEarlierRelease(member: string): boolean {
     return this.node.capabilities.lacks(member, this.remembersCounts)
   }
 
-  /** The other processes that remember counts. */
+  /** The other processes whose release remembers last seen counts. */
   get remembering(): string[] {
     const { view, self } = this.node
     return view.active.flatMap(({ name }) =>
@@ -103,7 +115,10 @@ export class OwnerPeers {
     )
   }
 
-  /** Tells a process from an earlier one with its name. */
+  /**
+   * Returns the member's instance id, which distinguishes it from an earlier process with the same
+   * name.
+   */
   instanceOf(member: string): string {
     return this.node.state.instanceOf(member) ?? member
   }
@@ -113,18 +128,21 @@ export class OwnerPeers {
     for (const member of members) this.node.requests.send(member, handler, data)
   }
 
-  /** Resolves with undefined if no answer comes in time. */
+  /** Sends a request. Resolves with the reply, or with undefined if none arrives in time. */
   request(
     member: string,
     handler: string,
     data: Uint8Array,
     timeoutMs: number,
   ): Promise<Uint8Array | undefined> {
-    // The link reuses its buffer once the callback has returned.
+    // Copy the reply, because the link reuses its buffer once the callback has returned.
     return this.requestAndRead(member, handler, data, timeoutMs, (answer) => Buffer.from(answer))
   }
 
-  /** Like `request`. It calls `read` before any later message of the member is handled. */
+  /**
+   * Like `request`, but passes the reply to `read` before any later message from that member is
+   * handled.
+   */
   requestAndRead<Answer>(
     member: string,
     handler: string,
@@ -150,7 +168,7 @@ export class OwnerPeers {
     })
   }
 
-  /** Like `respond`, where the answer is empty. */
+  /** Registers a handler like `respond`, for requests whose reply is empty. */
   listen<Request>(
     handler: string,
     decode: (data: Uint8Array) => Request | undefined,

@@ -5,40 +5,55 @@ import { HANDLES } from '../../node/members/view.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Scope } from './kind.ts'
 
-// The member state has, under the name of the kind, the digest of a view in which the process had only
-// its own keys, or one of these. Releases with a legacy protocol do not set it.
+// Each process announces its handover progress in its member state, under the algorithm's name. The
+// value is one of these two, or the digest of the owners for which it has finished its handover.
+// Releases with a legacy protocol announce nothing.
 const EMPTY = 'empty'
 const MOVING = 'moving'
-/** How long a request waits for the move to end before it is answered with no. */
+/**
+ * How long a process waits for its handover to finish before it answers a progress request with
+ * false.
+ */
 const WAIT_MS = 500
 export const NOBODY: readonly string[] = []
 
-/** This process has no keys, only its own, or also others' that it is sending or has to send later. */
+/**
+ * The progress of this process's handover. `empty`: it has no entries. `done`: it has only its own.
+ * `sending`: it is sending entries to their owners. `left over`: it has entries that it must send
+ * later.
+ */
 export type Stage = 'empty' | 'done' | 'sending' | 'left over'
 
 /**
- * Which processes may still have entries of keys that this one owns.
+ * Tracks which processes may still have entries for keys that this process owns. A process that has
+ * none is "settled".
  *
- * Of two processes, the same one wins a key whoever else comes or goes. So once another process has
- * sent its entries away in a view that has both, it stays settled for this one. Only a newcomer has
- * to ask, and a change of members costs a few messages for each process instead of each pair.
+ * Which of two processes owns a key does not depend on which other processes come or go. So once
+ * another process has finished a handover while both were owners, it stays settled for this
+ * process. Only a new process has to ask, and a membership change costs a few messages per process
+ * instead of per pair of processes.
  */
 export class Progress {
   private readonly node: ClusterNode
   private readonly scope: Scope
-  /** A process that lacks it only announces digests. */
+  /**
+   * The capability to answer progress requests. A process without it only announces digests in its
+   * member state.
+   */
   private readonly asks: Capability
   private readonly handler: string
-  /** Its `view` is a digest, which tells views apart in which keys have different owners. */
+  /**
+   * The current owners. `view` is their digest, which differs whenever keys have different owners.
+   */
   private readonly peers: { readonly view: string; readonly owners: readonly string[] }
   private readonly advanced: Condition
   private readonly settled = new Set<string>()
   private readonly asked = new Set<string>()
   private owners = NOBODY
   private stage: Stage = 'empty'
-  /** The digest of the view for which `stage` holds. */
+  /** The digest of the owners to which `stage` applies. */
   private stageView = ''
-  /** Counts the times that an answer may have become outdated on its way. */
+  /** Incremented whenever an answer in flight may have become outdated. */
   private resets = 0
   private cached: readonly string[] | undefined
 
@@ -60,7 +75,7 @@ export class Progress {
     node.departures.add((member) => this.forget(member))
   }
 
-  /** The processes that may still have entries of keys that this one owns. */
+  /** The processes that may still have entries for keys that this process owns. */
   get unsettled(): readonly string[] {
     this.followView()
     const { view, self } = this.node
@@ -72,7 +87,10 @@ export class Progress {
     return this.cached
   }
 
-  /** Notes how far this process is, and tells everyone only what they cannot know otherwise. */
+  /**
+   * Records this process's handover progress. It is only announced when the other processes cannot
+   * learn it by asking.
+   */
   report(stage: Stage): void {
     const { capabilities, state } = this.node
     this.stage = stage
@@ -87,7 +105,7 @@ export class Progress {
     }
   }
 
-  /** Asks the owners that are not known to be settled. */
+  /** Asks the owners that may still have our entries whether they have finished their handover. */
   inquire(): void {
     const { capabilities } = this.node
     for (const member of this.unsettled) {
@@ -112,7 +130,8 @@ export class Progress {
     const { capabilities, state } = this.node
     const { name, handler } = this.scope
     const progress = state.get(member, name)
-    // A process that has the handler without announcing its progress may have entries at any time.
+    // A process that has the handler but announces no progress runs an older release, and may have
+    // entries at any time.
     if (progress === undefined)
       return !handler || state.get(member, HANDLES + handler) === undefined
     if (progress === EMPTY || progress === MOVING) return progress === EMPTY
@@ -131,7 +150,10 @@ export class Progress {
     return this.owners.includes(member) && this.owners.includes(this.node.self.name)
   }
 
-  /** While one of two processes is no owner, the other takes over keys that it will have to return. */
+  /**
+   * Forgets that a process was settled when it, or this process, stops being an owner. The other
+   * one then takes over keys that it will have to return later.
+   */
   private followView(): void {
     const { self } = this.node
     const { owners } = this.peers

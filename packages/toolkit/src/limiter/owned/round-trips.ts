@@ -1,11 +1,19 @@
 import { BYTES } from '../../codec/values.ts'
 import type { ClusterNode } from '../../node/node.ts'
 
-/** The median of this many ignores a single pause, and follows a new route after three answers. */
+/**
+ * The number of samples for the median. Five ignore a single pause, and reflect a new network route
+ * after three answers.
+ */
 const SAMPLES = 5
-/** Slower than this is no longer distance, and nobody's client should wait for it. */
+/**
+ * The maximum round trip to allow for. A longer one is not explained by distance, and no client
+ * should have to wait for it.
+ */
 const LONGEST_MS = 1_000
-/** Every release answers it at once, with "no handler". */
+/**
+ * A request for measuring the round trip. Every release answers it immediately with "no handler".
+ */
 const PROBE = {
   handler: '',
   key: undefined,
@@ -20,7 +28,10 @@ interface Estimate {
   isProbing: boolean
 }
 
-/** How long each peer takes to answer over its link. Bound: the present members. */
+/**
+ * Estimates the round-trip time to each peer over its link. It keeps one entry for each current
+ * member.
+ */
 export class RoundTrips {
   private readonly node: ClusterNode
   private readonly byMember = new Map<string, Estimate>()
@@ -42,7 +53,10 @@ export class RoundTrips {
     estimate.medianMs = samples.toSorted((one, other) => one - other)[(samples.length - 1) >> 1]
   }
 
-  /** A request that timed out gives no sample, so this one waits for as long as it takes. */
+  /**
+   * Measures the round trip with a separate request that has a long timeout. This is needed because
+   * a request that timed out gives no sample.
+   */
   probe(member: string): void {
     const { clock, requests } = this.node
     const estimate = this.estimateOf(member)
@@ -55,7 +69,10 @@ export class RoundTrips {
     })
   }
 
-  /** It starts from the greeting of the link. Undefined until there is one. */
+  /**
+   * Returns a member's estimate, starting from the round trip of the link's handshake. Undefined
+   * while there is no link.
+   */
   private estimateOf(member: string): Estimate | undefined {
     const known = this.byMember.get(member)
     if (known !== undefined) return known

@@ -2,7 +2,10 @@ import type { Feature } from '../../node/feature.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
 import type { ClusterNode } from '../../node/node.ts'
 
-/** Fewer or briefer timeouts than these are a pause or a restart, which is normal. */
+/**
+ * An owner is reported as slow after this many timeouts, spread over at least this long. Anything
+ * less is a normal pause or restart.
+ */
 const LASTING = { timeouts: 3, ms: 3_000 }
 /** An owner has recovered when no take has timed out for this long. */
 const RECOVERED_MS = 10_000
@@ -13,7 +16,10 @@ interface Trouble {
   timeouts: number
 }
 
-/** The owners whose keys this process keeps having to count alone. Bound: the present members. */
+/**
+ * Reports in `health()` the owners that keep timing out, so that this process has to count their
+ * keys locally. It keeps at most one entry for each current member.
+ */
 export class SlowOwners implements Feature {
   private readonly node: ClusterNode
   private readonly troubles = new Map<string, Trouble>()

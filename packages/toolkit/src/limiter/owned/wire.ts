@@ -1,7 +1,9 @@
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 
-// The requests between owners. They are not JSON, since a busy server makes one for each of its own.
+// The wire format of the rate limit requests between processes. It is binary instead of JSON, because
+// a busy server sends one such request for each request that it serves.
 //
+//   handler                request              reply
 //   hearsay:KIND:count     head text | takes    results; the head is "VIEW" or "VIEW INSTANCE"
 //   hearsay:KIND:fetch     keys                 copies
 //   hearsay:KIND:store     copies               nothing
@@ -9,15 +11,21 @@ import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 //   hearsay:KIND:notice    tallies              one-way
 //   hearsay:KIND:late      head text | takes    one-way; the head is "ORDER OWNER"
 
-/** Stands for the view in a request that must not be forwarded again. */
+/** The value sent instead of the owners' digest in a request that must not be forwarded again. */
 export const FORWARDED = ''
 
-/** The head of takes that only this instance may count. Releases up to 0.5 cannot read it. */
+/**
+ * Builds the header of a request that only the given process instance may count. Releases up to 0.5
+ * cannot read it.
+ */
 export function addressed(instance: string, view: string): string {
   return `${view} ${instance}`
 }
 
-/** Undefined if the takes are meant for another instance. */
+/**
+ * Returns the owners' digest from a request's header, or undefined if the request is addressed to
+ * another process instance.
+ */
 export function viewFor(instance: string, head: string): string | undefined {
   const space = head.indexOf(' ')
   if (space < 0) return head
@@ -26,7 +34,7 @@ export function viewFor(instance: string, head: string): string | undefined {
 
 export interface Codec<Item> {
   write(writer: ByteWriter, item: Item): void
-  /** Undefined if it is malformed. */
+  /** Returns undefined if the item is malformed. */
   read(reader: ByteReader): Item | undefined
 }
 
@@ -43,7 +51,7 @@ export function encode<Item>(codec: Codec<Item>, items: Iterable<Item>, view?: s
   return writer.take()
 }
 
-/** Undefined if the data is malformed. */
+/** Decodes a list of items. Returns undefined if the data is malformed. */
 export function decode<Item>(
   codec: Codec<Item>,
   data: Uint8Array | ByteReader,

@@ -8,19 +8,23 @@ import { decode, encode, keyCodec } from '../owned/wire.ts'
 import { copies } from '../wire.ts'
 import type { LastSeen } from './last-seen.ts'
 
-/** An owner that stalls for longer has lost its keys. */
+/**
+ * How long to wait for a stalled owner's reply. An owner that stalls for longer loses its keys to
+ * other processes.
+ */
 const STALL_MS = 5_000
 const MAX_WAITING = 10_000
 
 /**
- * A process that first sees a key while its owner stalls has to guess that the window begins now. It
- * asks the owner for the real end, or those takes would also count against the key's next window.
+ * Corrects guessed window ends. A process that first sees a key while its owner is stalled has to
+ * guess that the window begins now. It then asks the owner for the real end, or the takes that it
+ * counted locally would also count against the key's next window.
  */
 export class GuessedWindows {
   private readonly node: ClusterNode
   private readonly peers: OwnerPeers
   private readonly seen: LastSeen
-  /** The keys to ask each owner about. An owner gets one request at a time. */
+  /** The keys to ask each owner about. Each owner gets one request at a time. */
   private readonly waiting = new Map<string, string[]>()
 
   constructor(node: ClusterNode, peers: OwnerPeers, seen: LastSeen) {
@@ -48,7 +52,10 @@ export class GuessedWindows {
     this.waiting.delete(owner)
   }
 
-  /** `peers.request` would take the stall for a long round trip, and make takes wait longer. */
+  /**
+   * Fetches entries from an owner. This avoids `peers.request`, which would record the stall as a
+   * long round trip and so lengthen the timeout of later takes.
+   */
   private fetch(owner: string, keys: readonly string[]): Promise<Copy[]> {
     const handler = this.peers.handlers.fetch
     const data = encode(keyCodec, keys)

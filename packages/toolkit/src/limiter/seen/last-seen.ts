@@ -15,41 +15,71 @@ import type { Codec } from '../owned/wire.ts'
 import { type Standing, type Tally, tallyCodec } from './tally.ts'
 
 const MAX_KEYS = 100_000
-/** An entry without a count is only kept for the takes that timed out together with its own. */
+/**
+ * How long an entry without a count is kept. It is only needed by other takes that timed out at the
+ * same time.
+ */
 const EMPTY_MS = 1_000
-/** It outlasts the time in which an owner that does not answer loses its keys. */
+/**
+ * How long a reset is remembered. This is longer than it takes for an unresponsive owner to lose
+ * its keys.
+ */
 const RESET_MS = 60_000
 
 /**
- * What this process knows of a key that another one owns. `count` and `late` are both lower bounds of
- * the owner's count. They may include the same takes, so the higher one holds, and never their sum.
+ * This process's knowledge of a key that another process owns. `count` and `late` are both lower
+ * bounds of the owner's count. They may include the same takes, so the higher of the two applies,
+ * and never their sum.
  */
 interface Seen {
-  /** The owner's last word, and what this process has allowed alone since. */
+  /**
+   * The owner's last reported count, plus the takes that this process has allowed locally since.
+   */
   count: number
-  /** The takes of all processes that the owner has left unanswered in this window. */
+  /**
+   * The total cost of the takes, from all processes, that the owner has left unanswered in this
+   * window.
+   */
   late: number
-  /** What this process has allowed alone in this window, times the number of processes. */
+  /**
+   * The cost that this process has allowed locally in this window, multiplied by the number of
+   * processes.
+   */
   shareUsed: number
   isBlocked: boolean
   isUsedUp: boolean
-  /** An answer cannot allow a take that was sent before this time. See `overrules`. */
+  /**
+   * Takes that were sent before this time are refused even if the owner allows them. See
+   * `overrules`.
+   */
   refusesUntil: number | undefined
-  /** See `Tally`. */
+  /** The logical time with which resets are compared. See `Tally.stamp`. */
   stamp: number
   setAt: number | undefined
   endsAt: number
-  /** The owner's window may have begun before this process saw the key, and so end earlier. */
+  /**
+   * True if `endsAt` is a guess. The owner's window may have begun before this process saw the key,
+   * and so end earlier.
+   */
   isEndGuessed: boolean
-  /** The instance of the process that has all this in its own count. Any other has to be told. */
+  /**
+   * The instance id of the owner whose own count includes all of this. Any other owner has to be
+   * sent this entry.
+   */
   knownTo: string | undefined
 }
 
-/** A reset that was decided alone, here or elsewhere, and that the owner may not have read yet. */
+/**
+ * A reset that this or another process applied without an answer from the owner, which may not have
+ * processed it yet.
+ */
 interface PendingReset {
   readonly take: Take
   readonly setAt: number
-  /** The instance that another process sent it to. Undefined if it was made here. */
+  /**
+   * The instance id of the owner to which another process sent the reset. Undefined if this process
+   * made the reset.
+   */
   readonly owner: string | undefined
   readonly endsAt: number
 }
@@ -59,22 +89,38 @@ export interface Held {
   release(): void
 }
 
-/** The last count that this process saw of each key. It goes on from there when it counts alone. */
+/**
+ * Remembers the last count that this process saw for each key that another process owns. When an
+ * owner does not answer, this process "counts alone": it allows or refuses takes locally,
+ * continuing from that count.
+ */
 export class LastSeen {
   /** Is called when the end of a key's window had to be guessed. */
   onGuess: ((key: string) => void) | undefined
-  /** Is called after each write but an answer's, since the key's present owner may not know of it. */
+  /**
+   * Called after every change that does not come from an owner's answer, because the key's current
+   * owner may not know about it.
+   */
   onWrite: ((key: string) => void) | undefined
   readonly logicalClock: LogicalClock
   readonly codec: Codec<Tally>
   private readonly clock: Pick<Clock, 'now'>
   private readonly open: Expiring<Seen>
-  /** These are apart, so that a flood of new keys cannot push them out. */
+  /**
+   * The keys that have used up their limits. They are stored separately, so that a flood of new
+   * keys cannot evict them.
+   */
   private readonly usedUp: Expiring<Seen>
   private readonly pending: Expiring<PendingReset>
-  /** The resets that owners have confirmed, since announcements from before them may still arrive. */
+  /**
+   * The resets that owners have confirmed. They are kept because announcements of earlier takes may
+   * still arrive.
+   */
   private readonly confirmed: Expiring<{ readonly setAt: number; readonly endsAt: number }>
-  /** By key, what `hold` has set aside. Bound: the takes that wait for an answer. */
+  /**
+   * The part of this process's share that `hold` has set aside, by key. Only takes that are waiting
+   * for an answer have entries.
+   */
   private readonly held = new Map<string, { takes: number; share: number }>()
 
   constructor(
@@ -100,16 +146,17 @@ export class LastSeen {
     return this.pending.size > 0
   }
 
-  /** The keys that are used up come first. */
+  /** Returns all known keys, starting with those that have used up their limits. */
   keys(): string[] {
     return [...this.usedUp.keys(), ...this.pending.keys(), ...this.open.keys()]
   }
 
-  /** Takes note of what an owner tells all processes. */
+  /** Processes a notice that a key's owner has sent to all processes. */
   noticed(tally: Tally, owner: string): void {
     const { key, setAt, stamp, isUsedUp } = tally
     const now = this.clock.now()
-    // The notice of a pending reset precedes the takes that were counted alone after it.
+    // If this notice only confirms a pending reset, keep our entry, which includes the takes
+    // counted locally since that reset.
     const isKnown = setAt !== undefined && setAt === this.pending.get(now, key)?.setAt
     if ((setAt && setAt < this.lastReset(now, key)) || !this.accepts(now, key, setAt, owner)) return
     if (!isUsedUp && (isKnown || this.find(now, key) === undefined)) return
@@ -117,13 +164,16 @@ export class LastSeen {
     this.onWrite?.(key)
   }
 
-  /** @param at when the key's present owner gave this answer, or earlier */
+  /**
+   * Records an owner's answer to a take.
+   * @param at a time no later than when the key's current owner gave the answer
+   */
   answered(at: number, key: string, standing: Standing, owner: string | undefined): void {
     if (!this.accepts(at, key, standing.setAt, owner)) return
     this.store(at, key, standing, standing.setAt || this.logicalClock.next(at), owner)
   }
 
-  /** Keeps what this process has counted as the key's former owner. */
+  /** Records the count that this process had as the key's former owner. */
   keepOwn(key: string, standing: Standing, owner: string | undefined): void {
     const now = this.clock.now()
     const { setAt = 0 } = standing
@@ -134,7 +184,10 @@ export class LastSeen {
     this.onWrite?.(key)
   }
 
-  /** An owner of an earlier release announces no resets, so its counts could be outdated unnoticed. */
+  /**
+   * Forgets the count of a key whose owner runs an earlier release. Such an owner does not announce
+   * resets, so the count could become outdated unnoticed.
+   */
   forgetCount(key: string): void {
     const now = this.clock.now()
     const seen = this.find(now, key)
@@ -146,8 +199,8 @@ export class LastSeen {
   }
 
   /**
-   * Is called before a take is counted alone.
-   * @param owner undefined if the take may never reach it
+   * Records that the owner did not answer a take. Call this before counting the take locally.
+   * @param owner the owner's instance id, or undefined if the take may never reach the owner
    */
   unanswered({ key, windowMs }: Take, owner: string | undefined): void {
     const now = this.clock.now()
@@ -158,9 +211,10 @@ export class LastSeen {
   }
 
   /**
-   * Counts a take that its owner did not answer. A limit is also shared out among the processes, since
-   * they may not hear each other, but a first take always fits the share. An adapter has no limit here.
-   * Its host gets only the hits that really happened, since it may block a client for long.
+   * Counts a take locally, because its owner did not answer. The processes may not hear from each
+   * other either, so each allows only its share of the limit, although a first take always fits.
+   * Adapters pass no limit, and get no share: their host library sees only the hits that really
+   * happened, because it may block a client for a long time.
    */
   countAlone(made: Take, processes: number): Counted {
     const now = this.clock.now()
@@ -188,8 +242,9 @@ export class LastSeen {
   }
 
   /**
-   * The takes that would change a count if this process had to count them alone. They hold their part
-   * of its share until `release`, so that later takes are not announced with the same part.
+   * Returns the takes that would change a count if this process had to count them locally. Their
+   * part of this process's share is set aside until `release`, so that later takes are not
+   * announced against the same part.
    */
   hold(takes: readonly Take[], processes: number): Held {
     const now = this.clock.now()
@@ -207,7 +262,7 @@ export class LastSeen {
     return { takes: held, release }
   }
 
-  /** Another process is waiting in vain for the answer to this take. */
+  /** Records a take that another process has announced because the owner has not answered it. */
   addLate(take: Take, owner: string | undefined): void {
     const now = this.clock.now()
     this.logicalClock.hear(now, take.at ?? 0)
@@ -219,14 +274,20 @@ export class LastSeen {
     this.classifyFor(now, take, seen)
   }
 
-  /** The count stays, because the owner may not have read all the late takes yet. */
+  /**
+   * Replaces a guessed window end with the owner's. The count is kept, because the owner may not
+   * have processed all late takes yet.
+   */
   correctGuess(key: string, resetAfterMs: number): void {
     const now = this.clock.now()
     const seen = this.find(now, key)
     if (seen?.isEndGuessed === true) seen.endsAt = Math.min(seen.endsAt, now + resetAfterMs)
   }
 
-  /** What this owner may lack: a pending reset, and then the count. */
+  /**
+   * Returns the state of a key that the given owner may be missing: first a pending reset, and then
+   * the count.
+   */
   talliesFor(key: string, owner?: string): Tally[] {
     const now = this.clock.now()
     const [reset, seen] = [this.pendingFor(now, key, owner), this.find(now, key)]
@@ -244,7 +305,9 @@ export class LastSeen {
     return [...all, { key, count, resetAfterMs: endsAt - now, stamp, setAt, isBlocked, isUsedUp }]
   }
 
-  /** Whether the take would consume from a key that is known to be used up. */
+  /**
+   * Whether the take has a cost, and its key is known to be blocked or to have used up its limit.
+   */
   refuses(take: Take): boolean {
     const seen = this.find(this.clock.now(), take.key)
     if (seen === undefined || take.cost <= 0 || overwrites(take)) return false
@@ -252,9 +315,10 @@ export class LastSeen {
   }
 
   /**
-   * An owner that resumes reads one link after the other, so its first answers may lack the late takes
-   * of others. They must not allow a key that this process found used up while it counted alone.
-   * Takes that are sent after such an answer go by the owner's word again.
+   * Whether to ignore an owner's answer that allows a take. An owner that resumes after a stall
+   * reads its links one after the other, so its first answers may not include other processes' late
+   * takes. Those answers must not allow a key that this process found used up while counting
+   * locally. For takes sent after such an answer, the owner is trusted again.
    */
   overrules(sentAt: number, take: Take, answer: Standing, owner: string): boolean {
     const seen = this.usedUp.size === 0 ? undefined : this.usedUp.get(sentAt, take.key)
@@ -274,7 +338,10 @@ export class LastSeen {
     for (const each of [this.open, this.usedUp, this.pending]) each.delete(key)
   }
 
-  /** Forgets the count after a reset at another process, unless that has announced the reset. */
+  /**
+   * Forgets a key's count after another process has reset it, unless that reset is already recorded
+   * here as pending.
+   */
   lift(key: string): void {
     if (this.pending.get(this.clock.now(), key) === undefined) this.delete(key)
   }
@@ -285,8 +352,9 @@ export class LastSeen {
   }
 
   /**
-   * A later owner may have lost the reset's number, and would apply it again. So it gets another
-   * process's reset only together with a count that follows it. That process hands it over itself.
+   * Returns the pending reset to send to an owner. A later owner may not know the reset's logical
+   * time, and would apply it again. So it only gets another process's reset together with a count
+   * that follows the reset. Otherwise, the process that made the reset hands it over itself.
    */
   private pendingFor(now: number, key: string, owner?: string): PendingReset | undefined {
     const reset = this.pending.get(now, key)
@@ -295,7 +363,10 @@ export class LastSeen {
     return seen === undefined || isEmpty(seen) ? undefined : reset
   }
 
-  /** Whether an owner's word holds, which it does not if the owner has yet to read a pending reset. */
+  /**
+   * Whether an owner's report about a key is up to date, which it is not if the owner has yet to
+   * process a pending reset. An accepted report also confirms the reset that it follows.
+   */
   private accepts(now: number, key: string, setAt?: number, owner?: string): boolean {
     if (this.hasPendingResets) {
       const reset = this.pendingFor(now, key, owner)
@@ -309,7 +380,7 @@ export class LastSeen {
     return true
   }
 
-  /** Whether the take came before a reset that is known here, or is that reset. */
+  /** Whether the take was made before the last known reset of its key, or is that reset itself. */
   private isOutdated(now: number, take: Take): boolean {
     const [at, setAt] = [take.at ?? Number.POSITIVE_INFINITY, this.lastReset(now, take.key)]
     return overwrites(take) ? at <= setAt : at < setAt
@@ -326,10 +397,11 @@ export class LastSeen {
       if (known !== undefined) this.tableOf(known).delete(key)
       return
     }
-    // A key's first take is worth less than any count that it would push out.
+    // When the map is full, skip a key with a count of 1 or less. It is worth less than any count
+    // that it would evict.
     if (known === undefined && count <= 1 && !isUsedUp && this.open.isFull) return
     const seen = known ?? this.create(at, key, resetAfterMs, isUsedUp)
-    // The rest was refunded, or belonged to an earlier window.
+    // Late takes beyond the owner's count were refunded, or belonged to an earlier window.
     seen.late = Math.min(seen.late, count)
     seen.count = count
     seen.isBlocked = isBlocked
@@ -338,7 +410,7 @@ export class LastSeen {
     seen.endsAt = at + resetAfterMs
     seen.isEndGuessed = false
     seen.knownTo = owner
-    // An owner that has found the key used up itself is never overruled.
+    // If the owner itself has found the key used up, its later answers are never overruled.
     seen.refusesUntil = isUsedUp ? Number.NEGATIVE_INFINITY : undefined
     this.classify(at, key, seen, isUsedUp)
   }
@@ -355,7 +427,9 @@ export class LastSeen {
     else this.held.set(take.key, held)
   }
 
-  /** Starts a new window if the take calls for one. */
+  /**
+   * Returns the key's entry, and starts a new window if the take is a reset or the entry is empty.
+   */
   private windowFor(now: number, take: Take, owner?: string): Seen {
     const seen = this.find(now, take.key) ?? this.create(now, take.key, take.windowMs, false)
     const setsEnd = overwrites(take) || take.operation === 'extend'
@@ -416,7 +490,10 @@ function shareOf({ cost, limit }: Take, processes: number): number {
   return Number.isFinite(limit) ? Math.min(cost * processes, limit) : 0
 }
 
-/** An owner's word may follow a reset, but an entry that began with unanswered takes only knows less. */
+/**
+ * Whether an entry began with unanswered takes and shows less than `standing`. Only such an entry
+ * may be replaced: a lower count from an owner may be the result of a reset.
+ */
 function isGuessBelow({ isEndGuessed, count, late }: Seen, standing: Standing): boolean {
   return isEndGuessed && (standing.isBlocked || Math.max(count, late) < standing.count)
 }

@@ -5,17 +5,19 @@ import { decodeCount, encode } from '../owned/wire.ts'
 import { takes as codec, numberedTakes } from '../wire.ts'
 import type { Held, LastSeen } from './last-seen.ts'
 
-/** A timer that is later than this means that this process was blocked. */
+/** A timer that fires more than this late shows that this process's event loop was blocked. */
 const ON_TIME_MS = 10
 
-/** Takes that wait for the answer of their owner. */
+/** A batch of takes that is waiting for its owner's answer. */
 export interface Waiting {
   readonly owner: string
   readonly dueAt: number
   readonly takes: () => readonly Take[]
-  /** Its place among the announcements of all processes. Undefined until it is announced. */
+  /**
+   * The batch's position among the announcements of all processes. Undefined until it is announced.
+   */
   order: number | undefined
-  /** Those of the takes that were announced. */
+  /** The takes of the batch that were announced. */
   held?: Held
 }
 
@@ -26,20 +28,25 @@ interface Announcement {
   readonly takes: readonly Take[]
 }
 
-/** This process has announced takes for one owner, and has not counted them yet. */
+/** Tracks the takes that this process has announced for one owner, and has not counted yet. */
 interface Undecided {
   announcements: number
-  /** What others have announced for that owner meanwhile. Bound: what arrives during one wait. */
+  /**
+   * The announcements that other processes have made for the same owner meanwhile. They are kept
+   * for at most one timeout.
+   */
   held: Announcement[]
 }
 
 /**
- * Lets the processes that count alone share one limit, instead of each allowing a whole one.
+ * Lets the processes share one limit while a key's owner does not answer, instead of each allowing
+ * a whole limit.
  *
- * When half the wait for an owner is over, a process announces its takes to the others. It reads their
- * announcements during the other half, which is longer than a round trip. So of two processes that
- * count a key alone, at least one knows the other's takes, and no caller waits longer for that. If both
- * do, a Lamport clock decides which takes came first. Otherwise both might refuse all of theirs.
+ * Halfway through its wait for the owner, a process announces its takes to the other processes. It
+ * reads their announcements during the second half, which is longer than a round trip. So if two
+ * processes count a key locally, at least one of them knows the other's takes, and no caller waits
+ * longer because of this. If both know, a Lamport clock decides whose takes came first. Otherwise
+ * both might refuse all their own takes.
  */
 export class LateTakes {
   private readonly node: ClusterNode
@@ -59,7 +66,8 @@ export class LateTakes {
       const announcement = { ...received, from }
       const undecided = this.undecided.get(received.owner)
       undecided?.held.push(announcement)
-      // A reset is not held back, since the next takes have to follow it. It applies only once.
+      // Apply resets immediately, because the next takes must count after them. Applying one again
+      // later has no effect.
       const isDue = (take: Take) => !undecided || (take.at !== undefined && overwrites(take))
       this.count({ ...announcement, takes: received.takes.filter(isDue) })
     })
@@ -72,7 +80,10 @@ export class LateTakes {
     return waiting
   }
 
-  /** Calls `decide` when all takes that come before these have been counted, and none that come after. */
+  /**
+   * Ends the wait of a batch. Calls `decide` after counting the announced takes that come before
+   * this batch, and before counting those that come after it.
+   */
   end(waiting: Waiting, isAnswered: boolean, decide: () => void): void {
     if (waiting.order === undefined && !isAnswered) this.announce(waiting, false)
     this.unannounced.delete(waiting)
@@ -93,7 +104,10 @@ export class LateTakes {
     for (const each of undecided.held) this.count(each)
   }
 
-  /** One timer serves all takes and is never cancelled, since nearly all are answered in time. */
+  /**
+   * Makes sure that the waiting takes are checked by the given time. All takes share one timer,
+   * which is never cancelled, because nearly all are answered in time.
+   */
   private checkBy(at: number): void {
     if (at >= this.checkAt) return
     const { clock } = this.node
@@ -101,7 +115,7 @@ export class LateTakes {
     clock.after(Math.ceil(at - clock.now()), () => {
       if (this.checkAt !== at) return
       if (this.unannounced.size === 0) this.checkAt = Number.POSITIVE_INFINITY
-      // Answers and earlier announcements may be waiting in the sockets.
+      // Read the sockets first, because answers and earlier announcements may be waiting there.
       else clock.defer(() => this.check())
     })
   }
@@ -117,7 +131,10 @@ export class LateTakes {
     this.checkBy(nextAt)
   }
 
-  /** @param isOnTime without it, others may have decided already, so all their takes come first */
+  /**
+   * @param isOnTime if false, other processes may already have decided their takes, so all of
+   * theirs come first
+   */
   private announce(waiting: Waiting, isOnTime: boolean): void {
     const { peers } = this
     const { owner } = waiting

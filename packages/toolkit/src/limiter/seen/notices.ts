@@ -7,31 +7,36 @@ import { decode, encode } from '../owned/wire.ts'
 import type { LastSeen } from './last-seen.ts'
 import { type Standing, type Tally, UNUSED } from './tally.ts'
 
-/** A process sends about a hundred notices a second at most, however many peers it has. */
+/**
+ * The pause between notices, per receiver. It limits a process to about a hundred messages a
+ * second, however many peers it has.
+ */
 const PAUSE_PER_PEER_MS = 10
 const MAX_INFORMED = 4_096
-/** The key of a notice that only sets the receiver's logical clock. */
+/** The key of a notice whose only purpose is to advance the receiver's logical clock. */
 const TIME = ''
 
 type Change = readonly [key: string, isDeleted: boolean]
 
 /**
- * The owner of a key tells the other processes when the key is used up, so that they refuse it without
- * the owner, and when its count has gone down, so that they do not go on from an outdated one. Notices
- * and answers share a link, so they arrive in the order in which they were true.
+ * Sends and receives notices about keys. A key's owner notifies the other processes when the key
+ * has used up its limit, so that they can refuse it without the owner. It also notifies them when
+ * the count has decreased, so that they do not continue from an outdated count. Notices and answers
+ * travel on the same link, so they arrive in order.
  */
 export class Notices {
   private readonly node: ClusterNode
   private readonly peers: OwnerPeers
   private readonly table: Table<never, unknown, unknown>
   private readonly seen: LastSeen
-  /** The keys to report, and whether each was left without an entry. */
+  /** The keys to report in the next notice, each with whether its entry was deleted. */
   private readonly changed = new Map<string, boolean>()
   private isPaused = false
   private caller: string | undefined
   /**
-   * The instances that have been told which keys are used up. Absent ones stay, because one that
-   * returns from a split may have reset keys that still look used up here.
+   * The instance ids of the processes that have been told which keys are used up. Absent processes
+   * stay in the set: one that returns from a network split may have reset keys that still look used
+   * up here.
    */
   private readonly informed = new Set<string>()
 
@@ -54,7 +59,10 @@ export class Notices {
     )
   }
 
-  /** @param isUrgent it does not wait for the end of a pause */
+  /**
+   * Queues a notice about a key.
+   * @param isUrgent if true, the notice is sent at once, even during a pause
+   */
   add(key: string, isUrgent = false): void {
     if (this.node.view.joined.length < 2) return
     this.changed.set(key, this.table.standingOf(key) === undefined)
@@ -64,8 +72,9 @@ export class Notices {
   }
 
   /**
-   * Counts the takes of a caller, which gets the notices that they cause only after its answer.
-   * If it read such a notice first and then timed out, it would count those takes a second time.
+   * Counts a caller's takes, and makes sure that the caller gets the resulting notices only after
+   * its answer. If it read such a notice first and then timed out, it would count those takes a
+   * second time.
    */
   countFor<Take, Result>(
     caller: string | undefined,
@@ -78,7 +87,10 @@ export class Notices {
     return results
   }
 
-  /** Tells processes that have joined since the last call our logical time, and the used-up keys. */
+  /**
+   * Sends our logical time, and the keys that have used up their limits, to the processes that have
+   * joined since the last call.
+   */
   async informNewcomers(): Promise<void> {
     const { node, peers, table } = this
     // An application without limiters sends nothing.
@@ -98,7 +110,7 @@ export class Notices {
       if (at > 0) await nextTurn(node.clock)
       const all = keys.slice(at, at + MAX_BATCH).flatMap((key): Tally[] => {
         const standing = table.standingOf(key)
-        // Another owner may have reset the key.
+        // Only report keys that we own, because another owner may have reset the key.
         const isNews = standing?.isUsedUp === true && peers.otherOwner(key) === undefined
         return isNews ? [this.tallyOf(key, standing)] : []
       })
@@ -112,7 +124,7 @@ export class Notices {
     this.node.clock.after(PAUSE_PER_PEER_MS * this.send(urgentKey), () => this.sendAndPause())
   }
 
-  /** Returns the number of receivers. */
+  /** Sends the queued notices, and returns the number of receivers. */
   private send(urgentKey?: string): number {
     const { caller } = this
     const { remembering } = this.peers
@@ -121,7 +133,8 @@ export class Notices {
     const others = remembering.filter((member) => member !== caller)
     this.tell(others, changes)
     if (caller !== undefined && remembering.includes(caller)) {
-      // A key that was just set or deleted includes no take that the caller could add again.
+      // A key that was just set or deleted can go to the caller at once, because its count includes
+      // no take that the caller could add again.
       const waits = ([key]: Change): boolean =>
         key !== urgentKey && this.table.standingOf(key) !== undefined
       const [first, later] = [changes.filter((each) => !waits(each)), changes.filter(waits)]
@@ -139,7 +152,8 @@ export class Notices {
 
   private tell(members: readonly string[], changes: readonly Change[]): void {
     const all = changes.flatMap(([key, isDeleted]): Tally[] => {
-      // An entry that has been handed over meanwhile must not look like one that was deleted.
+      // Skip an entry that has been handed over in the meantime. It must not be reported as
+      // deleted.
       const standing = this.table.standingOf(key) ?? (isDeleted ? UNUSED : undefined)
       return standing === undefined ? [] : [this.tallyOf(key, standing)]
     })

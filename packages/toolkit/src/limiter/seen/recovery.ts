@@ -11,8 +11,9 @@ import type { Tally } from './tally.ts'
 const RESTORE_MS = 2_000
 
 /**
- * Gives the last count that this process saw of a key to the key's next owner, because the former one
- * may have crashed or be unable to hand it over. An owner takes it only if it has counted less itself.
+ * Sends the last count that this process saw for a key to the key's new owner, because the former
+ * owner may have crashed or be unable to hand the count over. An owner only adopts the count if its
+ * own is lower.
  */
 export class CountRecovery {
   private readonly node: ClusterNode
@@ -20,10 +21,10 @@ export class CountRecovery {
   private readonly store: (tally: Tally) => void
   private readonly seen: LastSeen
   private readonly notices: Notices
-  /** The view in which every owner has been told. */
+  /** The set of owners for which every owner has been sent our counts. */
   private doneView: string | undefined
   private isRunning = false
-  /** By caller and key, the takes that have arrived and are not counted yet. */
+  /** The takes that have arrived but are not counted yet, by caller and key. */
   private readonly uncounted = new Map<string, Promise<unknown>>()
   private listedOwners: readonly string[] | undefined
   private listedView = ''
@@ -51,12 +52,15 @@ export class CountRecovery {
         }
       },
     )
-    // A process that restarts under its name leaves the owners as they were.
+    // Check all keys again after any departure, because a process that restarts under the same name
+    // does not change the list of owners.
     node.departures.add(() => this.repeat())
     seen.onWrite = (key) => this.check(key)
   }
 
-  /** Is called before this process counts a key as its owner. */
+  /**
+   * Moves a key's last seen count into the table. Call this before counting the key as its owner.
+   */
   restoreHere(key: string): void {
     const all = this.seen.talliesFor(key)
     if (all.length > 0) this.seen.delete(key)
@@ -64,9 +68,11 @@ export class CountRecovery {
   }
 
   /**
-   * A caller that gives up counts its takes alone, and may send us that count. It has to wait until
-   * these takes are counted here, or they would be added to it a second time.
-   * @param fetched the takes are counted as soon as it resolves, and later ones only after that
+   * Delays a caller's reported counts until these takes have been counted here. A caller that gives
+   * up counts its takes locally, and may send us that count. If we adopted it first, the same takes
+   * would be added to it a second time.
+   * @param fetched the takes are counted as soon as this promise resolves, and later takes only
+   * after them
    */
   holdUntil(fetched: Promise<unknown>, caller: string, takes: readonly Keyed[]): void {
     const { uncounted } = this
@@ -78,7 +84,10 @@ export class CountRecovery {
     for (const name of names) uncounted.set(name, counted)
   }
 
-  /** Sends what the owner lacks ahead of these takes, which must not wait for `run` to reach them. */
+  /**
+   * Sends an owner the counts that it lacks for these takes' keys, ahead of the takes. They must
+   * not wait until `run` reaches those keys.
+   */
   sendAhead(member: string, owner: string, takes: readonly Keyed[]): void {
     const { peers, seen } = this
     if (this.isDone && !seen.hasPendingResets) return
@@ -92,10 +101,14 @@ export class CountRecovery {
     this.doneView = undefined
   }
 
-  /** Tells the owners what they lack. What they do not confirm stays for the next call. */
+  /**
+   * Sends each owner the counts that it lacks. Counts that are not confirmed are sent again by the
+   * next call.
+   */
   async run(): Promise<void> {
     if (this.doneView === this.view) return
-    // The view may change back before a run in progress has noticed.
+    // Mark the work as not done, because the owners may change back before a running pass has
+    // noticed the change.
     this.repeat()
     if (this.isRunning) return
     this.isRunning = true
@@ -109,19 +122,25 @@ export class CountRecovery {
   }
 
   /**
-   * Gives every key that is used up to its owner, which tells all processes. Otherwise only the owner
-   * would know of it after a deploy.
+   * Sends every key that has used up its limit to its owner, which then notifies all processes.
+   * Otherwise, after a deploy, only the owner would know about the key.
    */
   handOver(): Promise<void> {
     return this.giveAll(true)
   }
 
-  /** Whether every owner has all that this process saw. Takes then need not look up their keys. */
+  /**
+   * Whether every owner has all the counts that this process saw. If so, takes can skip looking up
+   * their keys.
+   */
   get isDone(): boolean {
     return !this.isRunning && this.doneView === this.view
   }
 
-  /** Unlike `peers.view`, it tells an owner from an earlier process with its name. */
+  /**
+   * Identifies the current owners. Unlike `peers.view`, it distinguishes an owner from an earlier
+   * process with the same name.
+   */
   private get view(): string {
     const { peers } = this
     const { owners } = peers
@@ -142,11 +161,15 @@ export class CountRecovery {
   private restore(tally: Tally): void {
     if (tally.count <= 0 && !tally.isBlocked && !tally.isReset) return
     this.store(tally)
-    // Without owners every process counts every key, so each would answer a notice with its own.
+    // Send no notice if there are no owners. Every process then counts every key, so each would
+    // answer a notice with one of its own.
     if (tally.isUsedUp && this.peers.owners.length > 0) this.notices.add(tally.key)
   }
 
-  /** Goes through the keys in slices, so that a large table does not block the event loop. */
+  /**
+   * Sends the counts in batches and yields between them, so that a large table does not block the
+   * event loop.
+   */
   private async giveAll(isLeaving: boolean): Promise<void> {
     const keys = this.seen.keys()
     const silent = new Set<string>()

@@ -2,28 +2,29 @@ import type { Clock } from '../../runtime/runtime.ts'
 import type { LogicalClock } from '../logical-clock.ts'
 import type { Codec } from '../owned/wire.ts'
 
-/** How a key stands, in terms that fit every kind of limiter. */
+/** The state of one key, in a form that fits every rate limit algorithm. */
 export interface Standing {
   readonly count: number
-  /** The count stays at least this high for so long, unless somebody lowers it. */
+  /** How long the count stays at least this high, unless a reset or a refund lowers it. */
   readonly resetAfterMs: number
-  /** The key is refused until then, whatever its count. */
+  /** True if the key is refused until `resetAfterMs` has passed, whatever its count. */
   readonly isBlocked: boolean
-  /** It is false, too, if the limit is not known. */
+  /** True if the key has used up its limit. False if it has not, or if the limit is unknown. */
   readonly isUsedUp: boolean
-  /** The number of the reset that it follows, or 0. NestJS's throttler and 0.6 do not say. */
+  /** The logical time of the key's last reset, or 0. NestJS's throttler and release 0.6 omit it. */
   readonly setAt?: number | undefined
 }
 
-/** What one process tells another about a key. */
+/** The state of a key, as one process reports it to another. */
 export interface Tally extends Standing {
   readonly key: string
   /**
-   * A reset with a higher number makes it void. It is `setAt`, or when the count was learned if that is
-   * 0 or unknown: an owner that has taken a key over may not know of its last reset.
+   * A logical time such that any later reset invalidates this report. It is `setAt`, or the time
+   * when the count was learned if `setAt` is 0 or unknown, because an owner that has taken over a
+   * key may not know of its last reset.
    */
   readonly stamp: number
-  /** It is the reset `setAt` itself, for the owner to apply. */
+  /** True if this is not a count, but the reset at `setAt` itself, for the owner to apply. */
   readonly isReset?: boolean
 }
 
@@ -31,7 +32,10 @@ export const UNUSED: Standing = { count: 0, resetAfterMs: 0, isBlocked: false, i
 
 const [BLOCKED, USED_UP, NUMBERED, NEVER_RESET, RESET] = [1, 2, 4, 8, 16]
 
-/** Release 0.6 gives the stamp as its wall time and an age. Its clock may be ahead of ours. */
+/**
+ * The codec for tallies. Release 0.6 sends the stamp as its wall time and an age. Its clock may be
+ * ahead of ours, so that time is capped at our logical time.
+ */
 export const tallyCodec = (clock: Pick<Clock, 'now'>, logical: LogicalClock): Codec<Tally> => ({
   write(writer, { key, count, resetAfterMs, stamp, isBlocked, isUsedUp, setAt, isReset }) {
     let flags = (isBlocked ? BLOCKED : 0) | (isUsedUp ? USED_UP : 0) | (isReset ? RESET : 0)
