@@ -3,13 +3,15 @@ import { Fields, type Reader } from './reader.ts'
 import { Span } from './span.ts'
 import type { Writer } from './writer.ts'
 
-// suspect = 03 accusation    a member did not answer; it has until the suspicion time-out to refute
-// dead    = 05 accusation    nobody refuted, or, with From = Node, the member leaves
+// The suspect and dead messages. Both have the same body, which we call an accusation.
+//
+// suspect = 03 accusation    a member did not answer; it has until the suspicion timeout to refute
+// dead    = 05 accusation    the member did not refute in time, or is leaving if From = Node
 //
 // accusation = map
-//   From         str      the accuser
-//   Incarnation  u32      of the accused, as the accuser knows it
-//   Node         str      the accused
+//   From         str      the accuser's name
+//   Incarnation  u32      the accused member's incarnation, as the accuser knows it
+//   Node         str      the accused member's name
 const FROM = 0
 const INCARNATION = 1
 const NODE = 2

@@ -3,17 +3,19 @@ import { Fields, type Reader } from './reader.ts'
 import { Span } from './span.ts'
 import type { Writer } from './writer.ts'
 
+// An ack answers a ping. A nack reports that the target of an indirect ping has not answered.
+//
 // ackResp = 02 map
-//   Payload  bytes    the ping delegate's; nil when there is none
-//   SeqNo    u32      the ping's
+//   Payload  bytes    the ping delegate's payload, or nil
+//   SeqNo    u32      the ping's sequence number
 //
 // nackResp = 0b map
-//   SeqNo    u32      the indirect ping's
+//   SeqNo    u32      the indirect ping's sequence number
 const PAYLOAD = 0
 const SEQUENCE = 1
 const fields = new Fields('Payload', 'SeqNo')
 
-/** An ack, or a nack, which has no payload. */
+/** A decoded ack or nack. A nack has no payload. */
 export class AckView {
   sequence = 0
   readonly payload = new Span()
@@ -37,7 +39,7 @@ export function decodeAck(reader: Reader, view: AckView): boolean {
   return reader.failure === undefined
 }
 
-/** Writes type byte and struct; an undefined payload as nil. */
+/** Writes an ack with its type byte. An undefined payload is written as nil. */
 export function writeAck(writer: Writer, sequence: number, payload?: Uint8Array): void {
   writer.u8(ACK)
   writer.mapHeader(2)

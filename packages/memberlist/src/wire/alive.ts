@@ -3,15 +3,17 @@ import { Fields, type Reader } from './reader.ts'
 import { Span } from './span.ts'
 import type { Writer } from './writer.ts'
 
+// The alive message, which announces a running member.
+//
 // alive = 04 map
-//   Addr         bytes    4 or 16 bytes; to be passed on in the form it came in
+//   Addr         bytes    4 or 16 bytes; must be forwarded in the form received
 //   Incarnation  u32
-//   Meta         bytes    the delegate's; nil when there is none
+//   Meta         bytes    the application's metadata, or nil
 //   Node         str
 //   Port         u16      0 for the receiver's own bind port
-//   Vsn          bytes    pmin pmax pcur dmin dmax dcur; fewer than six say nothing
+//   Vsn          bytes    pmin pmax pcur dmin dmax dcur; ignored if fewer than six
 //
-// node = map, in a push/pull: the same, but its name is Name, and between Port and Vsn it has
+// A member's entry in a push/pull is the same map, with Name instead of Node, and after Port:
 //   State        int      0 alive, 1 suspect, 2 dead, 3 left
 const ADDRESS = 0
 const INCARNATION = 1
@@ -30,7 +32,10 @@ export class AliveView {
   port = 0
   readonly meta = new Span()
   readonly versions = new Span()
-  /** 0, alive, unless a push/pull says otherwise. Go ignores a node with an unknown state. */
+  /**
+   * The member's state, which only a push/pull sets. The default 0 is alive. Go ignores an entry
+   * with an unknown state.
+   */
   state = 0
 
   clear(): void {
@@ -44,7 +49,7 @@ export class AliveView {
   }
 }
 
-/** Reads an alive message, or a node of a push/pull. */
+/** Decodes an alive message, or one member's entry in a push/pull. */
 export function decodeAlive(reader: Reader, view: AliveView): boolean {
   view.clear()
   let field = -1
@@ -63,7 +68,7 @@ export function decodeAlive(reader: Reader, view: AliveView): boolean {
   return reader.failure === undefined
 }
 
-/** Writes type byte and struct; what is undefined as nil. */
+/** Writes an alive message with its type byte. Undefined values are written as nil. */
 export function writeAlive(
   writer: Writer,
   incarnation: number,
@@ -80,7 +85,7 @@ export function writeAlive(
   writer.optional(versions)
 }
 
-/** Writes a node of a push/pull; what is undefined as nil. */
+/** Writes one member's entry in a push/pull. Undefined values are written as nil. */
 export function writePushPullNode(
   writer: Writer,
   name: Uint8Array,

@@ -5,16 +5,17 @@ import { EMPTY } from './span.ts'
 const SHORT_TEXT = 64
 
 /**
- * Writes bytes, text with its length, and numbers. It goes on behind what was taken, so many small
- * pieces cost one allocation. Each of them keeps that memory for as long as it lives.
+ * Writes bytes, length-prefixed text and numbers. After `take` has returned a piece, writing
+ * continues in the same buffer, so many small pieces cost one allocation. Each piece keeps that
+ * whole buffer alive.
  */
 export class ByteWriter {
   private readonly capacity: number
   private buffer: Buffer
-  /** What is before it was taken. */
+  /** The start of the current piece. The bytes before it were already returned by `take`. */
   private start = 0
   private end = 0
-  /** Where small pieces go on after a large one. */
+  /** The normal-sized buffer, in which small pieces continue after a large piece got its own. */
   private shared: Buffer
   private sharedEnd = 0
 
@@ -34,7 +35,7 @@ export class ByteWriter {
     return this
   }
 
-  /** An unsigned integer up to 2^53 - 1: seven bits in each byte, the lowest first. */
+  /** Writes an unsigned integer up to 2^53 - 1 as a varint: seven bits per byte, lowest first. */
   uint(value: number): this {
     this.reserve(8)
     while (value > 0x7f) {
@@ -45,7 +46,7 @@ export class ByteWriter {
     return this
   }
 
-  /** Any number, in 8 bytes. */
+  /** Writes a number as an 8-byte float. */
   double(value: number): this {
     this.reserve(8)
     this.end = this.buffer.writeDoubleBE(value, this.end)
@@ -63,21 +64,24 @@ export class ByteWriter {
     return this.uint(bytes.length).raw(bytes)
   }
 
-  /** UTF-8 with its length in bytes before it. */
+  /** Writes text as UTF-8, prefixed with its length in bytes. */
   text(text: string): this {
     if (text.length <= SHORT_TEXT && this.ascii(text)) return this
     const length = Buffer.byteLength(text)
     return this.uint(length).utf8(text, length)
   }
 
-  /** UTF-8 without its length. */
+  /** Writes text as UTF-8, without a length prefix. */
   utf8(text: string, length = Buffer.byteLength(text)): this {
     this.reserve(length)
     this.end += this.buffer.write(text, this.end, 'utf8')
     return this
   }
 
-  /** Leaves room for the length that `takeFrame` fills in, and drops what was not taken. */
+  /**
+   * Discards any unfinished piece, and reserves four bytes for the length that `takeFrame` fills
+   * in.
+   */
   beginFrame(): this {
     this.end = this.start
     this.reserve(4)
@@ -85,16 +89,19 @@ export class ByteWriter {
     return this
   }
 
-  /** What was written since `beginFrame`, behind its length as u32 big-endian. */
+  /**
+   * Returns the bytes written since `beginFrame`, prefixed with their length as a big-endian u32.
+   */
   takeFrame(): Uint8Array {
     this.buffer.writeUInt32BE(this.length - 4, this.start)
     return this.take()
   }
 
-  /** What was written since the last call. */
+  /** Returns the bytes written since the previous call. */
   take(): Uint8Array {
     const bytes = this.buffer.subarray(this.start, this.end)
-    // Memory that grew for one large piece goes with that piece.
+    // A buffer that grew for one large piece is left to that piece, so that they are freed
+    // together.
     if (this.buffer.length > this.capacity) {
       this.buffer = this.shared
       this.end = this.sharedEnd
@@ -103,7 +110,7 @@ export class ByteWriter {
     return bytes
   }
 
-  /** False: it has other characters, and nothing was written. */
+  /** Writes short text if it is pure ASCII. Otherwise returns false, and writes nothing. */
   private ascii(text: string): boolean {
     const { length } = text
     this.reserve(1 + length)
@@ -137,10 +144,10 @@ export class ByteWriter {
 }
 
 /**
- * Reads what a `ByteWriter` has written, or any other bytes: it never throws. If something does not
- * fit the grammar, `failed` is true from then on, and everything that is read is zero or empty. So
- * a decoder needs to check only once, at the end. A loop over a count that was read must stop if
- * reading has failed.
+ * Reads the format of `ByteWriter`, and never throws, whatever the input. After the first invalid
+ * value, `failed` stays true and every read returns zero or an empty value. A decoder therefore
+ * needs only one check, at the end. A loop over a count from the input must stop once `failed` is
+ * set.
  */
 export class ByteReader {
   failed = false
@@ -170,9 +177,12 @@ export class ByteReader {
     return this.buffer[this.position++]
   }
 
-  /** At most `most`; only the shortest form of a number is accepted, so each has one. */
+  /**
+   * Reads a varint up to `most`. Only the shortest encoding is accepted, so each number has just
+   * one.
+   */
   uint(most = Number.MAX_SAFE_INTEGER): number {
-    // Most are this short.
+    // The fast path, since most numbers fit into one byte.
     if (this.left > 0 && this.buffer[this.position] < 0x80 && this.buffer[this.position] <= most) {
       return this.buffer[this.position++]
     }
@@ -210,7 +220,7 @@ export class ByteReader {
     return this.buffer.subarray(this.position - length, this.position)
   }
 
-  /** Passes over these bytes if they come next, and says whether they did. */
+  /** Skips these bytes if they come next in the input, and returns whether they did. */
   skip(bytes: Uint8Array): boolean {
     const { buffer, position } = this
     if (bytes.length > this.left) return false
@@ -219,7 +229,7 @@ export class ByteReader {
     return true
   }
 
-  /** A view of bytes that have their length before them. */
+  /** Reads length-prefixed bytes, and returns a view of them. */
   bytes(most: number): Uint8Array {
     return this.raw(this.uint(most))
   }
@@ -228,7 +238,7 @@ export class ByteReader {
     return this.raw(this.left)
   }
 
-  /** UTF-8 with its length before it. */
+  /** Reads length-prefixed UTF-8 text. */
   text(most: number): string {
     const length = this.uint(most)
     if (length === 0) return ''
@@ -249,7 +259,9 @@ export class ByteReader {
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8')
   }
 
-  /** How many things follow, each of at least so many bytes: a count that cannot be true fails. */
+  /**
+   * Reads a count of items. Fails if the rest of the input is too short for `leastBytes` per item.
+   */
   count(leastBytes: number): number {
     return this.uint(Math.floor(this.left / leastBytes))
   }

@@ -1,5 +1,7 @@
 import { crc32 as crc32Of } from 'node:zlib'
 
+// A packet may start with a checksum of its remaining bytes:
+//
 // hasCrc = 0c crc32(rest, IEEE) u32 rest
 
 export const CHECKSUM_LENGTH = 5

@@ -1,31 +1,35 @@
 import type { RejectionReason } from './rejection.ts'
 import { EMPTY } from './span.ts'
 
+// A compound message packs several messages, called its parts, into one packet:
+//
 // compound = 07 count u8, count x (length u16), the messages in the same order
 //
 // We never send more than `limits.compoundParts` (127) parts: v0.1.5 and v0.2.2 misread more.
 
-/** What a compound adds, besides PART_OVERHEAD for each part. */
+/** The size of a compound message's header. Each part adds another PART_OVERHEAD bytes. */
 export const COMPOUND_OVERHEAD = 2
 export const PART_OVERHEAD = 2
 
 /**
- * Walks over the parts of a compound. If the list of lengths is cut off, the whole compound is
- * refused. If a part is cut off, the walk ends there with 'truncated', and the parts before it are
- * valid. Bytes after the last part are ignored. A part may be empty, which is an error of that part
- * only.
+ * Iterates over the parts of a compound message. If the list of lengths is truncated, the whole
+ * compound is rejected. If a part is truncated, the iteration ends there with 'truncated', and the
+ * earlier parts are valid. Bytes after the last part are ignored. An empty part is an error of that
+ * part only.
  */
 export class CompoundCursor {
   bytes: Uint8Array = EMPTY
   start = 0
   end = 0
   failure: RejectionReason | undefined = undefined
-  /** Parts that the compound promises after this one. */
+  /** How many parts follow the current one, according to the header. */
   left = 0
   private lengths = 0
   private limit = 0
 
-  /** From after the 07. False: refused as a whole, `failure` says why. */
+  /**
+   * Starts on a compound, after its type byte. Returns false and sets `failure` if it is invalid.
+   */
   reset(bytes: Uint8Array, start: number, end: number): boolean {
     this.bytes = bytes
     this.start = end
@@ -45,7 +49,9 @@ export class CompoundCursor {
     return true
   }
 
-  /** False if there is no next part, or if `failure` says what is wrong with it. */
+  /**
+   * Moves to the next part. Returns false at the end, or if the part is truncated (see `failure`).
+   */
   next(): boolean {
     if (this.left === 0) return false
     const at = this.lengths

@@ -4,6 +4,8 @@ import { Fields, type Reader } from './reader.ts'
 import { Span } from './span.ts'
 import { Writer } from './writer.ts'
 
+// The compress message, which wraps another message in compressed form:
+//
 // compress = 09 map
 //   Algo  u8      0: LZW (`lzw-encoder.ts`); 1: snappy, in Grafana's fork, which we only read
 //   Buf   bytes   a message with its type byte, or a compound
@@ -37,7 +39,7 @@ export function decodeCompress(reader: Reader, view: CompressView): boolean {
   return reader.failure === undefined
 }
 
-/** Writes everything up to the header of Buf. `length` bytes of LZW must follow. */
+/** Writes a compress message up to the content of `Buf`. `length` bytes of LZW data must follow. */
 export function writeCompressHeader(writer: Writer, length: number): void {
   writer.u8(COMPRESS)
   writer.mapHeader(2)
@@ -47,7 +49,7 @@ export function writeCompressHeader(writer: Writer, length: number): void {
   writer.rawHeader(length)
 }
 
-/** The compress message with these bytes, even if it is larger than they are. */
+/** Wraps the bytes in a compress message, even if the result is larger than the input. */
 export function compress(bytes: Uint8Array): Uint8Array {
   return compressMessage(lzwCompress(bytes))
 }

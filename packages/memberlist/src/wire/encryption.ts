@@ -7,8 +7,8 @@ import type { RejectionReason } from './rejection.ts'
 //   version 1: the ciphertext is as long as the text
 //   version 0: the text is padded as in PKCS#7 to a multiple of 16, by 1 to 16 bytes
 //
-// AES-GCM. The additional data are the label (packets), or the stream's first five bytes and the
-// label (streams).
+// The cipher is AES-GCM. For a packet, the additional authenticated data is the label. For a stream,
+// it is the five bytes before the encrypted data, followed by the label.
 
 export type EncryptionVersion = 0 | 1
 
@@ -17,7 +17,7 @@ export const TAG_LENGTH = 16
 export const HEADER_LENGTH = 1 + NONCE_LENGTH
 const BLOCK_LENGTH = 16
 
-/** How much encryption adds at most: 29 bytes, and up to 16 of padding in version 0. */
+/** The maximum size that encryption adds: 29 bytes, plus up to 16 bytes of padding in version 0. */
 export function encryptionOverhead(version: EncryptionVersion): number {
   return HEADER_LENGTH + TAG_LENGTH + (version === 0 ? BLOCK_LENGTH : 0)
 }
@@ -31,11 +31,11 @@ function paddingLength(version: EncryptionVersion, length: number): number {
 }
 
 /**
- * Whether something that we cannot decrypt is encrypted and not plaintext. The numbers of the
- * encryption versions are also the message types ping and indirect ping. But a ping begins with a
- * map and the text of its first key. It is refused in both cases; this only decides whether to tell
- * the operator that a key is missing. One in a hundred nonces looks like the beginning of a ping;
- * such a packet counts as a broken ping.
+ * Guesses whether a packet that we cannot decrypt is encrypted or plaintext. The first byte is
+ * ambiguous, because the encryption versions 0 and 1 are also the message types ping and indirect
+ * ping. A ping, however, continues with a msgpack map and a string key. The guess only decides
+ * whether we report a missing key to the operator, since the packet is rejected either way. One
+ * nonce in a hundred looks like the start of a ping, and its packet is counted as a malformed ping.
  */
 export function looksEncrypted(bytes: Uint8Array, start: number, end: number): boolean {
   if (bytes[start] > INDIRECT_PING || end - start < encryptedLength(1, 0)) return false
@@ -45,7 +45,7 @@ export function looksEncrypted(bytes: Uint8Array, start: number, end: number): b
   return !isMap || !isTextLead(bytes[start + 2])
 }
 
-/** Whether this can be the first byte of a text, in any of the forms that we read. */
+/** Whether this byte can start a msgpack string, in any of the encodings that we accept. */
 function isTextLead(lead: number): boolean {
   return (lead & 0xe0) === 0xa0 || (lead >= 0xd9 && lead <= 0xdb) || (lead >= 0xc4 && lead <= 0xc6)
 }
@@ -57,13 +57,14 @@ export function paddingFor(version: EncryptionVersion, length: number): Uint8Arr
 }
 
 /**
- * Random nonces, drawn many at a time: one draw costs as much as 12 bytes or 6,000. Each is used
- * once. As in Go they are random, not counted, since the members share a key.
+ * A pool of random nonces, since generating 6,000 bytes costs about as much as generating 12. Each
+ * nonce is used once. As in Go, nonces are random and not a counter, because the members share a
+ * key.
  */
 const nonces = new Uint8Array(512 * NONCE_LENGTH)
 let nextNonce = nonces.length
 
-/** 12 random bytes. Use or copy them at once. */
+/** Returns 12 random bytes. Use or copy them at once, since the pool is refilled in place. */
 export function takeNonce(): Uint8Array {
   if (nextNonce === nonces.length) {
     randomFillSync(nonces)
@@ -107,8 +108,8 @@ export function encryptInto(
 }
 
 /**
- * Decrypts with the first key that fits, beginning with the primary key. Unlike Go, checks the
- * padding of version 0: an impossible one ends a Go process.
+ * Decrypts with the first key that works, starting with the primary key. Unlike Go, this checks the
+ * padding of version 0. Invalid padding crashes a Go process.
  */
 export function decrypt(
   keyring: Keyring,
@@ -130,7 +131,7 @@ export function decrypt(
       decipher.final()
       return version === 1 ? text : unpad(text)
     } catch {
-      // Another key, or something was changed.
+      // The key is wrong or the data was modified, so try the next key.
     }
   }
   return 'undecryptable'

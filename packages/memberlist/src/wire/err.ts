@@ -3,8 +3,10 @@ import { Fields, type Reader } from './reader.ts'
 import { Span } from './span.ts'
 import type { Writer } from './writer.ts'
 
-// err = 0d map      (replies on streams only)
-//   Error    str      why the request was refused, in words
+// The err message, with which a member refuses a request on a stream:
+//
+// err = 0d map
+//   Error    str      the reason, as readable text
 const MESSAGE = 0
 const fields = new Fields('Error')
 

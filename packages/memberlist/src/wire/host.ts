@@ -1,4 +1,4 @@
-/** An IP address as text: IPv4 also where it is mapped, IPv6 as in RFC 5952. */
+/** Formats an IP address. An IPv4-mapped address is written as IPv4, and IPv6 follows RFC 5952. */
 export function hostFromBytes(bytes: Uint8Array, start = 0, end = bytes.length): string {
   const length = end - start
   if (length === 4) return ipv4Text(bytes, start)
@@ -12,7 +12,7 @@ export function isMapped(bytes: Uint8Array, start = 0): boolean {
 }
 
 function ipv4Text(bytes: Uint8Array, at: number): string {
-  // Joined, not added up: what stays in memory for each member is then one flat string.
+  // `join` produces a flat string, which takes less memory per member than a concatenation.
   return [bytes[at], bytes[at + 1], bytes[at + 2], bytes[at + 3]].join('.')
 }
 
@@ -24,12 +24,17 @@ function ipv6Text(bytes: Uint8Array, start: number): string {
   return canonicalIpv6(groups.join(':'))
 }
 
-/** The URL standard writes an address as RFC 5952 does, but never ends it with an IPv4 address. */
+/**
+ * Formats an IPv6 address with `URL`, which follows RFC 5952 but never uses dotted IPv4 notation.
+ */
 function canonicalIpv6(host: string): string {
   return new URL(`http://[${host}]`).hostname.slice(1, -1)
 }
 
-/** The 4 or 16 bytes of an IP address. Undefined: it is none, or has a zone (`fe80::1%eth0`). */
+/**
+ * Parses an IP address into 4 or 16 bytes. Returns undefined if it is invalid or has a zone
+ * (`%eth0`).
+ */
 export function bytesFromHost(host: string): Uint8Array | undefined {
   return host.includes(':') ? ipv6Bytes(host) : ipv4Bytes(host)
 }

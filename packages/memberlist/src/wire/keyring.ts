@@ -4,7 +4,7 @@ import { copyBytes } from './span.ts'
 
 export type AesCipher = 'aes-128-gcm' | 'aes-192-gcm' | 'aes-256-gcm'
 
-/** A key that was imported once, so that packets need not do it. */
+/** A key that has been imported into a `KeyObject` once, to save that work for each packet. */
 export interface PreparedKey {
   readonly cipher: AesCipher
   readonly secret: KeyObject
@@ -19,17 +19,17 @@ interface Entry extends PreparedKey {
  * the primary key. To rotate a key without interruption, go through all members three times: add
  * the new key everywhere, use it everywhere, then remove the old one everywhere.
  *
- * Bound: the keys that you add. For a packet with the second or third key, each earlier key costs a
- * failed decryption.
+ * The number of keys is not limited. For a packet that was encrypted with a later key, each earlier
+ * key costs one failed decryption.
  */
 export class Keyring {
-  /** The primary key first, then in the order in which they were added. */
+  /** The keys: the primary key first, then the others in the order in which they were added. */
   private entries: readonly Entry[] = []
 
   /**
-   * @param keys each 16, 24 or 32 bytes, for AES-128, -192 or -256; copied
-   * @param primary the one to encrypt with, added if it is not among them; by default the first
-   * @throws MemberlistError ERR_KEY: a key of another length
+   * @param keys the keys, each of 16, 24 or 32 bytes (AES-128, -192 or -256). They are copied.
+   * @param primary the key to encrypt with, added if it is not in `keys`. Default: the first key.
+   * @throws MemberlistError ERR_KEY: a key has an invalid length
    */
   constructor(keys: readonly Uint8Array[] = [], primary: Uint8Array | undefined = keys[0]) {
     if (primary !== undefined) this.add(primary)
@@ -50,7 +50,7 @@ export class Keyring {
     return this.entries[0]?.bytes.slice()
   }
 
-  /** For encryption; the primary key first. A new array after each change. */
+  /** The imported keys, with the primary key first. Each change creates a new array. */
   get prepared(): readonly PreparedKey[] {
     return this.entries
   }
@@ -60,9 +60,9 @@ export class Keyring {
   }
 
   /**
-   * Adds a key at the end. The first one becomes the primary key. Does nothing if the key is
-   * already there.
-   * @throws MemberlistError ERR_KEY: not 16, 24 or 32 bytes
+   * Adds a key at the end, unless it is already in the keyring. The first key that is added becomes
+   * the primary key.
+   * @throws MemberlistError ERR_KEY: the key does not have 16, 24 or 32 bytes
    */
   add(key: Uint8Array): void {
     const cipher = cipherFor(key)
@@ -73,7 +73,7 @@ export class Keyring {
 
   /**
    * Makes a key the primary key.
-   * @throws MemberlistError ERR_KEY: it was not added
+   * @throws MemberlistError ERR_KEY: the key is not in the keyring
    */
   use(key: Uint8Array): void {
     const found = this.find(key)

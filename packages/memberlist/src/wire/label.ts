@@ -25,14 +25,17 @@ export function readLabel(bytes: Uint8Array): Uint8Array {
 
 export interface LabelExpectation {
   readonly label: Uint8Array
-  /** A proxy in front of us removes labels. So none may arrive, and ours is assumed. */
+  /**
+   * Set if a proxy in front of us removes labels. Input must then have no label, and ours is
+   * assumed.
+   */
   readonly skipInboundLabelCheck: boolean
 }
 
 /**
- * The length of the label header at the beginning of `bytes` (0: none), or why it is refused.
- * 'truncated' is for streams, where more bytes may come; for a packet it means the same as
- * 'label-malformed'.
+ * Checks the label header at `start`. Returns its length, which is 0 without a label, or the reason
+ * for rejecting it. 'truncated' tells a stream to wait for more bytes. For a packet, it means the
+ * same as 'label-malformed'.
  */
 export function checkLabel(
   bytes: Uint8Array,

@@ -1,21 +1,21 @@
 import type { RejectionReason } from './rejection.ts'
 
 /*
- * Reads what `lzw-encoder.ts` describes, and what else Go's reader takes: no clear at the start,
- * anything after the end code, a full table to which nothing is added until a clear. It asks for
- * the end code; an input that stops without one is broken.
+ * Decodes the format that `lzw-encoder.ts` describes. Like Go's reader, it also accepts input
+ * without an initial clear code, extra bytes after the end code, and a full table that stays
+ * unchanged until the next clear code. Input without an end code is invalid.
  *
- * The phrase that a code stands for is always somewhere in the output already: it is what an
- * earlier code gave, and the byte that came after. So it is enough to note where each code's
- * output starts: phrase c lies from starts[c] to starts[c + 1], that byte included, and a code is
- * one forward copy. The code for the phrase just being made needs no case of its own: the byte
- * that it still lacks is the first one that the copy writes.
+ * The phrase (byte sequence) that a code stands for is always in the output already: it is the
+ * output of an earlier code, plus the next byte. So we only record where each code's output starts.
+ * Phrase c then runs from starts[c] to starts[c + 1] inclusive, and decoding a code is one forward
+ * copy. A code for the phrase that is still being defined needs no special case, because its
+ * missing last byte is the first byte that the copy writes.
  */
 const CLEAR = 256
 const END = 257
 const FIRST_WIDTH = 9
 const LAST_CODE = 4_095
-/** Where starts go that no code will name, while the table is full. */
+/** A spare index in `starts`, which absorbs the writes while the table is full. */
 const NOWHERE = LAST_CODE + 2
 const LONGEST_PHRASE = 3_838
 /** Above this length, one call for the whole copy is faster than a loop. */
@@ -23,14 +23,13 @@ const LONG_PHRASE = 24
 const FIRST_CAPACITY = 4_096
 
 /**
- * Decompresses in slices. Its buffer starts small and doubles, so that it never has more room than
- * for twice what really came out (and `maxOutputBytes` at the most), whatever the input promises.
- * Reusable after `reset`.
+ * Decompresses LZW data in slices. The output buffer starts small and doubles, so it never grows
+ * beyond twice the actual output or beyond `maxOutputBytes`. Call `reset` to reuse the decoder.
  */
 export class LzwDecoder {
   /** True once the end code was read; everything after it is ignored. */
   finished = false
-  /** `compression` for a code that is not possible, `too-large` for output over the limit. */
+  /** The error, if any: `compression` for an invalid code, or `too-large` for too much output. */
   failure: RejectionReason | undefined
   private readonly starts = new Int32Array(NOWHERE + 1)
   private maxOutputBytes: number
@@ -39,9 +38,9 @@ export class LzwDecoder {
   private pendingBits = 0
   private pendingCount = 0
   private width = FIRST_WIDTH
-  /** The largest code that may come: the phrase that its own first byte would complete. */
+  /** The largest valid code. It stands for the phrase that the next output byte will complete. */
   private newest = END
-  /** Where the start of the next code's output is noted. */
+  /** The index in `starts` at which we record where the next code's output begins. */
   private slot = END + 1
 
   /** @param maxOutputBytes more output than this is refused as `too-large` */
@@ -58,7 +57,7 @@ export class LzwDecoder {
     return this.buffer.length
   }
 
-  /** The most that it holds until so many bytes more came out. */
+  /** The peak memory that the decoder needs in order to produce `outputBytes` more. */
   needs(outputBytes: number): number {
     let { length } = this.buffer
     const wanted = Math.min(this.maxOutputBytes, this.position + outputBytes + LONGEST_PHRASE)
@@ -83,9 +82,9 @@ export class LzwDecoder {
   }
 
   /**
-   * Takes bytes from `start` until `end`, the end code, a failure, or until about `outputBytes`
-   * more came out (a phrase more at the most).
-   * @returns where to go on
+   * Decodes from `start` until `end`, the end code or an error. It also stops after producing
+   * `outputBytes` more, which it may exceed by one phrase.
+   * @returns the input offset at which to continue
    */
   decode(bytes: Uint8Array, start: number, end: number, outputBytes: number): number {
     if (this.finished || this.failure !== undefined) return end
@@ -154,19 +153,19 @@ export class LzwDecoder {
     return start
   }
 
-  /** What came out so far: a view of a buffer that the next `reset` reuses. */
+  /** The output so far, as a view of a buffer that is reused after `reset`. */
   output(): Uint8Array {
     return this.buffer.subarray(0, this.position)
   }
 }
 
-/** Copies what starts at `from` to [to, end); the two may overlap by a byte. */
+/** Copies the phrase at `from` to the range [to, end). The two ranges may overlap by one byte. */
 function copyPhrase(output: Uint8Array, from: number, to: number, end: number): void {
   if (end - to < LONG_PHRASE) {
     while (to < end) output[to++] = output[from++]
     return
   }
-  // All but the last byte lies before `to`; the last may be the first of the copy itself.
+  // Copy the last byte separately, because its source may be the first byte of this very copy.
   const last = from + end - to - 1
   output.copyWithin(to, from, last)
   output[end - 1] = output[last]

@@ -1,17 +1,18 @@
 import { randomBytes } from 'node:crypto'
 
 /*
- * LZW as in GIF, least significant bit first, 8-bit literals. Byte for byte what Go's
- * compress/lzw writes, so that a capture can be compared with the real thing.
+ * LZW as in GIF, with the least significant bit first and 8-bit literals. The output is byte for
+ * byte that of Go's compress/lzw, so that it can be compared with captures from Go.
  *
  *   stream  = clear code* end padding      ; padding: zero bits up to a whole byte
  *   code    = 0..255                       ; a literal byte
  *           | 256 (clear) | 257 (end)
  *           | 258..4094                    ; a phrase seen since the last clear
  *
- * Each code after a clear, but for the first, names one phrase more. The width is 9 bits and
- * grows when the next phrase would not fit, to 12 bits. When phrase 4095 would be next, a clear
- * goes out instead and all starts over. That also happens when it is the end that follows.
+ * A phrase is a byte sequence in the table. After a clear, each code except the first defines one
+ * new phrase. Codes start 9 bits wide, and grow up to 12 bits whenever the next phrase's code would
+ * not fit. Instead of defining phrase 4095, the encoder writes a clear and starts over, even if only
+ * the end code follows.
  */
 const CLEAR = 256
 const END = 257
@@ -21,24 +22,28 @@ const LAST_CODE = 4095
 /** Phrases live in a hash table with open addressing: at most 3,837 of them in 16,384 slots. */
 const MAX_SLOTS = 16_384
 const MIN_SLOTS = 1_024
-/** Input is taken in blocks so that room for the output is checked once per block. */
+/** The input is processed in blocks, so that the output's capacity is checked once per block. */
 const BLOCK_BYTES = 4_096
-/** 12 bits per byte of a block, two clears, the bits left over, and the end code. */
+/**
+ * The maximum output of a block: 12 bits per byte, two clear codes, pending bits and the end code.
+ */
 const BLOCK_ROOM = BLOCK_BYTES * 1.5 + 16
 const FIRST_CAPACITY = 64 * 1024
 
 /**
- * Spreads phrases over the table. Drawn once per process, so that nobody can make up names or
- * values whose phrases all meet in the same slots; it never shows in the output.
+ * The multiplier of the table's hash. It is random for each process, so that an attacker cannot
+ * craft names or values whose phrases all collide. It has no effect on the output.
  */
 const SPREAD = randomBytes(4).readInt32LE() | 1
 
 /**
- * Compresses in as many slices as the caller likes; the result does not depend on where they are
- * cut. Holds 64 KiB of table, and a buffer of up to twice the output. Reusable after `reset`.
+ * Compresses input that arrives in any number of slices. The result does not depend on where they
+ * are cut. It uses a 64 KiB table and a buffer of up to twice the output. Call `reset` to reuse it.
  */
 export class LzwEncoder {
-  /** Slot: phrase key (20 bits: code of all but its last byte, last byte) and its code (12). */
+  /**
+   * Each slot has a phrase's key (the code of its prefix and its last byte) and its 12-bit code.
+   */
   private readonly table = new Int32Array(MAX_SLOTS)
   private mask = MAX_SLOTS - 1
   private output = new Uint8Array(FIRST_CAPACITY)
@@ -46,12 +51,14 @@ export class LzwEncoder {
   private pendingBits = 0
   private pendingCount = 0
   private width = FIRST_WIDTH
-  /** The code that the phrase of the last code written got. */
+  /** The code that was most recently assigned to a new phrase. */
   private newest = END
-  /** The code of the input that is taken but not written; -1 before the first byte. */
+  /** The code for the input that was consumed but not yet written, or -1 before the first byte. */
   private current = -1
 
-  /** Makes ready for the next input. For a short one, a part of the table is enough. */
+  /**
+   * Prepares for a new input. A short input uses only part of the table, which is faster to clear.
+   */
   reset(inputBytes = Number.POSITIVE_INFINITY): void {
     let slots = MIN_SLOTS
     while (slots < MAX_SLOTS && slots < inputBytes * 4) slots *= 2
@@ -80,7 +87,7 @@ export class LzwEncoder {
     }
   }
 
-  /** Ends the input. The bytes are a view of a buffer that the next `reset` reuses. */
+  /** Ends the input, and returns the output as a view of a buffer that is reused after `reset`. */
   finish(): Uint8Array {
     this.reserve()
     if (this.current < 0) {
@@ -109,7 +116,7 @@ export class LzwEncoder {
       const byte = bytes[index]
       const key = (current << 8) | byte
       let slot = ((current << 2) ^ (Math.imul(byte, SPREAD) >>> 16)) & mask
-      // Bounded by the phrases in the table, and that is never more than a quarter full.
+      // This search always ends, because the table is never more than a quarter full.
       for (let entry = table[slot]; entry !== 0; entry = table[slot]) {
         if (entry >>> 12 === key) {
           current = entry & 0xfff

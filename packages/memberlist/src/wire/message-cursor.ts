@@ -4,32 +4,37 @@ import { expand, PACKET_DECOMPRESSED_BYTES } from './packet-compression.ts'
 import type { RejectionReason } from './rejection.ts'
 import { EMPTY } from './span.ts'
 
-/** Nobody nests compounds and compressed messages, but Go reads them to any depth. */
+/**
+ * The maximum nesting of compound and compressed messages. No sender needs more; Go has no limit.
+ */
 export const MAX_NESTED_LAYERS = 4
 
 /**
- * Walks over the messages of an opened packet, however they are wrapped. There is one cursor for
- * all packets.
+ * Iterates over the messages of a decrypted packet, through any compound and compress layers. One
+ * cursor is reused for all packets.
  *
- * Bound: an uncompressed layer is shorter than the one around it. Everything decompressed from a
- * packet is at most PACKET_DECOMPRESSED_BYTES together. There are at most MAX_NESTED_LAYERS layers.
+ * The work per packet is limited. An uncompressed layer is shorter than the layer around it, all
+ * decompressed data together is at most PACKET_DECOMPRESSED_BYTES, and there are at most
+ * MAX_NESTED_LAYERS layers.
  */
 export class MessageCursor {
   type = 0
-  /** The struct or payload, after the type byte. */
+  /** The buffer with the current message. `start` is the offset after its type byte. */
   bytes: Uint8Array = EMPTY
   start = 0
   end = 0
-  /** Why this part is refused. The others are not affected. */
+  /** The reason why the current message is rejected, if it is. Other messages are not affected. */
   failure: RejectionReason | undefined = undefined
   private readonly compounds = Array.from({ length: MAX_NESTED_LAYERS }, () => new CompoundCursor())
-  /** How many layers are around the parts of each compound. */
+  /** The nesting depth of the parts of each open compound. */
   private readonly layersAt = new Uint8Array(MAX_NESTED_LAYERS + 1)
   private open = 0
   private started = true
   private allowance = 0
 
-  /** Starts with what `PacketOpener` has found: a message or a compound, with its type byte. */
+  /**
+   * Starts on the content that `PacketOpener` found: a message or a compound, with its type byte.
+   */
   reset(bytes: Uint8Array, start: number, end: number): void {
     this.bytes = bytes
     this.start = start
@@ -40,7 +45,7 @@ export class MessageCursor {
     this.allowance = PACKET_DECOMPRESSED_BYTES
   }
 
-  /** False: there is none left. With `failure`, this part was refused, and others may follow. */
+  /** Moves to the next message, or returns false at the end. An invalid message sets `failure`. */
   next(): boolean {
     if (!this.started) {
       this.started = true
@@ -63,7 +68,7 @@ export class MessageCursor {
     return false
   }
 
-  /** Reads what begins at `start`. Returns false if that was a compound, which is open now. */
+  /** Unwraps the message at `start`. Returns false if it is a compound, whose parts come next. */
   private enter(layers: number): boolean {
     for (;;) {
       if (this.start >= this.end) return this.refuse('empty')

@@ -1,6 +1,7 @@
 /**
- * The first byte of every message. These numbers belong to the protocol. HAS_LABEL is far from the
- * others, so that nobody confuses it with an encryption version (0, 1) or another type.
+ * The message types, which are the first byte of every message. The protocol fixes their values.
+ * HAS_LABEL is far from the others, so that it cannot be mistaken for an encryption version (0 or
+ * 1) or a future type.
  */
 export const PING = 0
 export const INDIRECT_PING = 1
@@ -12,7 +13,7 @@ export const PUSH_PULL = 6
 export const COMPOUND = 7
 export const USER = 8
 export const COMPRESS = 9
-/** Only on streams: an encrypted packet has no type byte. */
+/** Used only on streams. An encrypted packet has no type byte. */
 export const ENCRYPT = 10
 export const NACK = 11
 export const HAS_CRC = 12

@@ -13,24 +13,27 @@ import { Writer } from './writer.ts'
 const HEADROOM =
   2 + limits.labelBytes + CHECKSUM_LENGTH + COMPOUND_OVERHEAD + PART_OVERHEAD * limits.compoundParts
 
-/** Packets are cut from chunks of this size, so that few arrays are allocated. */
+/** Packets are allocated from chunks of this size, to keep the number of allocations low. */
 const CHUNK_LENGTH = 64 * 1024
 
 /** The length of a part is a u16. A longer message needs a packet of its own. */
 const MAX_MESSAGE_BYTES = 0xffff
 
-// All builders of the process share this memory, since a packet is begun and finished in one go.
+// All builders of the process share the buffers below, since each packet is built synchronously.
 
-/** headroom | the messages so far | what is being written. Bounded by twice the longest packet. */
+/**
+ * The packet being built: room for headers, the added messages, then the message being written. The
+ * buffer grows to at most twice the longest packet.
+ */
 const body = new Writer(HEADROOM + 2048)
 const lengths = new Uint32Array(limits.compoundParts)
-/** The number of the packet that was begun last. */
+/** A counter that identifies the most recently begun packet. */
 let begun = 0
 
 /**
- * Builds a packet from messages, never longer than its limit. There is one builder for all packets:
- * begin, add messages while there is `room`, and finish before you begin the next one. Add a
- * message as existing bytes, or write it with `writer` and then call `addWritten`.
+ * Builds packets from messages, within a size limit. One builder is reused for all packets: call
+ * `begin`, add messages while there is `room`, and call `finish` before the next `begin`. Pass an
+ * encoded message to `add`, or write it with `writer` and then call `addWritten`.
  */
 export class PacketBuilder {
   private readonly security: PacketSecurity
@@ -40,7 +43,7 @@ export class PacketBuilder {
   private parts = 0
   private budget = 0
   private sealing = false
-  /** Of the packet that was finished last: its messages, and the type byte of the first of them. */
+  /** The message count of the last finished packet, and the type byte of its first message. */
   finishedCount = 0
   finishedType = 0
 
@@ -61,7 +64,7 @@ export class PacketBuilder {
     return this.parts
   }
 
-  /** How many bytes one more message may have. 0: none fits. */
+  /** The maximum size of the next message, or 0 if the packet is full. */
   get room(): number {
     if (this.parts === 0) return this.budget
     if (this.parts >= limits.compoundParts || lengths[0] > MAX_MESSAGE_BYTES) return 0
@@ -76,7 +79,10 @@ export class PacketBuilder {
     return this.addWritten()
   }
 
-  /** Adds what `writer` has written. Returns false, and removes it, if it does not fit. */
+  /**
+   * Adds the message that was written to `writer`. If it does not fit, discards it and returns
+   * false.
+   */
   addWritten(): boolean {
     const length = this.writer.position - this.bodyEnd
     if (length === 0 || length > this.room) {
@@ -89,10 +95,10 @@ export class PacketBuilder {
   }
 
   /**
-   * Returns the packet, which belongs to the receiver. A single message is sent without a compound.
-   * There must be at least one message.
+   * Returns the finished packet, which the caller may keep. It must have at least one message. A
+   * single message is sent without a compound header.
    *
-   * @param checksum whether the peer understands checksums: protocol 5 or higher
+   * @param checksum whether to add a checksum, which peers understand from protocol version 5 on
    */
   finish(checksum: boolean): Uint8Array {
     if (this.parts === 0) throw new Error('a packet was finished without a message in it')
@@ -144,7 +150,7 @@ export class PacketBuilder {
     return at
   }
 
-  /** Adds encryption and label, in memory that is not reused. */
+  /** Adds encryption and the label, and copies the packet to memory that is never reused. */
   private wrap(start: number): Uint8Array {
     const { label, keyring, encryptionVersion } = this.security
     const { bytes } = this.writer
@@ -163,11 +169,11 @@ export class PacketBuilder {
   }
 }
 
-/** The chunk that packets are being cut from: one for all builders of the process. */
+/** The chunk from which packets are being allocated. All builders of the process share it. */
 let chunk: Uint8Array = EMPTY
 let chunkUsed = 0
 
-/** Memory for a packet, within the current chunk. */
+/** Allocates memory for a packet, and returns its offset in `chunk`. */
 function allocate(length: number): number {
   if (chunkUsed + length > chunk.length) {
     chunk = new Uint8Array(Math.max(CHUNK_LENGTH, length))

@@ -4,10 +4,16 @@ import { Reader } from './reader.ts'
 import type { RejectionReason } from './rejection.ts'
 import { snappyDecompress } from './snappy.ts'
 
-/** Honest packets are built within 64 KiB. Go allows 40 MiB: most of a second for one packet. */
+/**
+ * The maximum decompressed size of a packet. Honest packets are at most 64 KiB before compression.
+ * Go allows 40 MiB, which would take most of a second for one packet.
+ */
 export const PACKET_DECOMPRESSED_BYTES = 1024 * 1024
 
-/** The same bound for a packet of this size. It is higher only for those too large for UDP. */
+/**
+ * The maximum decompressed size for a packet of this size. It rises only for those too large for
+ * UDP.
+ */
 export function decompressedLimit(packetBytes: number): number {
   return Math.min(11 * 1024 * 1024, Math.max(PACKET_DECOMPRESSED_BYTES, 16 * packetBytes))
 }
@@ -15,7 +21,9 @@ export function decompressedLimit(packetBytes: number): number {
 const reader = new Reader()
 const view = new CompressView()
 
-/** The content of a compress struct, without its type byte, or why it is refused. */
+/**
+ * Decompresses a compress message, after its type byte. Returns the content or a rejection reason.
+ */
 export function expand(
   bytes: Uint8Array,
   start: number,
@@ -36,10 +44,12 @@ export function decompress(
   return lzwDecompress(buffer.bytes, maxBytes, buffer.start, buffer.end)
 }
 
-/** Longer packets nearly always shrink, so that looking first would cost more than it saves. */
+/** Below this size we estimate before compressing. Longer packets nearly always shrink anyway. */
 const LOOK_FIRST_BYTES = 512
 
-/** The compress message with these bytes, if it is smaller than they are. */
+/**
+ * Returns the bytes as a compress message, or undefined if that is no smaller or would be refused.
+ */
 export function shrink(bytes: Uint8Array, start: number, end: number): Uint8Array | undefined {
   const isShort = end - start < LOOK_FIRST_BYTES
   if (isShort && smallestCompressed(bytes, start, end) >= end - start) return undefined
@@ -48,24 +58,29 @@ export function shrink(bytes: Uint8Array, start: number, end: number): Uint8Arra
   return isAccepted && compressed.length < end - start ? compressed : undefined
 }
 
-/** Type byte, map header, "Algo" with its 0, "Buf". The header of the bytes follows. */
+/**
+ * The fixed overhead of a compress message: type byte, map header, "Algo" with its 0, and "Buf".
+ */
 const FRAME_LENGTH = 12
 
 const SLOTS_LOG2 = 13
-/** By slot: the last run that saw a pair, and the last from which a triple can be in a phrase. */
+/**
+ * Hash tables of the byte pairs and triples seen so far. Each slot has the number of the last call
+ * (`run`) that set it, so the tables need no clearing between calls.
+ */
 const pairs = new Uint16Array(1 << SLOTS_LOG2)
 const triples = new Uint16Array(1 << SLOTS_LOG2)
 let run = 0
 
 /**
- * A lower bound for the compressed size. It costs much less than compressing, so that we compress
- * only if that can succeed. Most single messages are decided here.
+ * Returns a lower bound for the compressed size. This is much cheaper than compressing, and rules
+ * out compression for most single messages.
  *
  * An LZW code stands for a phrase that has occurred before, and phrases grow by one byte at a time.
- * So a pair of neighbouring bytes fits into one code only if it has occurred before, and three
- * bytes only if they have occurred when the first two were not new any more. Cutting the input into
- * the longest pieces that obey this gives the smallest number of pieces, and LZW needs at least as
- * many. (Pairs that share a slot count as seen, which only lowers the bound.)
+ * So two adjacent bytes can share a code only if that pair has occurred before. Three bytes can
+ * share one only if they have occurred at a point where their first pair was already known. Cutting
+ * the input into the longest pieces that obey these rules gives the fewest pieces, and LZW needs at
+ * least as many codes. A hash collision makes a pair count as seen, which only lowers the bound.
  */
 export function smallestCompressed(bytes: Uint8Array, start = 0, end = bytes.length): number {
   if (run === 0xffff) {
@@ -73,11 +88,11 @@ export function smallestCompressed(bytes: Uint8Array, start = 0, end = bytes.len
     triples.fill(0)
     run = 0
   }
-  // Held here, since what a loop has to look up again for each byte is most of its work.
+  // Copy the module's variables to locals, since looking them up would dominate the loop's cost.
   const now = ++run
   const pairsSeen = pairs
   const triplesSeen = triples
-  // At nine bits each, more cannot be smaller than the bytes are.
+  // Stop counting here: at nine bits per code, more codes cannot be smaller than the input.
   const enough = ((end - start - FRAME_LENGTH - 1) * 8) / 9 - 2
   let codes = 1
   let length = 1
@@ -109,12 +124,14 @@ export function smallestCompressed(bytes: Uint8Array, start = 0, end = bytes.len
   return FRAME_LENGTH + (size < 32 ? 1 : 3) + size
 }
 
-/** How many bits this many codes take, including clear code and end code; at least. */
+/**
+ * A lower bound for the bits that this many codes take, including the clear code and the end code.
+ */
 function lzwBits(codes: number): number {
   const after = codes + 1
   const narrow = Math.min(after, 255)
   const wider = Math.min(after - narrow, 512)
   const widest = Math.min(after - narrow - wider, 1024)
-  // From there on it is 12 bits, but for a while after each further clear.
+  // Later codes have 12 bits, except after each further clear code, so count the minimum of 9.
   return 9 + 9 * narrow + 10 * wider + 11 * widest + 9 * (after - narrow - wider - widest)
 }

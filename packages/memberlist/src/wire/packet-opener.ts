@@ -8,21 +8,26 @@ import type { PacketSecurity } from './packet-security.ts'
 import type { RejectionReason } from './rejection.ts'
 import { EMPTY } from './span.ts'
 
+// The layers of a packet, from the outside in:
+//
 // packet = label? ( encrypted | plain )         encrypted holds plain
 // plain  = checksum? ( compressed | content )   compressed holds content
 // content is a message or a compound
 
-/** Removes the layers of a packet: one opener for all. Copies nothing that is in the clear. */
+/**
+ * Removes a packet's label, encryption, checksum and compression. One opener is reused for all
+ * packets, and plain content is not copied.
+ */
 export class PacketOpener {
-  /** Where the content is: the packet itself, or what came out of it. */
+  /** The buffer with the content: the packet itself, or its decrypted or decompressed form. */
   bytes: Uint8Array = EMPTY
   start = 0
   end = 0
   failure: RejectionReason | undefined = undefined
-  /** Whether it was encrypted, with one of our keys. */
+  /** Whether the packet was encrypted with one of our keys. */
   encrypted = false
 
-  /** Returns false if the packet is refused: `failure` says why. Never throws. */
+  /** Unwraps a packet. Returns false and sets `failure` if it is rejected. Never throws. */
   open(packet: Uint8Array, security: PacketSecurity): boolean {
     this.bytes = packet
     this.start = 0
@@ -75,14 +80,18 @@ export class PacketOpener {
       return this.replace(text)
     }
     if (text === 'padding') return this.reject(text)
-    // As in Go, whatever does not decrypt is plaintext to a member that may take it.
+    // As in Go, a member that accepts plaintext treats a packet that it cannot decrypt as
+    // plaintext.
     if (!verifyIncoming) {
       return !looksEncrypted(this.bytes, this.start, this.end) || this.reject(text)
     }
     return this.rejectMismatch(this.looksPlain() ? 'plaintext' : text)
   }
 
-  /** Other than by chance: a ping as every writer has it, or a first byte that is no version. */
+  /**
+   * Whether the packet looks like plaintext. Its first byte must be a message type that is no
+   * encryption version, or it must start like a ping, with the key "Node" or "Nack".
+   */
   private looksPlain(): boolean {
     const { bytes, start, end } = this
     if (bytes[start] > INDIRECT_PING) return true

@@ -3,20 +3,26 @@ import { type EncryptionVersion, encryptionOverhead } from './encryption.ts'
 import type { Keyring } from './keyring.ts'
 import { labelOverhead } from './label.ts'
 
-/** How we protect packets and streams, and what we demand of others. Read at each use. */
+/**
+ * How we protect packets and streams, and what we require of peers. The fields are read at each
+ * use.
+ */
 export interface PacketSecurity {
-  /** At most 255 bytes; empty for none. */
+  /** The cluster's label, of at most 255 bytes. It is empty if there is none. */
   label: Uint8Array
-  /** Labels are taken off in front of us: none may arrive, and ours is implied. */
+  /**
+   * Set if a proxy in front of us removes labels. Input must then have no label, and ours is
+   * assumed.
+   */
   skipInboundLabelCheck: boolean
-  /** Undefined, or without a key: no encryption. */
+  /** The gossip keys. If the keyring is undefined or empty, nothing is encrypted. */
   keyring: Keyring | undefined
-  /** Whether what cannot be decrypted is refused, or taken as plaintext. */
+  /** Whether to reject input that we cannot decrypt. If false, it is read as plaintext. */
   verifyIncoming: boolean
   verifyOutgoing: boolean
-  /** 1; 0 for a cluster that speaks protocol 1. */
+  /** The encryption version: 1, or 0 for a cluster that uses protocol version 1. */
   encryptionVersion: EncryptionVersion
-  /** Whether to compress: packets if that makes them smaller, streams always. */
+  /** Whether to compress streams, and packets if that makes them smaller. */
   compression: boolean
 }
 
@@ -24,7 +30,7 @@ export function isSealing(security: Pick<PacketSecurity, 'verifyOutgoing' | 'key
   return security.verifyOutgoing && security.keyring !== undefined && security.keyring.size > 0
 }
 
-/** How long a message may be in such a packet, with room for a checksum, which Go forgets. */
+/** The room for messages in a packet of `maxBytes`. Unlike Go, we also allow for the checksum. */
 export function messageBudget(security: PacketSecurity, maxBytes: number): number {
   const encryption = isSealing(security) ? encryptionOverhead(security.encryptionVersion) : 0
   return Math.max(0, maxBytes - labelOverhead(security.label) - encryption - CHECKSUM_LENGTH)

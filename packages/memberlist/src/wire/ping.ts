@@ -3,16 +3,18 @@ import { Fields, type Reader } from './reader.ts'
 import { EMPTY, Span } from './span.ts'
 import type { Writer } from './writer.ts'
 
+// The ping message, and the indirect ping, which asks its receiver to ping a third member.
+//
 // ping = 00 map
-//   Node        str      the name that is meant: whoever else gets it keeps silent
-//   SeqNo       u32      comes back in the ack
+//   Node        str      the target's name; a member with another name does not reply
+//   SeqNo       u32      the sequence number, which the ack repeats
 //   SourceAddr  bytes    \
-//   SourceNode  str       > where and by what name to answer; each left out when empty or 0,
+//   SourceNode  str       > the sender's address and name; each is omitted if empty or 0,
 //   SourcePort  u16      /  and unknown to releases before 0.2
 //
-// indirectPing = 01 map: a ping that the receiver is to make. Node is the target's name
+// indirectPing = 01 map
 //   Nack        bool     whether to answer with a nack when the target stays silent
-//   Node        str
+//   Node        str      the target's name
 //   Port        u16      the target's port; 0 for the receiver's own bind port
 //   SeqNo, SourceAddr, SourceNode, SourcePort
 //   Target      bytes    the target's address, 4 or 16 bytes
@@ -41,7 +43,7 @@ export class PingView {
   readonly sourceAddress = new Span()
   sourcePort = 0
   readonly sourceNode = new Span()
-  /** This and what follows are only in an indirect ping. */
+  /** The fields from here on occur only in an indirect ping. */
   readonly target = new Span()
   port = 0
   nack = false

@@ -4,15 +4,18 @@ import { Fields, type Reader } from './reader.ts'
 import { EMPTY, Span } from './span.ts'
 import type { Writer } from './writer.ts'
 
-// pushPull = 06 header node* state      (streams only; a node is in `alive.ts`)
+// The push/pull message, with which two members exchange their tables on a stream. `alive.ts` has
+// the format of a node, which is one member's entry.
+//
+// pushPull = 06 header node* state
 //
 // header = map
 //   Join          bool     the request is part of a join; the reply repeats it
 //   Nodes         int      how many nodes follow
 //   UserStateLen  int      how many bytes of the delegate's state follow them
-//   Digest        bytes    beyond Go, which passes over it: 8 bytes for each part of a table, and
-//                          what is in a part that has the same digest need not be sent
-//   MembersOnly   bool     beyond Go as well: the reply should have no user state
+//   Digest        bytes    our extension, which Go skips: 8 bytes for each part of the table.
+//                          The reply may omit the parts whose digests match
+//   MembersOnly   bool     also our extension: the reply should omit the user state
 const JOIN = 0
 const NODES = 1
 const USER_STATE_LENGTH = 2
@@ -36,7 +39,7 @@ export class PushPullHeaderView {
   }
 }
 
-/** Reads the header after the type byte. More than `limits` allow is `too-large`. */
+/** Decodes the header after the type byte. Counts above our `limits` fail as `too-large`. */
 export function decodePushPullHeader(reader: Reader, view: PushPullHeaderView): boolean {
   view.clear()
   let field = -1

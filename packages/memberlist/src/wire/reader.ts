@@ -2,22 +2,24 @@ import type { RejectionReason } from './rejection.ts'
 import { EMPTY, type Span } from './span.ts'
 import { CONTAINER, ILLEGAL, lengthSize, PAIRS, VALUE_FORMS } from './value-forms.ts'
 
-/** How deep containers may nest inside a value that is skipped: the limit of Go's codec. */
+/** The maximum nesting depth inside a skipped value. Go's codec has the same limit. */
 export const MAX_SKIP_DEPTH = 1024
 
 /**
- * How many entries a struct may have, and how many values, nested ones included, those that we skip.
- * The protocol's have at most 8, and later releases will not need thousands. A struct on a stream is
- * read again whenever more of it has come.
+ * The maximum number of entries in a struct, and of skipped values in it, including nested ones.
+ * The protocol's structs have at most 8, and later releases will not need thousands. The limit
+ * matters because a struct on a stream is parsed again whenever more of it arrives.
  */
 const MAX_STRUCT_VALUES = 2_048
 
-/** The key is no field of this struct: skip its value. */
+/**
+ * The result of `readField` for a key that the struct does not have. The caller skips its value.
+ */
 export const UNKNOWN_FIELD = -1
 
 /** The keys of a struct, in Go's order. Decoders refer to a key by its position here. */
 export class Fields {
-  /** Each key as it is on the wire: a fixraw header, then the name. */
+  /** Each key in its encoded form: a fixraw header, followed by the name. */
   readonly encoded: readonly Uint8Array[]
 
   constructor(...names: readonly string[]) {
@@ -34,19 +36,20 @@ function toByte(value: number | string): number {
 
 /**
  * Reads msgpack and never throws. The first error sets `failure` and `failureOffset`, and moves to
- * the end of the input. All later reads then fail as well and change nothing, so a decoder may
- * check once per field. Reading allocates nothing.
+ * the end of the input. All later reads then fail as well and change nothing, so a decoder needs to
+ * check only once per field. Reading allocates nothing.
  *
- * It accepts what Go's decoder accepts: strings and byte arrays in any raw, str or bin form;
- * integers in any form whose value fits; nil as the zero value of anything; 0 and 1 as a bool.
- * Unlike Go, it refuses arrays in place of structs or bytes. No known program sends those.
+ * The reader accepts the same input as Go's decoder: strings and byte arrays in any raw, str or bin
+ * form, integers in any form whose value fits, nil as the zero value of any type, and 0 and 1 as
+ * booleans. Unlike Go, it rejects arrays in place of structs or bytes, which no known program
+ * sends.
  *
- * Each message has a view and a decoder, which reads the struct after the type byte:
- * `decodeAck(reader, view)`. It returns false if the struct cannot be read. Then `failure` says why,
- * and the view is not valid.
+ * Each message type has a decoder, such as `decodeAck(reader, view)`. It reads the struct after the
+ * type byte into a reusable object, called a view. On invalid input it returns false, `failure` has
+ * the reason, and the view must not be used.
  *
- * 'truncated' means that the bytes may be the beginning of something valid: a stream waits for
- * more. All other reasons are final.
+ * The reason 'truncated' means that the bytes may be the start of a valid message, so a stream
+ * waits for more. All other reasons are final.
  */
 export class Reader {
   bytes: Uint8Array = EMPTY
@@ -68,7 +71,7 @@ export class Reader {
     this.skipped = 0
   }
 
-  /** Remembers the first error. All later reads fail. */
+  /** Records an error, unless there already is one, and makes all later reads fail. */
   fail(reason: RejectionReason, offset: number = this.position): void {
     if (this.failure === undefined) {
       this.failure = reason
@@ -77,14 +80,17 @@ export class Reader {
     this.position = this.end
   }
 
-  /** The next byte. -1 when there is none, which no form begins with: the first error stays. */
+  /**
+   * Returns the next byte. At the end it fails with 'truncated' and returns -1, which starts no
+   * value.
+   */
   private next(): number {
     if (this.position < this.end) return this.bytes[this.position++]
     this.fail('truncated')
     return -1
   }
 
-  /** The number of entries of a map. 0 for nil, and after an error. */
+  /** Reads a map header and returns the number of entries, or 0 for nil and after an error. */
   readMapHeader(): number {
     const at = this.position
     const lead = this.next()
@@ -99,8 +105,9 @@ export class Reader {
   }
 
   /**
-   * Reads a key and returns its position in `fields`, or UNKNOWN_FIELD. `expected` is where to look
-   * first: after the previous field, since keys are sorted.
+   * Reads a key and returns its position in `fields`, or UNKNOWN_FIELD. The search starts at
+   * `expected`, normally the position after the previous field, since Go sends keys in sorted
+   * order.
    */
   readField(fields: Fields, expected: number): number {
     const { bytes, position, end } = this
@@ -121,7 +128,7 @@ export class Reader {
     return this.findField(encoded)
   }
 
-  /** The same, for a key in another form or out of order. */
+  /** The slow path of `readField`, for a key that is out of order or has another encoding. */
   private findField(encoded: readonly Uint8Array[]): number {
     const length = this.rawLength()
     if (length <= 0) return UNKNOWN_FIELD
@@ -137,7 +144,9 @@ export class Reader {
     return UNKNOWN_FIELD
   }
 
-  /** An integer from 0 to `maximum` (at most 2^53 - 1). 0 for nil, and after an error. */
+  /**
+   * Reads an integer from 0 to `maximum` (at most 2^53 - 1). Returns 0 for nil and after an error.
+   */
   readUnsigned(maximum: number): number {
     const at = this.position
     const lead = this.next()
@@ -147,7 +156,7 @@ export class Reader {
     return 0
   }
 
-  /** The value after a lead byte that is not a positive fixint. */
+  /** Reads the integer that follows a lead byte other than a positive fixint. */
   private integer(lead: number, at: number): number {
     if (lead >= 0xcc && lead <= 0xcf) return this.unsigned(1 << (lead - 0xcc))
     if (lead >= 0xd0 && lead <= 0xd3) return this.signed(1 << (lead - 0xd0))
@@ -157,7 +166,10 @@ export class Reader {
     return 0
   }
 
-  /** Big-endian; above 2^53 it is rounded, which no field lets through. 0 at a failure. */
+  /**
+   * Reads a big-endian integer, or 0 on failure. Values above 2^53 are rounded, but no field
+   * accepts them.
+   */
   private unsigned(size: number): number {
     const at = this.position
     if (size > this.end - at) {
@@ -170,7 +182,7 @@ export class Reader {
     return value
   }
 
-  /** No field takes a negative number, so that its value does not matter: -1 stands for it. */
+  /** Reads a signed integer. Any negative value is returned as -1, since no field accepts one. */
   private signed(size: number): number {
     const at = this.position
     const value = this.unsigned(size)
@@ -185,10 +197,10 @@ export class Reader {
     return false
   }
 
-  /** A string or byte array. For nil and after an error, the span is cleared. */
+  /** Reads a string or byte array into `span`. For nil and after an error, the span is cleared. */
   readSpan(span: Span): void {
     const at = this.position
-    // The common case by itself: fixraw, all there.
+    // The fast path for the common case, a complete fixraw string.
     if (at < this.end) {
       const lead = this.bytes[at]
       const after = at + 1 + (lead & 0x1f)
@@ -208,7 +220,10 @@ export class Reader {
     span.set(this.bytes, start, start + length)
   }
 
-  /** Reads the header of a string or byte array that is wholly there; -1: nil or a failure. */
+  /**
+   * Reads the length of a string or byte array, and checks that it is complete. Nil or an error
+   * gives -1.
+   */
   private rawLength(): number {
     const at = this.position
     const lead = this.next()
@@ -244,7 +259,7 @@ export class Reader {
     }
     if (depth >= MAX_SKIP_DEPTH) this.fail('malformed', at)
     if (kind & PAIRS) length *= 2
-    // Each value takes a byte at least, so that the bytes that are there bound the loop.
+    // Each value takes at least one byte, so the size of the input limits this loop.
     for (let index = 0; index < length && this.failure === undefined; index++) this.skip(depth + 1)
   }
 }

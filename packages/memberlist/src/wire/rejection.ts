@@ -4,61 +4,61 @@
  * `hearsay:memberlist:rejected`.
  */
 export const rejectionReasons = [
-  /** Nothing in it. */
+  /** The packet, stream or message is empty. */
   'empty',
-  /** It ends before its own lengths say it should. */
+  /** The input is shorter than its own length fields claim. */
   'truncated',
-  /** Not the msgpack that the message is made of: a wrong form, a wrong type, nesting too deep. */
+  /** The msgpack is invalid: it has a wrong encoding, a wrong type, or too much nesting. */
   'malformed',
-  /** A number that the field cannot hold. */
+  /** A number is outside the range of its field. */
   'out-of-range',
-  /** A first byte that is no message type, or one that does not belong on this channel. */
+  /** The message type is unknown, or is not allowed on this channel (packet or stream). */
   'unknown-type',
-  /** A label header that is cut short or empty. */
+  /** The label header is truncated or empty. */
   'label-malformed',
-  /** We have a label and this has none. */
+  /** We have a label, and the input has none. */
   'label-missing',
-  /** It has a label that is not ours. */
+  /** The input has a different label from ours. */
   'label-mismatch',
-  /** It has a label and we have none. */
+  /** The input has a label, and we expect none. */
   'label-unexpected',
-  /** Plaintext where we require encryption. */
+  /** The input is plaintext, and we require encryption. */
   'plaintext',
-  /** Encrypted, and we have no key at all. */
+  /** The input is encrypted, and we have no key. */
   'no-key',
-  /** Encrypted with a key that we do not have, or tampered with. */
+  /** The input was encrypted with a key that we do not have, or was tampered with. */
   'undecryptable',
-  /** An encryption version that we do not know. */
+  /** The encryption version is unknown. */
   'encryption-version',
-  /** Decrypted, but its padding is not possible. */
+  /** The input was decrypted, but its padding is invalid. */
   'padding',
   /** The checksum does not match. */
   'checksum',
-  /** Compressed in a way that is unknown or broken. */
+  /** The compression algorithm is unknown, or the compressed data is corrupt. */
   'compression',
-  /** Larger than the stated limit for it. */
+  /** The input exceeds its size limit. */
   'too-large',
-  /** A layer inside a layer where none may be. */
+  /** Compound, compressed or encrypted layers are nested too deeply. */
   'nested',
-  /** An ack or nack that nobody waits for. */
+  /** An ack or nack matches no pending ping. */
   'unexpected-ack',
-  /** A ping that is for another name. */
+  /** A ping is addressed to another member's name. */
   'wrong-name',
-  /** A member whose versions are not possible or do not overlap with the cluster's. */
+  /** A member's protocol versions are invalid, or do not overlap with the cluster's. */
   'version',
-  /** A member whose address is not in the allow list. */
+  /** A member's address is not in the allow list. */
   'address-not-allowed',
-  /** A member without a usable name or address, or with metadata over the limit. */
+  /** A member has an invalid name or address, or too much metadata. */
   'bad-member',
-  /** The name of another member at another address. */
+  /** A known member's name is claimed from another address. */
   'name-conflict',
-  /** A member that is new to us, or said to have moved, at an address that does not answer. */
+  /** A new member, or a member's new address, does not answer our pings. */
   'unanswered',
-  /** An incarnation further ahead than a real restart can explain. */
+  /** An incarnation is further ahead than a real restart can explain. */
   'incarnation-jump',
-  /** Refused by the application's veto. */
+  /** The application's hook refused the member or the merge. */
   'vetoed',
-  /** A queue of ours was full. */
+  /** One of our queues or tables was full. */
   'overload',
 ] as const
 

@@ -4,12 +4,12 @@ import type { RejectionReason } from './rejection.ts'
 // element = literal | copy, told apart by the two low bits of its first byte
 const LITERAL = 0
 const SHORT_COPY = 1
-/** From here on, the length of a literal is in the following one to four bytes. */
+/** From this value on, a literal's length is stored in the following one to four bytes. */
 const LONG_LITERAL = 60
-/** The densest element turns 3 bytes into 64. */
+/** The maximum compression ratio: the densest element turns 3 bytes into 64. */
 const MAX_EXPANSION = 22
 
-/** Decompresses one block of snappy, in slices of work. It allocates nothing before the first. */
+/** Decompresses one snappy block, in slices. The output is not allocated until the first `step`. */
 export class SnappyDecoder {
   private readonly input: Uint8Array
   private output: Uint8Array | undefined
@@ -29,12 +29,14 @@ export class SnappyDecoder {
     else if (this.length > maxBytes) this.failure = 'too-large'
   }
 
-  /** The memory that its output takes. */
+  /** The memory that the decompressed output needs. */
   needs(): number {
     return this.failure === undefined ? this.length : 0
   }
 
-  /** Produces about so many more bytes. Returns undefined while there is work left. */
+  /**
+   * Produces about `outputBytes` more output. Returns undefined until it has finished or failed.
+   */
   step(outputBytes: number): Uint8Array | RejectionReason | undefined {
     if (this.failure !== undefined) return this.failure
     this.output ??= new Uint8Array(this.length)
@@ -63,13 +65,15 @@ export class SnappyDecoder {
     const end = this.written + (isShort ? 4 + ((tag >> 2) & 7) : 1 + (tag >> 2))
     const offset = (isShort ? (tag >> 5) * 256 : 0) + this.littleEndian(1 << ((tag & 3) - 1))
     if (offset === 0 || offset > this.written || end > this.length) return false
-    // Byte by byte, because a copy may overlap its own output.
+    // Copy byte by byte, because the source may overlap the output.
     for (let to = this.written; to < end; to++) output[to] = output[to - offset]
     this.written = end
     return true
   }
 
-  /** Infinite if the input ends first, which no bound accepts. */
+  /**
+   * Reads a little-endian integer. Truncated input gives Infinity, which fails every range check.
+   */
   private littleEndian(width: number): number {
     if (this.at + width > this.input.length) return Number.POSITIVE_INFINITY
     let value = 0
@@ -80,7 +84,7 @@ export class SnappyDecoder {
   }
 }
 
-/** The content of one block of snappy, or why it is refused. */
+/** Decompresses one snappy block. Returns its content, or the reason for rejecting it. */
 export function snappyDecompress(
   block: Uint8Array,
   maxBytes: number,

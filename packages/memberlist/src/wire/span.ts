@@ -1,6 +1,6 @@
 export const EMPTY: Uint8Array = new Uint8Array(0)
 
-/** A copy to keep. Not by `slice`: that of a Buffer shares its memory. */
+/** Copies the bytes. `slice` would not do, because on a Buffer it shares the memory. */
 export function copyBytes(bytes: Uint8Array, start = 0, end: number = bytes.length): Uint8Array {
   return new Uint8Array(bytes.subarray(start, end))
 }
@@ -12,10 +12,10 @@ export function equalBytes(one: Uint8Array, other: Uint8Array): boolean {
   return true
 }
 
-/** Above this many bytes the engine's own copy is faster than a loop over them. */
+/** Up to this many bytes, copying in a loop is faster than the built-in `set`. */
 export const COPY_BY_LOOP = 24
 
-/** Copies bytes [start, end) to that place. */
+/** Copies the range [start, end) of `from` into `to`, at the offset `at`. */
 export function copyInto(
   to: Uint8Array,
   at: number,
@@ -28,15 +28,15 @@ export function copyInto(
 }
 
 /**
- * A part of somebody else's buffer. Decoders return names, addresses and metadata like this,
- * without copying them. The next message reuses the span, so copy the bytes if you want to keep
+ * A range of bytes in a buffer that the span does not own. Decoders return names, addresses and
+ * metadata as spans, to avoid copies. The next message reuses the span, so copy the bytes to keep
  * them.
  */
 export class Span {
   bytes: Uint8Array = EMPTY
   start = 0
   end = 0
-  /** True where the field was missing or msgpack's nil: Go's nil slice, as against an empty one. */
+  /** Whether the field was missing or nil. Go distinguishes a nil slice from an empty one. */
   isNil = true
 
   get length(): number {
@@ -66,7 +66,7 @@ export class Span {
     return true
   }
 
-  /** The bytes, still within the buffer that they came in. */
+  /** Returns a view of the bytes, which shares the original buffer. */
   view(): Uint8Array {
     return this.bytes.subarray(this.start, this.end)
   }

@@ -1,39 +1,41 @@
 import { copyBytes } from './span.ts'
 
 /**
- * What a member speaks beyond memberlist. It says so in a record at the end of its metadata, so that
- * nobody sends anything to those that would not understand it:
+ * The protocols that a member supports in addition to memberlist. It announces them in a record at
+ * the end of its metadata, so that no peer sends it messages that it would not understand:
  *
  *     metadata   what the application set | record
  *     record     ff 80, only if the application set nothing | store tag u16, if flag 8 | flags u8
  *                | versions u8 | port u16 | length u8, of all before it in the record | f5 68 6c
  *
  * Flag 1 says that the application's thread does not answer, and flag 2 that the member keeps the
- * replicated map. Since 0.5, flag 4 says that it allows for false verdicts, and the upper four bits
- * are its use of a store. The versions (lowest << 4 | highest) and the port are those of its links;
- * all zero means none. Read the record from its end: what comes to it later comes in front.
+ * replicated map. Since 0.5, flag 4 says that it tolerates false failure reports, and the upper four
+ * bits say which lease store it uses. The versions (lowest << 4 | highest) and the port are those of
+ * its links, or zero without links. The record is read from its end, and new fields go in front.
  *
- * Go programs pass the metadata on as it is. To Serf, metadata that begins with ff is tags, and
- * ff 80 means none; it ignores what follows the tags.
+ * Go programs forward the metadata unchanged. Serf reads metadata that begins with ff as tags, and
+ * ignores any bytes after them. The prefix ff 80 is an empty list of tags.
  */
 export interface Speaks {
-  /** It keeps the replicated map of `@hearsay/kv`. */
+  /** Whether the member keeps the replicated map of `@hearsay/kv`. */
   readonly map: boolean
-  /** Where it takes links; undefined: nowhere. */
+  /** How to reach the member's links, or undefined if it accepts none. */
   readonly links?: SpokenLinks | undefined
 }
 
 export interface SpokenLinks {
-  /** TCP port; the host is the member's. */
+  /** The TCP port for links, on the member's own address. */
   readonly port: number
-  /** The handshakes with which it can encrypt a link: 1 by a pre-shared key, 2 by a certificate. */
+  /**
+   * The range of TLS handshakes that the member supports: 1 uses a pre-shared key, 2 a certificate.
+   */
   readonly lowest: number
   readonly highest: number
-  /** The application's thread does not answer, though the member does. */
+  /** Whether the application's thread is unresponsive, although the member still gossips. */
   readonly isStuck: boolean
-  /** @internal From 1 to 15: the store on which the toolkit relies for leases. */
+  /** @internal A code from 1 to 15 for the store that the member's toolkit relies on for leases. */
   readonly storeUse?: number | undefined
-  /** @internal 16 bits that tell its coordinator's store from others. */
+  /** @internal A 16-bit tag that distinguishes the member's coordinator store from other stores. */
   readonly storeTag?: number | undefined
 }
 
@@ -44,21 +46,21 @@ const HAS_STORE_TAG = 8
 const STORE_USE_SHIFT = 4
 const STORE_TAG_BYTES = 2
 const MARK = [0xf5, 0x68, 0x6c]
-/** Flags, versions and port. */
+/** The size of the record's fixed fields: flags, versions and port. */
 const FIELDS = 4
 const TAIL = 1 + MARK.length
 const NO_TAGS = [0xff, 0x80]
 
-/** What the record takes of the room for metadata, beside that of an application. */
+/** How many bytes the record adds to the application's metadata, without its optional parts. */
 export const SPEAKS_BYTES = FIELDS + TAIL
 
 export interface SplitMeta {
-  /** The application's part, inside the given bytes. */
+  /** The application's metadata, as a view of the given bytes. */
   readonly meta: Uint8Array
   readonly speaks: Speaks | undefined
 }
 
-/** Takes the record off. */
+/** Splits a member's metadata into the application's part and the `Speaks` record at its end. */
 export function splitMeta(bytes: Uint8Array): SplitMeta {
   const end = bytes.length - TAIL
   const isMarked = end >= FIELDS && MARK.every((byte, index) => bytes[end + 1 + index] === byte)
@@ -82,15 +84,18 @@ export function splitMeta(bytes: Uint8Array): SplitMeta {
   return { meta: bytes.subarray(0, end - length), speaks }
 }
 
-/** Whether this may be a toolkit member before 0.5, whose vote gives up an acceptor at its `fail`. */
+/**
+ * Whether this may be a toolkit member before 0.5. Its lease vote drops an acceptor as soon as that
+ * is reported as failed, so a false report is unsafe.
+ */
 export function takesFailureAsProof(meta: Uint8Array): boolean {
   const hasLinks = splitMeta(meta).speaks?.links !== undefined
   return hasLinks && (meta[meta.length - SPEAKS_BYTES] & DOUBTS_VERDICTS) === 0
 }
 
 /**
- * The application's metadata with the record behind it, if there is something to say.
- * @param room the store tag is left out rather than take room from the application
+ * Appends the `Speaks` record, if there is one, to the application's metadata.
+ * @param room the maximum total size. The store tag is omitted if it would exceed that.
  */
 export function joinMeta(
   meta: Uint8Array,

@@ -1,31 +1,31 @@
 import { EMPTY } from './span.ts'
 
 /**
- * Collects the bytes of a stream in one piece. It keeps the first chunk as it is, since most
- * streams have only one. More chunks are copied to a buffer that doubles.
+ * Collects the chunks of a stream into one buffer. The first chunk is kept without copying, since
+ * most streams have only one. Further chunks are copied into a buffer that doubles in size.
  *
- * For n received bytes it holds at most 2n, and 3n while it moves to a larger buffer. It never
- * allocates ahead, whatever length a peer announces. `needs` tells the amount before `join`.
+ * For n received bytes it holds at most 2n, or 3n while it moves to a larger buffer. It never
+ * allocates in advance, whatever length a peer announces. `needs` gives the amount before `join`.
  */
 export class StreamBuffer {
   bytes: Uint8Array = EMPTY
-  /** Bytes that are there. Those that still wait are not counted. */
+  /** The number of valid bytes in `bytes`. Chunks that wait for `join` are not counted. */
   length = 0
-  /** More came than the largest message has; it was not kept. */
+  /** Whether the stream exceeded `maxBytes`. The excess was discarded. */
   overflow = false
-  /** Where that is known: no more room is made than for so many. */
+  /** The stream's announced length, if known. The buffer does not double beyond it. */
   expected = Number.POSITIVE_INFINITY
   private readonly maxBytes: number
   private readonly waiting: Uint8Array[] = []
   private total = 0
-  /** Whether `bytes` is ours to write to. */
+  /** Whether we allocated `bytes` ourselves, and so may write to it. */
   private own = false
 
   constructor(maxBytes: number) {
     this.maxBytes = maxBytes
   }
 
-  /** The most that `join` holds. */
+  /** The peak memory that the next `join` needs. */
   get needs(): number {
     const waiting = this.total - this.length
     return this.bytes.length + waiting + (waiting > 0 && this.isFull ? this.nextLength : 0)
@@ -59,7 +59,7 @@ export class StreamBuffer {
     }
   }
 
-  /** Lets go of the bytes, once there will be no more. */
+  /** Frees the bytes. Call this when no more chunks will be pushed. */
   release(): void {
     this.bytes = EMPTY
     this.waiting.length = 0

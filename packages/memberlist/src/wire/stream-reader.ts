@@ -28,28 +28,30 @@ import { StreamBuffer } from './stream-buffer.ts'
 import { refusals, StreamRejection } from './stream-refusal.ts'
 import { decodeUserStreamHeader, UserStreamHeaderView } from './user.ts'
 
-/** The longest message, compressed as badly as LZW can, to 12 bits for each byte, and its layers. */
+/**
+ * The maximum size of a stream: the largest message at LZW's worst 12 bits per byte, plus headers.
+ */
 const MAX_BYTES = limits.decompressedBytes * 1.5 + 64 * 1024
-/** What a struct costs beside its bytes, in bytes. */
+/** The fixed cost of decoding a struct, charged to a step's budget as this many bytes. */
 const STRUCT_WORK = 50
 
-/** Reading goes on when more bytes have come, or at the next step. */
+/** A resumable read. It yields 'more' to wait for bytes, and 'busy' to wait for the next step. */
 type Steps<Result> = Generator<'more' | 'busy', Result, undefined>
 
 /**
- * Reads one message from the bytes of a stream as they come, in slices of work. The grammar is in
- * `stream-sealer.ts`.
+ * Reads one message from a stream as its bytes arrive, in slices of work. `stream-sealer.ts`
+ * describes the format.
  *
- * Memory, for n bytes that came: the buffer has at most 2n; decryption adds n; decompression adds
- * at most twice what came out of it. n is at most 20 MiB where it is encrypted and 60 MiB else,
- * what comes out of a compression at most 40 MiB; a length that is promised allocates nothing.
- * Before each step `needs` says how much that is, so that many streams can share a bound.
+ * For n received bytes, the buffer takes at most 2n, decryption adds n, and decompression adds at
+ * most twice its output. n is at most 20 MiB if the stream is encrypted and 60 MiB otherwise, and
+ * the decompressed size is at most 40 MiB. A length that is merely announced allocates nothing.
+ * Before each step, `needs` gives the memory required, so that many streams can share one limit.
  */
 export class StreamReader {
   failure: RejectionReason | undefined = undefined
-  /** What Go would send back in an err message for this failure; undefined: nothing. */
+  /** The text of the err message that Go would send for this failure, if it would send one. */
   errReply: string | undefined = undefined
-  /** The label that the stream was refused for. */
+  /** The peer's label, if the stream was rejected because of it. */
   otherLabel: Uint8Array | undefined = undefined
   message: StreamMessage | undefined = undefined
   private readonly security: PacketSecurity
@@ -57,10 +59,10 @@ export class StreamReader {
   private readonly arrived = new StreamBuffer(MAX_BYTES)
   private readonly steps = this.read()
   private readonly reader = new Reader()
-  /** What a layer held; undefined while it is the arriving bytes that are read. */
+  /** The decrypted or decompressed content, or undefined while we read the raw bytes. */
   private inner: Uint8Array | undefined
   private position = 0
-  /** Of what is encrypted, as soon as its frame says it. */
+  /** The length of the encrypted data, from when its header is read until it is decrypted. */
   private sealedLength = 0
   private decoder: LzwDecoder | SnappyDecoder | undefined
   private budget = 0
@@ -71,27 +73,28 @@ export class StreamReader {
     this.role = role
   }
 
-  /** Takes over the next bytes: the caller does not write to them any more. */
+  /** Adds received bytes. The caller must not modify them afterwards. */
   push(chunk: Uint8Array): void {
     const isOver = this.message !== undefined || this.failure !== undefined
     if (chunk.length > 0 && !isOver && !this.isComplete) this.arrived.push(chunk)
   }
 
-  /** The peer ended its side: what is missing now will not come. */
+  /** Records that the peer has closed its side, so that no more bytes will arrive. */
   end(): void {
     this.hasEnded = true
   }
 
-  /** The most that it holds until the end of a step with so many bytes. */
+  /** The peak memory that the reader needs for a step of `maxBytes`. */
   needs(maxBytes: number): number {
     const arrived = this.inner?.length ?? this.arrived.needs
-    // The text is only made when all has come, and is as long.
+    // Decryption needs as much memory again, for the plaintext.
     return Math.max(arrived, 2 * this.sealedLength) + (this.decoder?.needs(maxBytes) ?? 0)
   }
 
   /**
-   * Works on up to about `maxBytes` of what came, and says what it needs next. Never throws.
-   * 65,536 take a millisecond or two; decrypting 20 MiB in one go takes some fifteen.
+   * Processes about `maxBytes` of the received bytes, and returns the reader's progress. Invalid
+   * input never makes it throw. 64 KiB take a millisecond or two. Decryption is not sliced, and
+   * takes about 15 ms for 20 MiB.
    */
   step(maxBytes: number): StreamProgress {
     this.budget = Math.max(1, maxBytes)
@@ -150,7 +153,7 @@ export class StreamReader {
     return new StreamRejection(isMember ? reason : 'unknown-type', reply)
   }
 
-  /** Returns the type of what was encrypted. */
+  /** Decrypts the stream, and returns the type of the message inside. */
   private *decrypt(keyring: Keyring): Steps<number> {
     const { arrived, position } = this
     const start = position - 1 + FRAME_LENGTH
@@ -170,7 +173,7 @@ export class StreamReader {
     return this.enter(text)
   }
 
-  /** Returns the type of what was compressed. */
+  /** Decompresses the stream, and returns the type of the message inside. */
   private *expand(): Steps<number> {
     const view = new CompressView()
     yield* this.struct(decodeCompress, view, refusals.malformedCompress)
@@ -213,7 +216,7 @@ export class StreamReader {
     return this.enter(decoder.output(), refusals.expandedEmpty)
   }
 
-  /** Goes on with what a layer held. Returns its type byte. */
+  /** Continues reading in the decrypted or decompressed content, and returns its type byte. */
   private enter(inner: Uint8Array, replyToNothing?: string): number {
     if (inner.length === 0) throw new StreamRejection('empty', replyToNothing)
     this.inner = inner
@@ -259,8 +262,8 @@ export class StreamReader {
   }
 
   /**
-   * Reads the struct at the position. False: it has not all come. It is then read again from its
-   * beginning, which costs little, since a struct has few values.
+   * Decodes the struct at the current position. Returns false if it is incomplete. It is then
+   * decoded again from its start, which is cheap because a struct has few values.
    */
   private take<View>(decode: Decode<View>, view: View, reply?: Reply): boolean {
     const { reader, position } = this
@@ -275,13 +278,15 @@ export class StreamReader {
     return false
   }
 
-  /** To be yielded where bytes are missing. */
+  /**
+   * Returns 'more' for the caller to yield when bytes are missing, or throws if none can follow.
+   */
   private more(): 'more' {
     if (!this.isComplete) return 'more'
     throw new StreamRejection(this.length === 0 ? 'empty' : 'truncated')
   }
 
-  /** What came is all there will be. */
+  /** Whether no more bytes can arrive. */
   private get isComplete(): boolean {
     return this.hasEnded || this.arrived.overflow || this.inner !== undefined
   }
@@ -296,5 +301,5 @@ export class StreamReader {
 }
 
 type Decode<View> = (reader: Reader, view: View) => boolean
-/** What Go would send back. */
+/** Builds the error text that Go would send back. */
 type Reply = (offset: number, reason: RejectionReason) => string

@@ -2,9 +2,9 @@ import { limits } from '../limits.ts'
 import type { RejectionReason } from './rejection.ts'
 
 /**
- * What we answer in an err message if we cannot tell the type of a request. These are the words of
- * Go's `readStream`, which its operators know and search for. There is no answer to a wrong label,
- * to a stream that just ends, or to an error after the type is known.
+ * The texts of the err messages that we send if a request fails before its type is known. They
+ * match Go's `readStream`, because operators know those texts and search for them. We send no reply
+ * for a wrong label, a stream that just ends, or an error after the type is known.
  */
 export const refusals = {
   noKey: 'remote state is encrypted and encryption is not configured',
@@ -18,24 +18,26 @@ export const refusals = {
       undecryptable: 'no installed keys could decrypt the message',
     })[reason as string],
   algorithm: (algorithm: number) => `cannot decompress unknown algorithm ${algorithm}`,
-  /** Go's codec says here what it met and what it wanted; the shape is the same. */
+  /** Has the same form as Go's text, which ends with the codec's own description of the error. */
   malformedCompress: (offset: number, reason: string) =>
     `msgpack decode error [pos ${offset}]: ${reason}`,
   invalidCode: 'lzw: invalid code',
-  /** An LZW stream without its end code. */
+  /** The error for LZW data without an end code. */
   unfinished: 'unexpected EOF',
   expandedTooLarge: `decompressed message is larger than limit (${limits.decompressedBytes})`,
   expandedEmpty: 'decompressed message is empty',
-  /** Ours: Go closes without a word. */
+  /** This text is our own. Go closes the connection without a reply. */
   overloaded: 'too many streams are open here; try again later',
 } as const
 
-/** A peer sent something that is not the protocol, or that we may not read. */
+/**
+ * Thrown when a peer's stream violates the protocol, or has a label or key that we do not accept.
+ */
 export class StreamRejection extends Error {
   readonly reason: RejectionReason
-  /** What we answer, if we answer. Go's words. */
+  /** The error text to send to the peer, in Go's wording, or undefined to send none. */
   readonly reply: string | undefined
-  /** The label that the stream was refused for. */
+  /** The peer's label, if the stream was rejected because of it. */
   readonly otherLabel: Uint8Array | undefined
 
   constructor(reason: RejectionReason, reply?: string, otherLabel?: Uint8Array) {

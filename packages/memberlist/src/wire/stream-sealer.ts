@@ -9,32 +9,38 @@ import type { RejectionReason } from './rejection.ts'
 import { EMPTY } from './span.ts'
 import { FRAME_LENGTH, type StreamRole, streamAdditional, writeFrame } from './stream.ts'
 
+// The layers of a message on a stream, from the outside in:
+//
 // stream = label?                                      requests only, in the clear
 //          ( 0a length u32 encrypted | plain )         encrypted holds plain
 // plain  = 09 compress struct | message                compress struct holds message
 //
-// The length counts all of `encrypted`. Its additional data are 0a, the length, and the label
-// bytes; in replies too, which carry no label.
+// The length counts all of `encrypted`. Its additional authenticated data is 0a, the length and the
+// label. That also applies to replies, although they do not carry the label.
 
 const SAMPLES = 8
-/** LZW starts afresh after some 4,000 codes, so a piece of this size stands for those around it. */
+/**
+ * The size of a sample. LZW restarts after about 4,000 codes, so such a sample is representative.
+ */
 const SAMPLE_BYTES = 4_096
-/** A shorter message is compressed without sampling, which would add too much to its cost. */
+/**
+ * A message shorter than this is compressed without sampling, which would add too much to its cost.
+ */
 const SAMPLED_FROM_BYTES = 4 * SAMPLES * SAMPLE_BYTES
 
 /**
- * Turns a message into the bytes of a stream, and compresses it in slices, so that a push/pull of a
- * megabyte does not block the event loop.
+ * Compresses, encrypts and labels a message for a stream. It compresses in slices, so that a
+ * push/pull of a megabyte does not block the event loop.
  */
 export class StreamSealer {
-  /** 'too-large': peers would refuse it, so nothing comes out. */
+  /** Set to 'too-large' if peers would reject the message. The output is then empty. */
   failure: RejectionReason | undefined = undefined
   private readonly message: Uint8Array
   private readonly security: PacketSecurity
   private readonly label: Uint8Array
   private encoder: LzwEncoder | undefined
   private taken = 0
-  /** What is to be encrypted or sent: the message, or the compress struct with it. */
+  /** The bytes to encrypt or send: the message itself, or its compressed form. */
   private plain: Uint8Array
   private chunks: readonly Uint8Array[] | undefined
 
@@ -45,7 +51,7 @@ export class StreamSealer {
     this.label = role === 'request' ? security.label : EMPTY
   }
 
-  /** Works on up to about `maxBytes` of the message. True when it is done. */
+  /** Processes about `maxBytes` of the message. Returns true once the output is ready. */
   step(maxBytes: number): boolean {
     const isTooLarge = this.message.length > limits.decompressedBytes
     if (this.chunks === undefined && (isTooLarge || this.compress(maxBytes))) {
@@ -54,7 +60,9 @@ export class StreamSealer {
     return this.chunks !== undefined
   }
 
-  /** What to write, in this order, once `step` said true. The message may be one of the chunks. */
+  /**
+   * The chunks to write, in order, once `step` has returned true. One may be the message itself.
+   */
   output(): readonly Uint8Array[] {
     return this.chunks ?? []
   }
@@ -98,11 +106,11 @@ export class StreamSealer {
 /**
  * Whether samples of a large message grow when they are compressed. A user state that is already
  * compressed or encrypted grows by over a third, and costs both sides more CPU than all the rest of
- * a push/pull. Go compresses it anyway, but reads both forms.
+ * a push/pull. Go always compresses, but also accepts uncompressed streams.
  */
 function isBetterPlain(message: Uint8Array): boolean {
   const { length } = message
-  // Samples can mislead, so a message that may fit only when compressed is always tried.
+  // Samples can mislead, so always compress a message that would be too large otherwise.
   const fits = encryptedLength(0, length) <= limits.encryptedStreamBytes
   if (length < SAMPLED_FROM_BYTES || !fits) return false
   let compressedBytes = 0

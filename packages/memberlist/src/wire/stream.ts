@@ -1,32 +1,33 @@
 import { ENCRYPT } from './message-type.ts'
 
-// A stream carries one message each way: a request, and at most one reply. `StreamSealer` makes them
-// and has their grammar, `StreamReader` reads them.
+// A stream is a TCP connection that carries one request and at most one reply. `StreamSealer`
+// encodes these messages, `StreamReader` decodes them, and `stream-sealer.ts` describes the format.
 
-/** Who speaks: the one who opened the stream, or the one who answers. */
+/** Whether a message comes from the side that opened the stream, or from the side that answers. */
 export type StreamRole = 'request' | 'reply'
 
-/** 'more': needs bytes from the peer; 'busy': call again; the others are final. */
+/** 'more' waits for bytes from the peer, and 'busy' needs another step. The other two are final. */
 export type StreamProgress = 'more' | 'busy' | 'done' | 'rejected'
 
 /**
- * A message that is all there and decodes: [start, end) is the struct of a ping, ack or err, the
- * header, nodes and user state of a push/pull, or the payload of a user message.
+ * A complete, valid message from a stream. The range [start, end) has the struct of a ping, ack or
+ * err, the header, members and user state of a push/pull, or the payload of a user message.
  */
 export interface StreamMessage {
   readonly type: number
   readonly bytes: Uint8Array
   readonly start: number
   readonly end: number
-  /** The name that a user message gives for its sender. */
+  /** The sender's name, if a user message states it. */
   readonly sender?: Uint8Array | undefined
 }
 
-// frame = 0a length u32      in front of what is encrypted on a stream; the length counts
-//                            version, nonce, ciphertext (padding too) and tag
+// On a stream, encrypted data is preceded by a five-byte header, called the frame:
 //
-// It is authenticated by what follows it: the additional data are the frame, then the label bytes,
-// also in replies, which carry no label.
+// frame = 0a length u32      the length covers version, nonce, ciphertext, padding and tag
+//
+// The frame and the label are the encryption's additional authenticated data. That also applies to
+// replies, although they do not carry the label.
 export const FRAME_LENGTH = 5
 
 export function writeFrame(length: number, target: Uint8Array, offset: number): void {

@@ -2,10 +2,10 @@ import { isUtf8 } from 'node:buffer'
 import type { Span } from './span.ts'
 
 /**
- * Names are bytes on the wire; Go never checks that they are UTF-8. Their text form here is the
- * UTF-8 reading where there is one. A byte that belongs to no valid sequence becomes the lone
- * surrogate U+DC80 + (byte - 0x80), as Python's `surrogateescape` has it: every name has a text,
- * two different names have two different texts, and the way back gives the same bytes.
+ * Converts names between bytes and text. Names are bytes on the wire, and Go never checks that they
+ * are UTF-8. We decode valid UTF-8 as usual, and map each invalid byte to the lone surrogate U+DC80
+ * + (byte - 0x80), like Python's `surrogateescape`. So every name has a text, different names have
+ * different texts, and converting back gives the same bytes.
  */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const encoder = new TextEncoder()
@@ -14,7 +14,8 @@ export function textFromBytes(bytes: Uint8Array, start = 0, end = bytes.length):
   if (end - start <= 64) {
     let index = start
     while (index < end && bytes[index] < 0x80) index++
-    // In one go: a string put together byte by byte stays a tree that takes ten times the memory.
+    // Build the string in one call. Appending characters leaves a rope that takes ten times the
+    // memory.
     if (index === end) return String.fromCharCode(...bytes.subarray(start, end))
   }
   const all = bytes.subarray(start, end)
@@ -36,7 +37,7 @@ export function bytesFromText(text: string): Uint8Array {
   return Uint8Array.from(parts)
 }
 
-/** Peers may send hundreds of such names in one packet, so nothing is thrown here. */
+/** Decodes a name with invalid UTF-8. It avoids exceptions, since one packet may have hundreds. */
 function escapedText(bytes: Uint8Array): string {
   const characters: string[] = []
   for (let start = 0; start < bytes.length; ) {

@@ -5,8 +5,8 @@ import { Span } from './span.ts'
 import type { StreamMessage } from './stream.ts'
 import { Writer } from './writer.ts'
 
-// A packet travels on a stream as a ping with one more field. Members that do not know the field,
-// such as Go's, skip it and answer with a plain ack. So it is safe to send to anybody.
+// Tunnels a packet over TCP, as a ping with an extra field. Members that do not know the field, such
+// as Go's, skip it and reply with a plain ack, so the message is safe to send to any member.
 //
 // tunnelled = 00 map
 //   Packet      bytes    the datagram, with all its layers
@@ -39,7 +39,10 @@ export function encodeTunnelled({ packet, sourceNode, sourcePort }: Tunnelled): 
   return writer.take()
 }
 
-/** Undefined if the ping carries no packet of at most `maxBytes`. */
+/**
+ * Extracts the packet from a TCP ping. Returns undefined if there is none, or it exceeds
+ * `maxBytes`.
+ */
 export function decodeTunnelled(ping: StreamMessage, maxBytes: number): Tunnelled | undefined {
   const reader = readerOf(ping)
   const packet = new Span()

@@ -4,14 +4,16 @@ import { Fields, type Reader } from './reader.ts'
 import { Span } from './span.ts'
 import { Writer } from './writer.ts'
 
-// In a packet:    user = 08 payload          all that is left; may be empty
+// A user message, which carries the application's own bytes.
+//
+// In a packet:    user = 08 payload          the rest of the message; may be empty
 // On a stream:    user = 08 map payload
 //   UserMsgLen  int      the length of the payload
-//   Sender      str      ours, since 0.8: the sender's name. Other members skip it
+//   Sender      str      the sender's name; our extension since 0.8, which other members skip
 const LENGTH = 0
 const SENDER = 1
 const fields = new Fields('UserMsgLen', 'Sender')
-/** More than the header and the encryption add to a payload. */
+/** An upper bound for the bytes that the header and the encryption add to a payload. */
 const OVERHEAD_BYTES = limits.nameBytes + 128
 
 export class UserStreamHeaderView {
@@ -24,7 +26,9 @@ export class UserStreamHeaderView {
   }
 }
 
-/** Reads the header after the type byte. More than `limits.userMessageBytes` is `too-large`. */
+/**
+ * Decodes the header after the type byte. A length above `limits.userMessageBytes` is `too-large`.
+ */
 export function decodeUserStreamHeader(reader: Reader, view: UserStreamHeaderView): boolean {
   view.clear()
   let field = -1
@@ -44,7 +48,7 @@ export function writeUserPacket(writer: Writer, payload: Uint8Array): void {
   writer.raw(payload)
 }
 
-/** Writes type byte and header, for a stream. `length` bytes of payload must follow. */
+/** Writes the type byte and header of a user message on a stream. `length` bytes must follow. */
 export function writeUserStreamHeader(writer: Writer, length: number, sender?: Uint8Array): void {
   writer.u8(USER)
   writer.mapHeader(sender === undefined ? 1 : 2)
@@ -55,7 +59,9 @@ export function writeUserStreamHeader(writer: Writer, length: number, sender?: U
   writer.string(sender)
 }
 
-/** Leaves the name out where it could make the message too large to encrypt. */
+/**
+ * Encodes a user message for a stream. Omits the sender's name if that could exceed the size limit.
+ */
 export function encodeUserStream(payload: Uint8Array, sender: Uint8Array): Uint8Array {
   const mostBytes = payload.length + OVERHEAD_BYTES
   const writer = new Writer(mostBytes)

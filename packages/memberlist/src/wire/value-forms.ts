@@ -1,5 +1,4 @@
-// What stands behind each first byte of a msgpack value: enough to pass over values without
-// understanding them.
+// A table of the msgpack formats by their first byte, with just enough detail to skip any value.
 
 const SIZE_1 = 1 << 8
 const SIZE_2 = 2 << 8
@@ -8,14 +7,15 @@ export const CONTAINER = 1 << 12
 export const PAIRS = 1 << 13
 export const ILLEGAL = 1 << 14
 
-/** The bytes of the length field that follows the lead byte: 0, 1, 2 or 4. */
+/** The size in bytes of the length field that follows the lead byte: 0, 1, 2 or 4. */
 export function lengthSize(form: number): number {
   return (form >> 8) & 7
 }
 
 /**
- * What follows each lead byte: in the low 8 bits a fixed number of bytes (or of values in a
- * container), then the size of a length field that is added to it, then flags.
+ * The format of the value after each lead byte. The low 8 bits are a fixed number of bytes, or of
+ * values for a container. The next bits give the size of a length field, whose value is added to
+ * that number. The highest bits are flags.
  */
 export const VALUE_FORMS = new Uint16Array(256)
 VALUE_FORMS.fill(CONTAINER | PAIRS, 0x80, 0x90)

@@ -3,8 +3,8 @@ import { Fields, readerOf } from './reader.ts'
 import type { StreamMessage } from './stream.ts'
 import { Writer } from './writer.ts'
 
-// A request to be watched is a stream ping with one more field. Members that do not know the field
-// skip it, answer with a plain ack and close the stream.
+// The request to watch a member for a crash, which is a TCP ping with an extra field. Members that
+// do not know the field skip it, reply with a plain ack and close the stream.
 //
 // watch = 00 map
 //   Node   str    the member to watch
@@ -16,7 +16,7 @@ const NODE = 0
 const WATCH = 1
 const fields = new Fields('Node', 'Watch')
 
-/** No message begins with either byte. */
+/** The two bytes that a watched member sends. No other message starts with either. */
 export const HELD = 0xf6
 export const RELEASED = 0xf7
 

@@ -20,7 +20,7 @@ export class Writer {
     this.position = 0
   }
 
-  /** What was written, valid until the next write. */
+  /** A view of the bytes written so far, valid until the next write. */
   view(): Uint8Array {
     return this.bytes.subarray(0, this.position)
   }
@@ -44,7 +44,7 @@ export class Writer {
     this.bytes[this.position++] = value
   }
 
-  /** Big-endian, as everything here. */
+  /** Writes a 16-bit integer. Like all numbers here, it is big-endian. */
   u16(value: number): void {
     this.reserve(2)
     const { bytes, position } = this
@@ -78,7 +78,7 @@ export class Writer {
     this.u8(value ? 0xc3 : 0xc2)
   }
 
-  /** Of at most 15 entries: no struct here has more. */
+  /** Writes the header of a map with at most 15 entries, which is enough for every struct here. */
   mapHeader(entries: number): void {
     this.u8(0x80 | entries)
   }
@@ -92,7 +92,7 @@ export class Writer {
     this.position = position + length
   }
 
-  /** A field that is unsigned in Go, up to 32 bits: the shortest unsigned form. */
+  /** Writes a field that is unsigned in Go, of up to 32 bits, in the shortest unsigned encoding. */
   unsigned(value: number): void {
     if (value < 0x80) {
       this.u8(value)
@@ -108,7 +108,7 @@ export class Writer {
     }
   }
 
-  /** A field that is `int` in Go, not negative here: signed forms, though positive, above 127. */
+  /** Writes a non-negative Go `int`. Like Go, it uses the signed encodings for values above 127. */
   integer(value: number): void {
     if (value < 0x80) {
       this.u8(value)
@@ -125,7 +125,7 @@ export class Writer {
     }
   }
 
-  /** The header of a string or byte array: fixraw, raw16 or raw32. */
+  /** Writes the header of a string or byte array: fixraw, raw16 or raw32. */
   rawHeader(length: number): void {
     if (length < 0x20) {
       this.u8(0xa0 | length)
@@ -138,7 +138,7 @@ export class Writer {
     }
   }
 
-  /** A string, or a byte array that is not nil. */
+  /** Writes a string, or a byte array that is not nil. */
   string(value: Uint8Array): void {
     const length = value.length
     if (length > COPY_BY_LOOP) {
@@ -153,7 +153,7 @@ export class Writer {
     this.position = position + 1 + length
   }
 
-  /** A byte array: nil for Go's nil slice, which differs from an empty one. */
+  /** Writes a byte array, or nil for undefined. Go distinguishes a nil slice from an empty one. */
   optional(value: Uint8Array | undefined): void {
     if (value === undefined) this.nil()
     else this.string(value)
