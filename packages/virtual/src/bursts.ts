@@ -3,13 +3,14 @@ import { drawExponential } from './delay.ts'
 import type { Generator } from './generator.ts'
 
 /**
- * Loss in bursts (Gilbert-Elliott, in continuous time). The network access of each member is good
- * or bad for exponentially distributed times. While it is bad, some packets to and from it are
- * lost. The state is only updated when a packet passes.
+ * Simulates packet loss in bursts (the Gilbert-Elliott model, in continuous time). Each member's
+ * network connection alternates between good and bad periods of exponentially distributed length.
+ * In a bad period, some packets to and from the member are lost. The state is updated only when a
+ * packet passes.
  */
 export class Bursts {
   private readonly isBad: boolean[] = []
-  /** By member. Undefined until its first packet passes. */
+  /** When each member's current period ends. It is undefined until the member's first packet. */
   private readonly until: number[] = []
   private readonly draws: Generator
 

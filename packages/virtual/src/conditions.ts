@@ -1,41 +1,43 @@
-/** From … to, uniformly distributed. */
+/** A range from which values are drawn uniformly. */
 export type Range = readonly [min: number, max: number]
 
-/** How long a packet takes, drawn for each packet. A pair is a uniform distribution. */
+/**
+ * The distribution from which each packet's delay is drawn. A pair of numbers is a uniform range.
+ */
 export type Delay =
   | Range
   | { readonly kind: 'exponential'; readonly minMs: number; readonly meanMs: number }
   | { readonly kind: 'log-normal'; readonly medianMs: number; readonly sigma: number }
-  /** Heavy tail: `shape` 1.5 has rare delays of a hundred times the least. */
+  /** A heavy-tailed distribution. With `shape` 1.5, rare delays reach a hundred times `minMs`. */
   | { readonly kind: 'pareto'; readonly minMs: number; readonly shape: number }
 
-/** Gilbert-Elliott: the network access of each member is good or bad in turn. */
+/** Packet loss in bursts (Gilbert-Elliott): each member alternates between good and bad periods. */
 export interface Burst {
   readonly meanGoodMs: number
   readonly meanBadMs: number
-  /** The share of packets that is lost while it is bad, 0 … 1. */
+  /** The fraction of packets that are lost in a bad period, from 0 to 1. */
   readonly loss: number
 }
 
-/** The conditions for all members. Shares are from 0 to 1. */
+/** The network conditions for all members. Fractions are from 0 to 1. */
 export interface Network {
   readonly loss: number
   readonly burst?: Burst | undefined
   readonly delayMs: Delay
-  /** Added to the delay; uniformly distributed from 0 to this. */
+  /** The maximum of a uniformly distributed extra delay for each packet. */
   readonly jitterMs: number
   readonly duplication: number
-  /** The share of packets that is delayed by up to `reorderingMs` more. */
+  /** The fraction of packets that get an extra delay of up to `reorderingMs`. */
   readonly reordering: number
   readonly reorderingMs: number
-  /** The share of packets that cannot be sent at all, as if a queue of the kernel were full. */
+  /** The fraction of packets that cannot be sent at all, as if a kernel queue were full. */
   readonly sendFailure: number
-  /** The share of streams that nobody answers, and of those that break half way. */
+  /** The fractions of TCP streams that hang without a reply, and that break halfway. */
   readonly streamHang: number
   readonly streamBreak: number
 }
 
-/** Between hosts of one data centre: no loss, and about half a millisecond each way. */
+/** The network within one data centre: no loss, and about half a millisecond each way. */
 export const defaultNetwork: Network = {
   loss: 0,
   delayMs: [0.25, 0.75],

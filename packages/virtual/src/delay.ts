@@ -21,14 +21,14 @@ function drawUnbounded(delay: Delay, draws: Generator): number {
   }
 }
 
-/** With a mean of 1. */
+/** Draws an exponentially distributed number with a mean of 1. */
 export function drawExponential(draws: Generator): number {
   return -logarithmOf((draws.bits() + 1) / 2 ** 32)
 }
 
 /**
- * With mean 0 and standard deviation 1, as the sum of twelve uniform numbers. So it is never
- * further than 6 from the mean.
+ * Draws a roughly normally distributed number with mean 0 and standard deviation 1. It is the sum
+ * of twelve uniform numbers, so it is never further than 6 from the mean.
  */
 function drawNormal(draws: Generator): number {
   let sum = -6
@@ -41,7 +41,7 @@ function drawNormal(draws: Generator): number {
 
 const LN_2 = Math.LN2
 
-/** The natural logarithm of a number above 0, to some 15 digits. */
+/** The natural logarithm of a positive number, accurate to about 15 digits. */
 export function logarithmOf(value: number): number {
   let exponent = 0
   let mantissa = value
@@ -65,7 +65,7 @@ export function logarithmOf(value: number): number {
   return 2 * sum + exponent * LN_2
 }
 
-/** e to that power, to some 15 digits. */
+/** The exponential function e^power, accurate to about 15 digits. */
 export function exponentialOf(power: number): number {
   const doublings = Math.round(power / LN_2)
   const rest = power - doublings * LN_2

@@ -1,27 +1,28 @@
 const INITIAL = 1_024
-/** How many ticks of 1 ms have a list of their own. Most timers are due sooner. */
+/** The number of 1 ms ticks in the timing wheel. Most timers are due within that range. */
 const WHEEL = 4_096
 const NONE = -1
 
 /**
- * Events in order of time; if the time is the same, in the order in which they were added.
+ * A priority queue of events, ordered by time and then by insertion. An event is in one of three
+ * places:
  *
  *   near    a heap with four children per node: everything that is due by the end of the current tick
  *   wheel   an unordered list for each of the next ticks. It moves to the heap when its tick comes.
  *   far     a list of everything later. It is searched once per turn of the wheel.
  *
- * Most events are timers that are due in about a second. In a single heap, they would be moved past
- * each other again and again. Here only a few are put in order at a time, just before they are due.
+ * Most events are timers that are due in about a second. In a single heap, they would be reordered
+ * again and again. Here only a few are sorted at a time, just before they are due.
  *
  * An event is a row in several columns. Heap and lists store row numbers, since the garbage
  * collector would have to track every reference that is moved.
  *
- * Bound: packets on their way, and a few timers for each member.
+ * The queue holds only the packets in flight, and a few timers for each member.
  */
 export class EventQueue<Item> {
   private times = new Float64Array(INITIAL)
   private orders = new Float64Array(INITIAL)
-  /** The next row in the same list. */
+  /** For each event's row, the next row in the same linked list. */
   private nexts = new Int32Array(INITIAL)
   private readonly items: (Item | undefined)[] = []
   private rows = 0
@@ -31,7 +32,7 @@ export class EventQueue<Item> {
   private readonly wheel = new Int32Array(WHEEL).fill(NONE)
   private wheelLength = 0
   private far = NONE
-  /** The current tick. Its list, and those before, are in the heap. */
+  /** The current tick. All events up to the end of this tick are in the heap. */
   private tick = 0
   private used = 0
   private asked = 0
@@ -40,7 +41,7 @@ export class EventQueue<Item> {
     return this.used
   }
 
-  /** When the next event is due. Infinity: there is none. */
+  /** When the next event is due, or Infinity if the queue is empty. */
   get nextAt(): number {
     if (this.nearLength === 0 && !this.advance()) return Number.POSITIVE_INFINITY
     return this.times[this.near[0]]
@@ -67,7 +68,7 @@ export class EventQueue<Item> {
     return item
   }
 
-  /** Removes and returns all events for which this holds, in order. */
+  /** Removes all events that pass the test `holds`, and returns them in order. */
   takeWhere(holds: (item: Item) => boolean): Item[] {
     const taken: { row: number; item: Item }[] = []
     this.nearLength = 0
@@ -91,7 +92,7 @@ export class EventQueue<Item> {
     return at < otherAt || (at === otherAt && this.orders[row] < this.orders[other])
   }
 
-  // Rows.
+  // The following methods allocate and free rows.
 
   private newRow(): number {
     const row = this.free
@@ -118,7 +119,7 @@ export class EventQueue<Item> {
     this.near = grown(this.near, new Int32Array(size))
   }
 
-  // Heap, wheel and far list.
+  // The following methods move events between the heap, the wheel and the far list.
 
   private enter(row: number): void {
     const ticks = Math.floor(this.times[row]) - this.tick
@@ -133,7 +134,7 @@ export class EventQueue<Item> {
     } else this.rise(row)
   }
 
-  /** Goes on to the next tick at which something is due. False: nothing is. */
+  /** Advances to the next tick that has an event. Returns false if the queue is empty. */
   private advance(): boolean {
     if (this.used === 0) return false
     while (this.nearLength === 0) {
@@ -169,7 +170,7 @@ export class EventQueue<Item> {
     }
   }
 
-  /** Puts it into the heap, at its end or nearer to the top. */
+  /** Adds a row at the end of the heap, and sifts it up. */
   private rise(row: number): void {
     const { near } = this
     let place = this.nearLength++
@@ -182,7 +183,7 @@ export class EventQueue<Item> {
     near[place] = row
   }
 
-  /** Puts it at the top of the heap, or further down. */
+  /** Puts a row at the top of the heap, and sifts it down. */
   private sink(row: number): void {
     const { near, nearLength } = this
     let place = 0

@@ -7,11 +7,11 @@ export interface Ending<Answer> {
 }
 
 /**
- * A request on its own TCP stream, with at most one answer and a deadline for all of it:
+ * Simulates a request on its own TCP connection, with at most one reply and an overall deadline:
  *
  *   SYN ──▶ ◀── SYN-ACK   request ──▶ `serve` ◀── answer
  *
- * What is lost on the way is sent again, as TCP does, so loss shows as delay or as a time-out.
+ * Lost segments are retransmitted, as in TCP, so packet loss appears as a delay or a timeout.
  */
 export class Exchange<Answer> {
   private readonly world: NetworkWorld
@@ -37,8 +37,9 @@ export class Exchange<Answer> {
   }
 
   /**
-   * @param serve runs at the other end; undefined is no answer. It is not kept until the deadline:
-   * a request can be large.
+   * Sends the request.
+   * @param serve runs at the other end, and returns the reply or undefined for none. We do not keep
+   * this function until the deadline, because it may hold a large request.
    */
   ask(serve: () => Answer | undefined): void {
     const { world, to, deadline } = this
@@ -48,7 +49,10 @@ export class Exchange<Answer> {
     world.after(wayMs, () => to.whenAwake(() => this.serve(serve, fate === 'breaks')))
   }
 
-  /** SYN there and back, and the request there. */
+  /**
+   * The time until the request arrives: the TCP handshake's round trip, plus one way for the
+   * request.
+   */
   private wayMs(patienceMs: number): number {
     const { network, now } = this.world
     const [from, to] = [this.from.index, this.to.index]

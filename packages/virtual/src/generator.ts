@@ -12,9 +12,9 @@ export class Generator {
   private counter = 1
 
   /**
-   * @param seed a whole number from 0 to 2^53 - 1
-   * @param purpose each purpose has numbers of its own, so that an additional draw for one does not
-   * change the others
+   * @param seed an integer from 0 to 2^53 - 1
+   * @param purpose selects an independent sequence, so that an extra draw for one purpose does not
+   * change the numbers of the others
    */
   constructor(seed: number, purpose: string, index = 0) {
     this.a = seed | 0
@@ -23,7 +23,7 @@ export class Generator {
     for (let round = 0; round < 12; round++) this.bits()
   }
 
-  /** 32 random bits, as a whole number. */
+  /** Returns 32 random bits, as an unsigned integer. */
   bits(): number {
     const sum = (this.a + this.b + this.counter) | 0
     this.counter = (this.counter + 1) | 0
@@ -34,12 +34,12 @@ export class Generator {
     return sum >>> 0
   }
 
-  /** From 0 up to, but not including, 1. */
+  /** Returns a random number from 0 up to, but not including, 1. */
   share(): number {
     return this.bits() / TWO_32
   }
 
-  /** A whole number from 0 to below - 1. */
+  /** Returns a random integer from 0 to `below` - 1. */
   below(below: number): number {
     return Math.floor((this.bits() / TWO_32) * below)
   }
@@ -48,7 +48,7 @@ export class Generator {
     return min + this.share() * (max - min)
   }
 
-  /** A whole number from min to max. */
+  /** Returns a random integer from `min` to `max`, inclusive. */
   whole(min: number, max: number): number {
     return min + this.below(max - min + 1)
   }
@@ -61,7 +61,7 @@ export class Generator {
     return items[this.below(items.length)]
   }
 
-  /** This many different items, in random order. */
+  /** Returns up to `count` distinct items, in random order. */
   sample<Item>(items: readonly Item[], count: number): Item[] {
     const urn = [...items]
     const wanted = Math.min(count, urn.length)

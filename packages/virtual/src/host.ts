@@ -2,17 +2,19 @@ import type { VirtualNetwork } from './network.ts'
 
 /** A process on the virtual network. */
 export interface Host {
-  /** Its place in the network: what faults and delays go by. */
+  /** The host's number in the network, by which faults and delays refer to it. */
   readonly index: number
-  /** Runs it now, or when the process no longer stands still; never once it has ended. */
+  /**
+   * Runs the callback now, or when the process resumes from a pause. It never runs after the exit.
+   */
   whenAwake(run: () => void): void
 }
 
-/** What streams need of the world that they are in: its time and its network. */
+/** The virtual time and network that streams and sockets run on. */
 export interface NetworkWorld {
   readonly now: number
   readonly network: VirtualNetwork
   after(delayMs: number, run: () => void): void
-  /** Counts what is written to a socket. */
+  /** Called with the size of each write to a socket, for statistics. */
   streamBytes?(from: Pick<Host, 'index'>, to: Pick<Host, 'index'>, bytes: number): void
 }

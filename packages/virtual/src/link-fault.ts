@@ -1,13 +1,12 @@
 /**
- * Something is wrong with the connections between some members. The network asks every active fault
- * for each packet.
+ * A network fault between some members. The network consults every active fault for each packet.
  */
 export interface LinkFault {
-  /** The share of packets from one member to another that is lost now. 1: nothing gets through. */
+  /** The fraction of packets from one member to another that are lost now. 1 means all of them. */
   lossOf(from: number, to: number, now: number): number
 }
 
-/** Single connections that are cut, each in one direction. Bound: two for each pair of members. */
+/** Cuts individual paths between members, each in one direction, so a pair has at most two cuts. */
 export class CutLinks implements LinkFault {
   private readonly ways = new Set<string>()
 
@@ -15,7 +14,7 @@ export class CutLinks implements LinkFault {
     return this.ways.has(`${from}>${to}`) ? 1 : 0
   }
 
-  /** Nothing passes from the one to the other; the way back is open. */
+  /** Drops all traffic from `from` to `to`. The opposite direction is unaffected. */
   cut(from: number, to: number): void {
     this.ways.add(`${from}>${to}`)
   }
@@ -29,19 +28,19 @@ export class CutLinks implements LinkFault {
   }
 }
 
-/** A set of members as an array, since it is looked up for every packet. */
+/** Converts a set of members to an array of flags, which is fast to look up for every packet. */
 export function columnOf(members: readonly number[], capacity: number): Uint8Array {
   const column = new Uint8Array(capacity)
   for (const member of members) column[member] = 1
   return column
 }
 
-/** Nothing passes between these members and all others. */
+/** Drops all traffic between the members in `inside` and the other members. */
 export function wholePartition(inside: Uint8Array): LinkFault {
   return { lossOf: (from, to) => (inside[from] === inside[to] ? 0 : 1) }
 }
 
-/** These members hear nothing from the others, but the others hear them. */
+/** Drops all traffic from the other members to those in `deaf`, but none in the other direction. */
 export function oneWayPartition(deaf: Uint8Array): LinkFault {
   return { lossOf: (from, to) => (deaf[to] === 1 && deaf[from] === 0 ? 1 : 0) }
 }
@@ -59,8 +58,8 @@ export function lossyLink(from: Uint8Array, to: Uint8Array, loss: number): LinkF
 }
 
 /**
- * Loss on the way in, out, or both. If `turns` is given, the loss is on and off in turn, beginning
- * with on.
+ * Drops packets to these members, from them, or both. With `turns`, the loss alternates between on
+ * and off, starting with on.
  */
 export function lossyMembers(
   members: Uint8Array,

@@ -11,7 +11,7 @@ import type { SocketReader, VirtualSocket } from './socket.ts'
 
 type Secrets = Parameters<LinkEnvironment['sockets']>[0]
 type Thread = SocketReader & Pick<Clock, 'defer'>
-/** Is called for each frame that is written. */
+/** A callback that is called with the size of each frame that is written. */
 type Counter = (connection: object, bytes: number) => void
 
 const LENGTH_BYTES = 4

@@ -5,7 +5,7 @@ import { type SocketReader, VirtualSocket } from './socket.ts'
 const CONNECT_RETRY_MS = 1_000
 
 export interface MachineWorld extends NetworkWorld {
-  /** By IP address. An address without a machine does not answer. */
+  /** The machines, by IP address. An address without a machine does not answer. */
   readonly machines: Map<string, VirtualMachine>
 }
 
@@ -29,8 +29,8 @@ export interface ConnectRequest {
 export type ConnectOutcome = VirtualSocket | 'refused' | 'rejected' | 'timeout'
 
 /**
- * The network stack under one process. It outlives the process and then refuses connections, until
- * it loses power or another machine takes its address.
+ * The simulated network stack under one process. After the process has ended, the machine refuses
+ * connections, until it loses power or another machine takes its address.
  */
 export class VirtualMachine {
   readonly index: number
@@ -39,11 +39,12 @@ export class VirtualMachine {
   readonly sockets = new Set<VirtualSocket>()
   /** A firewall silently drops packets and new connections to these ports. */
   readonly filteredPorts = new Set<number>()
-  /** The same for what this machine sends. */
+  /** A firewall silently drops this machine's outgoing traffic to these ports. */
   readonly filteredOutboundPorts = new Set<number>()
   /**
-   * What a firewall rejects, or a proxy that is down. `streams`: incoming connections are refused.
-   * `all`: so are outgoing ones, packets are lost, and a connection is reset when it carries a segment.
+   * Simulates a firewall that rejects traffic, or a proxy that is down. With `streams`, incoming
+   * connections are refused. With `all`, outgoing connections are refused too, packets are lost,
+   * and an open connection is reset as soon as it carries a segment.
    */
   rejects: 'streams' | 'all' | undefined
   hasPower = true
@@ -83,7 +84,9 @@ export class VirtualMachine {
     }
   }
 
-  /** The kernel completes a connection even while the thread that listens is blocked. */
+  /**
+   * Opens a connection. Like a real kernel, this succeeds even if the listening thread is blocked.
+   */
   connect(request: ConnectRequest, done: (outcome: ConnectOutcome) => void): void {
     const { world, index } = this
     const finish = (outcome: ConnectOutcome): void => request.reader.whenAwake(() => done(outcome))
@@ -98,7 +101,7 @@ export class VirtualMachine {
     attempt(request.timeoutMs, CONNECT_RETRY_MS)
   }
 
-  /** The process has ended, and the kernel closes its sockets. */
+  /** Ends the process. The kernel then closes its sockets. */
   endProcess(): void {
     this.hasProcess = false
     this.listeners.clear()
@@ -111,12 +114,14 @@ export class VirtualMachine {
     this.endProcess()
   }
 
-  /** Open connections go silent for good. New ones work. */
+  /**
+   * Makes all open connections silently drop their data from now on. New connections still work.
+   */
   forgetConnections(): void {
     for (const socket of this.sockets) socket.forget()
   }
 
-  /** Open connections break, and both ends notice it. */
+  /** Resets all open connections, which both ends notice. */
   resetConnections(): void {
     for (const socket of [...this.sockets]) resetBothEnds(socket)
   }

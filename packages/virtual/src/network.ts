@@ -5,8 +5,8 @@ import { Generator } from './generator.ts'
 import type { LinkFault } from './link-fault.ts'
 
 /**
- * TCP sends a lost segment again after this time, then after twice as long, and so on. These are
- * the values of Linux for a SYN and for data.
+ * The delays after which Linux first retransmits a lost SYN and a lost data segment. Each further
+ * retransmission waits twice as long.
  */
 const CONNECT_RETRY_MS = 1_000
 const DATA_RETRY_MS = 200
@@ -18,9 +18,9 @@ const BREAKS_WITHIN_MS = 30_000
  */
 export class VirtualNetwork {
   conditions: Network
-  /** The faults that are active. Bound: the steps of the scenario. */
+  /** The active faults. There is at most one for each step of the scenario. */
   readonly faults = new Set<LinkFault>()
-  /** Additional delay of slow members. */
+  /** The extra delay of each slow member, by its index. */
   readonly slow: (Range | undefined)[] = []
   private readonly healthy: Network
   private readonly bursts: Bursts
@@ -51,13 +51,13 @@ export class VirtualNetwork {
     this.slow.fill(undefined)
   }
 
-  /** False: the packet cannot be sent, and the sender knows at once. */
+  /** Whether the kernel accepts the next packet. If not, the sender gets an error at once. */
   takes(): boolean {
     const { sendFailure } = this.conditions
     return sendFailure === 0 || !this.losses.chance(sendFailure)
   }
 
-  /** Why a packet does not arrive; undefined if it does. */
+  /** Decides a packet's fate. Returns why it is dropped, or undefined if it arrives. */
   fate(from: number, to: number, now: number): 'lost' | 'cut' | undefined {
     const loss = this.lossOn(from, to, now)
     if (loss === 0) return undefined
@@ -65,7 +65,7 @@ export class VirtualNetwork {
     return this.losses.chance(loss) ? 'lost' : undefined
   }
 
-  /** Whether nothing gets through on this way, by packet or stream. */
+  /** Whether all traffic in this direction is dropped, both packets and streams. */
   isCut(from: number, to: number, now: number): boolean {
     return this.lossOn(from, to, now) >= 1
   }
@@ -92,14 +92,14 @@ export class VirtualNetwork {
     return this.streams.chance(streamBreak) ? 'breaks' : undefined
   }
 
-  /** How long a kept connection lasts if its fate is to break. */
+  /** Draws the lifetime of a long-lived connection that is destined to break. */
   lifetimeMs(): number {
     return this.streams.between(0, BREAKS_WITHIN_MS)
   }
 
   /**
-   * How long it takes to send something one way on a stream. Lost segments are sent again, later
-   * each time. Infinity: it takes longer than `patienceMs`.
+   * The time that one segment of a stream takes to arrive, including retransmissions with backoff.
+   * Returns Infinity if those take longer than `patienceMs`.
    */
   legMs(from: number, to: number, now: number, patienceMs: number, connecting: boolean): number {
     let waited = 0

@@ -5,22 +5,22 @@ const RETRY_MS = 200
 const LONGEST_RETRY_MS = 120_000
 /** The size of the kernel's send buffer, and of its receive buffer. */
 const BUFFER_BYTES = 256 * 1024
-/** What is written within this time of a flight's start travels with it. */
+/** A flight is a group of segments sent together. Writes within this time of its start join it. */
 const SAME_FLIGHT_MS = 1
 
 /** The thread that reads a socket. */
 export type SocketReader = Pick<Host, 'whenAwake'>
 
 export interface SocketHandler {
-  /** Gets the bytes of exactly one `write` of the peer. */
+  /** Receives the bytes of exactly one `write` by the peer. */
   received(bytes: Uint8Array): void
-  /** The kernel has taken everything that was waiting. */
+  /** Called when the kernel has accepted all bytes that were waiting. */
   drained(): void
-  /** The peer has closed or reset the connection. */
+  /** Called when the peer has closed or reset the connection. */
   closed(): void
 }
 
-/** What a socket needs from its machine. */
+/** The part of a machine that a socket needs. */
 export interface SocketOwner {
   readonly index: number
   readonly host: string
@@ -40,10 +40,10 @@ export class VirtualSocket {
   private readonly reader: SocketReader
   private handler: SocketHandler | undefined
   private readonly unsent: Uint8Array[] = []
-  /** When each of `unsent` was written. */
+  /** When each chunk in `unsent` was written. */
   private readonly writtenAt: number[] = []
   private unsentBytes = 0
-  /** The delay of the current flight. */
+  /** The network delay of the segments that are now in flight. */
   private flightMs = 0
   private readonly unread: Uint8Array[] = []
   private unreadBytes = 0
@@ -58,7 +58,7 @@ export class VirtualSocket {
     machine.sockets.add(this)
   }
 
-  /** Bytes that were written, and that the kernel has not taken yet. */
+  /** The written bytes that do not fit into the kernel's send buffer yet. */
   get waitingBytes(): number {
     return Math.max(0, this.unsentBytes - BUFFER_BYTES)
   }
@@ -75,7 +75,9 @@ export class VirtualSocket {
     this.reader.whenAwake(this.send)
   }
 
-  /** What was written still arrives, and then the peer learns of the end. */
+  /**
+   * Closes the socket. The peer still receives all written bytes, and then the end of the stream.
+   */
   close(): void {
     if (!this.isOpen) return
     this.release()
@@ -83,26 +85,28 @@ export class VirtualSocket {
     this.send()
   }
 
-  /** The process has ended: only what the kernel has taken still arrives. */
+  /** Closes the socket as its process ends. Only the bytes in the kernel's buffer still arrive. */
   abandon(): void {
     while (this.waitingBytes > 0) this.unsentBytes -= this.unsent.pop()?.length ?? 0
     this.writtenAt.length = this.unsent.length
     this.close()
   }
 
-  /** This end is gone, and the peer is not told. */
+  /** Removes this end without notifying the peer. */
   vanish(): void {
     this.release()
     this.dropUnsent()
   }
 
-  /** A firewall has lost the state of this connection, and silently drops its segments. */
+  /**
+   * Simulates a firewall that has lost this connection's state, and silently drops its segments.
+   */
   forget(): void {
     this.isForgotten = true
     this.peer.isForgotten = true
   }
 
-  /** A reset arrives at this end. */
+  /** Handles a TCP reset that arrives at this end. */
   reset(): void {
     this.dropUnsent()
     this.unread.push(END)
@@ -131,13 +135,16 @@ export class VirtualSocket {
     this.isSending = true
     const { network, now } = this.world
     this.flightMs = network.delayMs(this.machine.index, this.peer.machine.index)
-    // Bytes that were written behind the previous flight are on their way already.
+    // Bytes that were written during the previous flight have already travelled part of the way.
     const travelledMs = this.wasWindowFull ? 0 : now - this.writtenAt[0]
     this.wasWindowFull = false
     this.world.after(Math.max(0, this.flightMs - travelledMs), () => this.transmit(RETRY_MS, true))
   }
 
-  /** If only the acknowledgements are lost, one flight arrives and then the connection stalls. */
+  /**
+   * Delivers the segments in flight, or retries later. If only the acknowledgements are lost, these
+   * segments arrive and the connection then stalls.
+   */
   private transmit(retryMs: number, isNewFlight: boolean): void {
     const { peer } = this
     if (this.isForgotten || !this.machine.hasPower) return

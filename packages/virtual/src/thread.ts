@@ -23,9 +23,9 @@ export class VirtualThread {
   private blocks = 0
   private isBlockDue = false
   private hasEnded = false
-  /** When the work that `spend` has added ends. */
+  /** When the synchronous work that `spend` has simulated ends. */
   private busyUntil = 0
-  /** The phase of the latest task. */
+  /** The event loop phase (timers, reads or immediates) of the most recent task. */
   private phase: Task[] | undefined
   /** When the latest suspension ends, and how long all suspensions will have lasted by then. */
   private resumesAt = 0
@@ -45,7 +45,9 @@ export class VirtualThread {
   readonly wallNow = (): number =>
     Math.floor(this.error.epochMs + Math.max(this.world.now, this.busyUntil))
 
-  /** As in Node.js, a timer takes at least 1 ms. Returns a function that cancels it. */
+  /**
+   * Sets a timer, and returns a function that cancels it. As in Node.js, it takes at least 1 ms.
+   */
   readonly after = (delayMs: number, task: Task): Task => {
     let pending: Task | undefined = task
     if (delayMs !== Number.POSITIVE_INFINITY) {
@@ -84,7 +86,7 @@ export class VirtualThread {
     this.run(this.reads, task)
   }
 
-  /** Nothing runs for this long. Blocks may overlap. */
+  /** Blocks the thread, so that no task runs for this long. Blocks may overlap. */
   block(durationMs: number): void {
     this.blocks++
     this.world.after(durationMs, () => {
@@ -96,8 +98,8 @@ export class VirtualThread {
   }
 
   /**
-   * Synchronous work within the running task, which sees the clock move. The tasks that are due
-   * already belong to the same turn of the event loop, and the block begins after them.
+   * Simulates synchronous work in the running task, which sees the clock advance. Tasks that are
+   * already due belong to the same turn of the event loop, so the thread blocks only after them.
    */
   spend(durationMs: number): void {
     const { world } = this
@@ -110,7 +112,9 @@ export class VirtualThread {
     })
   }
 
-  /** Like a block during which the monotonic clock, and so every timer, stands still. */
+  /**
+   * Simulates a suspended machine: a block during which the monotonic clock and all timers stop.
+   */
   suspend(durationMs: number): void {
     const { now } = this.world
     const resumesAt = Math.max(this.resumesAt, now + durationMs)

@@ -16,7 +16,7 @@ export class VirtualTime {
     this.runTo(this.now + durationMs)
   }
 
-  /** Runs everything that is due until then, including tasks that are added meanwhile. */
+  /** Runs all tasks that are due up to `time`, including those that are added meanwhile. */
   runTo(time: number): void {
     for (let at = this.queue.nextAt; at <= time; at = this.queue.nextAt) {
       this.now = at
