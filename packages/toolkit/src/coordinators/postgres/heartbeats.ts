@@ -1,6 +1,11 @@
-// PostgreSQL's idle timeout cannot tell a frozen process from one that waits for another service. So a
-// living holder resets it with an empty statement. The application does not say when its transaction
-// ends, so the server is asked first: a connection that has gone back to its pool gets nothing.
+// PostgreSQL's idle timeout cannot tell a frozen process from one that is waiting for another service.
+// So a living holder resets the timeout with an empty statement, the heartbeat. The application does
+// not tell hearsay when its transaction ends, so each round first polls `pg_stat_activity`. That way
+// a connection that has gone back to its pool gets no heartbeat.
+//
+// The poll also shows when the application last used the transaction. The server remembers only the
+// last statement, so a heartbeat hides any statement that the application sends during the poll. The
+// polls therefore come at random intervals, and the time that they take does not count as unused.
 import { AsyncResource } from 'node:async_hooks'
 import { randomUUID } from 'node:crypto'
 import { systemClock } from '@hearsay/memberlist/internal'
@@ -15,8 +20,8 @@ export const watchers = /* @__PURE__ */ localWatchers<Heartbeats>('postgres')
 const isLongAgoSql = (time: string, leaseMs: number): string =>
   `${time} <= now() - ${FORGOTTEN_LEASES * leaseMs} * interval '1 ms'`
 
-// `is_released`: all leases of the transaction ended long ago. `needs_timeout`: one of them did, and only
-// the server's timeout can free it, because hearsay's role may not end the transaction.
+// `is_released`: all leases of the transaction ended long ago. `needs_timeout`: one lease ended long
+// ago, and hearsay's role may not end the transaction, so only the server's timeout can free it.
 const openSql = (schema: string, leaseMs: number): string => `
   SELECT backend_xid AS id, min(NULLIF(state, 'disabled')) AS state, bool_or(is_expired) AS is_expired,
     ${isLongAgoSql('max(last_expires_at)', leaseMs)} AS is_released,
@@ -29,18 +34,21 @@ type Activity = Record<Column, string> & Partial<Record<'state' | 'query', strin
 
 interface Fenced {
   readonly session: Session
-  /** The idle timeout that the session had before, or 0. Heartbeats do not outlast it. */
+  /** The application's own idle timeout, or 0. Heartbeats stop in time for it to take effect. */
   readonly ownMs: number
-  /** Whether the library lets a statement wait behind any other. postgres.js fails during a COPY. */
+  /** Whether the library can queue a statement behind any other. postgres.js cannot during a COPY. */
   readonly canQueue: boolean
 }
 
 interface Watched extends Fenced {
   /** The token of each fenced lease, by its name. */
   readonly tokens: Map<string, bigint>
+  /** When a poll last found the transaction open. */
   seenAt: number
   /** When the application's own last statement ended. */
   usedAt: number
+  /** The time since `usedAt` in which a heartbeat may have hidden a statement. */
+  blindMs: number
   isSending?: boolean
 }
 
@@ -53,9 +61,9 @@ export class Heartbeats {
   private readonly database: Database
   private readonly app: string
   private readonly leaseMs: number
-  /** By the id of the transaction. */
+  /** The open fenced transactions, by transaction id. */
   private readonly watched = new Map<string, Watched>()
-  private cancelLook: (() => void) | undefined
+  private cancelPoll: (() => void) | undefined
 
   constructor(database: Database, app: string, leaseMs: number) {
     this.database = database
@@ -68,7 +76,7 @@ export class Heartbeats {
     const now = systemClock.now()
     // An application's own wrapper may find its transaction through an AsyncLocalStorage.
     const session = { send: AsyncResource.bind((text: string) => fenced.session.send(text)) }
-    const fresh = { ...fenced, session, tokens: new Map(), seenAt: now, usedAt: now }
+    const fresh = { ...fenced, session, tokens: new Map(), seenAt: now, usedAt: now, blindMs: 0 }
     const watched = this.watched.get(id) ?? fresh
     watched.tokens.set(name, token)
     this.watched.set(id, watched)
@@ -79,7 +87,7 @@ export class Heartbeats {
     this.watched.delete(id)
   }
 
-  /** In the database, a lease that was lost and given back looks like any other that was released. */
+  /** Stops the heartbeats if the lease was lost. The database cannot tell that from a release. */
   released({ name, token, isLost }: ReleasedLease): void {
     if (isLost !== true) return
     for (const [id, { tokens }] of this.watched) if (tokens.get(name) === token) this.forget(id)
@@ -92,63 +100,87 @@ export class Heartbeats {
   close(): void {
     watchers.delete(this.id)
     this.watched.clear()
-    this.cancelLook?.()
+    this.cancelPoll?.()
   }
 
   private schedule(): void {
-    this.cancelLook ??= systemClock.after(this.leaseMs / 4, () => {
-      this.cancelLook = undefined
+    // At a fixed interval, the polls could coincide with every run of an application's own timer.
+    this.cancelPoll ??= systemClock.after((this.leaseMs / 4) * (1 - Math.random() / 4), () => {
+      this.cancelPoll = undefined
       if (this.watched.size === 0) return
-      // A busy process reads the answer late, so the next look does not wait for it.
+      // A busy process reads the answer late, so the next poll does not wait for this one.
       this.schedule()
-      void this.look()
+      void this.poll()
     })
   }
 
-  private async look(): Promise<void> {
-    const asked = [...this.watched]
-    const values = [this.app, [...new Set(asked.flatMap(([, { tokens }]) => [...tokens.keys()]))]]
+  private async poll(): Promise<void> {
+    const startedAt = systemClock.now()
+    const polled = [...this.watched]
+    const names = new Set(polled.flatMap(([, { tokens }]) => [...tokens.keys()]))
+    const values = [this.app, [...names]]
     const statement: Statement = (schema) => ({ text: openSql(schema, this.leaseMs), values })
     const { signal } = new AbortController()
     const rows = await this.database.query<Column>(statement, signal, true).catch(() => undefined)
     const open = new Map(rows?.map((row) => [row.id, row]))
-    for (const [id, watched] of asked) {
+    for (const [id, watched] of polled) {
       const activity = open.get(id)
-      if (activity !== undefined) this.beat(watched, activity)
+      if (activity !== undefined) {
+        recordUse(watched, activity, startedAt)
+        if (this.isHeartbeatDue(watched, activity)) this.beat(watched, activity)
+      }
       // Without an answer for this long, the server's timeout has ended an idle transaction anyway.
       else if (rows || systemClock.now() > watched.seenAt + 2 * this.leaseMs) this.forget(id)
     }
   }
 
-  private beat(watched: Watched, activity: Activity): void {
-    const { id, is_expired, is_released, needs_timeout, state, idle_ms, query } = activity
-    const now = systemClock.now()
-    watched.seenAt = now
-    // The state of another role's session is hidden.
-    if (state && !query?.includes(HEARTBEAT)) watched.usedAt = now - Number(idle_ms)
-    const isIdle = state?.startsWith('idle in') && Number(idle_ms) >= this.leaseMs / 8
-    const isAllowed = watched.ownMs === 0 || now - watched.usedAt + this.leaseMs < watched.ownMs
-    if (!(isIdle ?? watched.canQueue) || !isAllowed || is_expired === 't' || watched.isSending)
-      return
+  private isHeartbeatDue(watched: Watched, { is_expired, state, idle_ms }: Activity): boolean {
+    if (is_expired === 't' || watched.isSending) return false
+    const timesOutAt = watched.ownMs === 0 ? Infinity : watched.usedAt + watched.ownMs
+    if (systemClock.now() + this.leaseMs >= timesOutAt) return false
+    // The server hides the state of another role's session, so a statement may be running.
+    if (!state) return watched.canQueue
+    return state.startsWith('idle in') && Number(idle_ms) >= this.leaseMs / 8
+  }
+
+  private beat(watched: Watched, { id, is_released, needs_timeout }: Activity): void {
     if (needs_timeout === 't') {
       this.giveUp(id, watched)
       return
     }
-    const isUnused = now - watched.usedAt > FORGOTTEN_LEASES * this.leaseMs
-    // The last heartbeat is still sent, because it lets a process that wants the lease end the wait.
+    const unusedMs = systemClock.now() - watched.usedAt - watched.blindMs
+    const isUnused = unusedMs > FORGOTTEN_LEASES * this.leaseMs
     if (isUnused && is_released === 't') this.giveUp(id, watched)
-    watched.isSending = true
-    const text = isUnused ? FORGOTTEN : HEARTBEAT
-    const send = async (): Promise<unknown> => await watched.session.send(text)
-    // The application learns of a broken connection from its own next statement.
-    void Promise.allSettled([send()]).then(() => (watched.isSending = false))
+    // A forgotten transaction still gets this heartbeat, whose text lets other processes end it.
+    void send(watched, isUnused ? FORGOTTEN : HEARTBEAT)
   }
 
   private giveUp(id: string, { tokens }: Watched): void {
     this.forget(id)
     const [name] = tokens.keys()
     this.warn(
-      `A transaction that called fence() for "${name}" is still open ${(FORGOTTEN_LEASES * this.leaseMs) / 1_000} s after its lease was released. PostgreSQL will close its connection if it stays idle. Commit or roll back on every path, or pass \`idleTimeoutMs\` to fence() if the wait is intended.`,
+      `A transaction that called fence() for "${name}" is still open ${(FORGOTTEN_LEASES * this.leaseMs) / 1_000} s after its lease was released. PostgreSQL will close its connection if it stays idle, which crashes the process if a pg client has no 'error' listener. Commit or roll back on every path, or pass \`idleTimeoutMs\` to fence() if the wait is intended.`,
     )
   }
+}
+
+/** Updates the times of a transaction from the result of the poll that began at `startedAt`. */
+function recordUse(watched: Watched, { state, idle_ms, query }: Activity, startedAt: number): void {
+  const now = systemClock.now()
+  // Polls can overlap, and their common time counts once.
+  const pollMs = now - Math.max(startedAt, watched.seenAt)
+  watched.seenAt = now
+  const showsApplication = Boolean(state) && !query?.includes(HEARTBEAT)
+  if (showsApplication) watched.usedAt = now - Number(idle_ms)
+  watched.blindMs = showsApplication ? 0 : watched.blindMs + pollMs
+}
+
+async function send(watched: Watched, heartbeat: string): Promise<void> {
+  watched.isSending = true
+  try {
+    await watched.session.send(heartbeat)
+  } catch {
+    // The application learns of a broken connection from its own next statement.
+  }
+  watched.isSending = false
 }
