@@ -23,6 +23,21 @@ function oldest(name: string): string {
   return supportedHosts[name.startsWith('@nestjs/') ? '@nestjs/core' : name]?.[0] ?? 'latest'
 }
 
+/** Applications wrap the handler, and give their wrapper the type that Next.js 16 declares. */
+const NEXT_WRAPPER = `
+  import handler from 'hearsay/next'
+  import type { CacheHandler } from 'next/dist/server/lib/cache-handlers/types.js'
+  export const wrapper: CacheHandler = {
+    get: (key, softTags) => handler.get(key, softTags),
+    set: (key, entry) => handler.set(key, entry),
+    refreshTags: () => handler.refreshTags(),
+    getExpiration: (tags) => handler.getExpiration(tags),
+    updateTags: (tags, durations) => handler.updateTags(tags, durations),
+  }
+  export const same: CacheHandler = handler
+  export const age = async () => (await handler.get('key', []))?.timestamp
+`
+
 for (const [age, versionOf] of Object.entries({ oldest, newest: () => 'latest' })) {
   await test(`every entry point compiles with the ${age} types`, () => {
     const project = emptyProject()
@@ -33,6 +48,7 @@ for (const [age, versionOf] of Object.entries({ oldest, newest: () => 'latest' }
     ])
     const text = entryPoints.map((name, index) => `import * as entry${index} from '${name}'\n`)
     const roots = ['all.mts', 'all.cts'].map((name) => join(project, name))
+    if (age === 'newest') text.push(NEXT_WRAPPER)
     for (const file of roots) writeFileSync(file, text.join(''))
     const options = { strict: true, module: ts.ModuleKind.NodeNext, types: ['node'] }
     const host = { ...ts.createCompilerHost(options), getCurrentDirectory: () => project }

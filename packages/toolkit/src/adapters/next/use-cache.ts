@@ -6,7 +6,8 @@ import type { Durations } from './tag-log.ts'
 
 /** Declared here, since not every release of Next.js has this type. */
 export interface CacheHandler {
-  get(key: string, softTags: string[]): Promise<unknown>
+  // biome-ignore lint/suspicious/noExplicitAny: a wrapper returns this as Next.js's own entry type
+  get(key: string, softTags: string[]): Promise<any> // eslint-disable-line @typescript-eslint/no-explicit-any
   set(key: string, entry: Promise<unknown>): Promise<void>
   refreshTags(): Promise<void>
   getExpiration(tags: string[]): Promise<number>
@@ -33,7 +34,7 @@ function kept(): CacheHandler {
 
 /** For `cacheHandlers`: what `'use cache'` gives. */
 export const useCache: CacheHandler = {
-  get: async (...given) => await kept().get(...given),
+  get: async (...given): Promise<unknown> => await kept().get(...given),
   set: async (...given) => {
     await kept().set(...given)
   },
