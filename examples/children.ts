@@ -1,4 +1,4 @@
-// What the examples share: they start their processes on this machine.
+// Starts the processes of an example on this machine.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -6,11 +6,11 @@ import { fileURLToPath } from 'node:url'
 export interface Child {
   readonly name: string
   readonly process: ChildProcess
-  /** Resolves when it has ended. */
+  /** Resolves when the process has ended. */
   readonly ended: Promise<unknown>
 }
 
-/** What runs TypeScript on every Node that hearsay supports. */
+/** This loader runs TypeScript on every Node that hearsay supports. */
 const typescript = new URL('../scripts/typescript.mjs', import.meta.url).href
 
 const running = new Set<ChildProcess>()
@@ -18,21 +18,28 @@ process.once('exit', () => {
   for (const child of running) child.kill('SIGKILL')
 })
 
-/**
- * Starts a program as a process of its own, which joins the cluster by that name.
- * @param options arguments, or variables of its environment
- */
-export function start(
-  program: URL,
-  name: string,
-  options: { args?: readonly string[]; env?: Readonly<Record<string, string>> } = {},
-): Child {
-  const { args = [], env } = options
+interface StartOptions {
+  readonly args?: readonly string[]
+  readonly env?: Readonly<Record<string, string>>
+  /** Cleans up before the example exits because this process has failed. */
+  readonly cleanUp?: () => Promise<unknown>
+}
+
+/** Starts a program in a process of its own, which joins the cluster under the given name. */
+export function start(program: URL, name: string, options: StartOptions = {}): Child {
+  const { args = [], env, cleanUp } = options
   const child = spawn(process.execPath, ['--import', typescript, fileURLToPath(program), ...args], {
     env: { ...process.env, ...env, HEARSAY_NAME: name },
     stdio: ['ignore', 'ignore', 'inherit'],
   })
   running.add(child)
+  // The example would wait for this process for ever. A signal is no failure: examples send them.
+  child.once('exit', async (code) => {
+    if (code === null || code === 0 || child.killed) return
+    console.error(`${name} failed with the exit code ${code}, so the example ends.`)
+    await cleanUp?.()
+    process.exit(1)
+  })
   const ended = once(child, 'close').finally(() => running.delete(child))
   return { name, process: child, ended }
 }

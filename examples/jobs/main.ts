@@ -35,7 +35,9 @@ const listed = (counts: ReadonlyMap<string, number>): string =>
 
 async function untilShared(workers: number): Promise<void> {
   const sum = (): number => [...jobs.values()].reduce((total, count) => total + count, 0)
-  while (jobs.size < workers || sum() !== 10_000) await pause(50)
+  // A worker that is still joining owns no jobs.
+  const busy = (): number => [...jobs.values()].filter((count) => count > 0).length
+  while (busy() < workers || sum() !== 10_000) await pause(50)
 }
 
 async function stop(workers: readonly Child[]): Promise<void> {

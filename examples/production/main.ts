@@ -35,12 +35,13 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => end())
 
 async function addReplica(): Promise<Child> {
   const env = { ...settings, PORT: `${await freePort()}` }
-  const replica = start(new URL('src/server.ts', import.meta.url), `chat-${++started}`, { env })
+  const replica = start(new URL('src/server.ts', import.meta.url), `chat-${++started}`, {
+    env,
+    cleanUp: () => end(1),
+  })
   replicas.push(replica)
-  const ready = balancer.add(`127.0.0.1:${env.PORT}`).then(() => true)
-  if (await Promise.race([ready, replica.ended.then(() => false)])) return replica
-  console.error(`${replica.name} ended before it was ready.`)
-  return end(1)
+  await balancer.add(`127.0.0.1:${env.PORT}`)
+  return replica
 }
 
 async function deploy(): Promise<void> {
