@@ -29,6 +29,14 @@ function install() {
   run('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error'], site)
 }
 
+const usage = `usage: npm run site [-- --dev]
+Builds the website into site/dist. With --dev, it serves the site and shows each change at once.`
+const flags = process.argv.slice(2)
+if (flags.some((flag) => flag !== '--dev')) {
+  console.error(usage)
+  process.exit(flags.includes('--help') || flags.includes('-h') ? 0 : 2)
+}
+
 install()
 run(process.execPath, ['--import', './scripts/typescript.mjs', 'site/generate/main.ts'], root)
 const isServed = process.argv.includes('--dev')
