@@ -213,7 +213,7 @@ describe('hearsay sim list', () => {
   test('names the scenarios, each with its question', async () => {
     const { exitCode, stdout } = await run(['sim', 'list', '-o', 'table', '--color', 'never'])
     expect(exitCode).toBe(0)
-    expect(stdout).toMatch(/^NAME +LASTS +WHAT IT ANSWERS\ncrash +1m +One member crashes/)
+    expect(stdout).toMatch(/^NAME +LASTS +WHAT IT ANSWERS\ncrash +1m +A whole host dies/)
     expect(stdout).toMatch(/\nswarm +drawn /)
   })
 })

@@ -2,7 +2,7 @@ import { namedScenario, shareOf } from './named-scenario.ts'
 
 export const crash = namedScenario(
   'crash',
-  'One member crashes: how soon does the first one notice, and when do all know?',
+  'A whole host dies: how soon do the others know? For a killed process, see `hearsay sim kill`.',
   60_000,
   () => ({ steps: [{ at: [1_000, 3_000], do: 'crash', who: { draw: 1 } }] }),
 )
