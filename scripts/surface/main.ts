@@ -57,7 +57,11 @@ for (const [path, text] of values.from === undefined ? callTables(exported, root
   }
 }
 if (gone.length > 0) {
-  console.error('Programs may rely on what is gone: bring it back, and mark it @deprecated.')
+  const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
+  const [, version, commit] = /^## (\d+\.\d+\.\d+) (?:\((\w+)\))?/m.exec(changelog) ?? []
+  console.error(`If a release has these names, bring them back and mark them @deprecated.
+If they were added since the last release, rebuild the report from that release's:
+  git checkout ${commit ?? `v${version}`} -- test/compatibility/surface.txt && npm run surface -- --write`)
   process.exitCode = 1
 } else if (next.size > promised.size && !values.write) {
   console.log('`npm run surface -- --write` adds the new lines. A release does that too.')
