@@ -7,7 +7,7 @@ import { ReplicaHistory } from './history.ts'
 import { KeyIndex } from './key-index.ts'
 import { type OwnWrite, OwnWrites } from './own-writes.ts'
 import { HORIZON_KEY, isHorizon, Retention } from './retention.ts'
-import { MAX_COUNTER, type Origin, type Stamp, Write, type WriteFields } from './write.ts'
+import { BLIND_COUNTER, MAX_COUNTER, type Origin, type Stamp, Write, type WriteFields } from './write.ts'
 
 /** Ten years. We refuse stamps further ahead, so that a later write can have a higher one. */
 const FURTHEST_AHEAD_MS = 10 * 365 * 86_400_000
@@ -134,8 +134,12 @@ export class ReplicaState {
     const floor = current !== undefined && !isTooFarAhead(current, time) ? current : undefined
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key) + (value?.length ?? 0)
     if (!this.makeRoom(key, bytes, current, time)) throw fullError(this.settings.maxBytes)
-    const stamp = stampAfter(floor, stampTime > time + FURTHEST_AHEAD_MS ? time : stampTime)
-    return this.commit({ key, stamp, isDelete: value === undefined, expiresAt, value }, time)
+    const next = stampAfter(floor, stampTime > time + FURTHEST_AHEAD_MS ? time : stampTime)
+    const isDelete = value === undefined
+    // A repeated delete is blind only if the delete that it replaces was.
+    const isBlind = isDelete && (current?.isDelete === true ? current.isBlind : !current?.hasValue)
+    const stamp = isBlind ? { ms: next.ms, counter: Math.max(next.counter, BLIND_COUNTER) } : next
+    return this.commit({ key, stamp, isDelete, expiresAt, value }, time)
   }
 
   take(write: Write, time: number): TakeOutcome {
@@ -165,7 +169,6 @@ export class ReplicaState {
     this.own(write)
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.entries.add(write)
-    write.isBlind = write.isDelete
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
     // 0.6 did not record every expiry that its clock caused.
@@ -362,7 +365,6 @@ export class ReplicaState {
     const wasListed = current?.hasValue === true
     if (current !== undefined) this.release(current)
     this.entries.add(write, current)
-    write.isBlind = write.isDelete && (current?.isDelete === true ? current.isBlind : !wasListed)
     this.hold(write, time)
     if (wasListed && !write.hasValue) this.keys?.remove(write.key)
     if (!wasListed && write.hasValue) this.keys?.add(write.key)

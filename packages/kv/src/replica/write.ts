@@ -10,6 +10,11 @@ export interface Stamp {
 
 export const MAX_MS = 2 ** 48 - 1
 export const MAX_COUNTER = 0xffff
+/**
+ * A delete of an absent key gets this counter or a higher one. Every release stores and replicates
+ * the stamp, so the mark survives restarts and reaches new members.
+ */
+export const BLIND_COUNTER = 0x8000
 
 /** Where a write came from: one process of one member. */
 export interface Origin {
@@ -43,7 +48,6 @@ const MAX_PACKED_BYTES = 512
 const IS_DELETE = 1 << 28
 const IS_HELD = 1 << 29
 const IS_PROVISIONAL = 1 << 30
-const IS_BLIND = 1 << 31
 
 /** A write of a key. It is the same on every replica, except that its value may be missing. */
 export class Write implements WriteFields, Stamp {
@@ -55,7 +59,7 @@ export class Write implements WriteFields, Stamp {
   private content: PackedValue | undefined
   /** Identifies this write: 48 bits of its key, stamp and origin. */
   readonly digest: number
-  /** Counter, leaf and four flags share one field, because a replica holds millions of writes. */
+  /** Counter, leaf and three flags share one field, because a replica holds millions of writes. */
   private bits: number
   deadlinePlace = 0
 
@@ -106,13 +110,9 @@ export class Write implements WriteFields, Stamp {
     this.bits = isProvisional ? this.bits | IS_PROVISIONAL : this.bits & ~IS_PROVISIONAL
   }
 
-  /** Whether this is a delete that has removed no value here, as far as this process knows. */
+  /** Whether this is a blind delete: a delete of a key that had no value at the deleting member. */
   get isBlind(): boolean {
-    return (this.bits & IS_BLIND) !== 0
-  }
-
-  set isBlind(isBlind: boolean) {
-    this.bits = isBlind ? this.bits | IS_BLIND : this.bits & ~IS_BLIND
+    return this.isDelete && this.counter >= BLIND_COUNTER
   }
 
   get stamp(): Stamp {

@@ -56,3 +56,48 @@ it('counts deletes of expired keys against the share, since those would give the
   world.run(1_000)
   expect(flood(one, 'a')).toBe(31)
 })
+
+it('does not count earlier deletes of existing keys at a new member or after a restart', () => {
+  const { world, one, two } = pair()
+  two.crash()
+  for (const key of keysOf('real', 64)) one.write(key, Buffer.from('v'))
+  world.run(10)
+  for (const key of keysOf('real', 64)) one.write(key, undefined)
+  world.run(100)
+  one.crash()
+  one.restart()
+  two.restart()
+  world.run(2_000)
+  expect(two.replica.state.tombstones).toBe(64)
+  world.partition((index) => index)
+  expect([flood(one, 'a'), flood(two, 'b')]).toEqual([28, 28])
+})
+
+it('keeps the delete of an absent key through a flood of such deletes during a split', () => {
+  const { world, one, two } = pair()
+  world.partition((index) => index)
+  one.write('key', Buffer.from('v'))
+  world.run(10)
+  two.write('key', undefined)
+  for (let round = 0; round < 10; round++) flood(two, `${round}/`)
+  world.heal()
+  world.run(5_000)
+  expect([one.read('key'), two.read('key')]).toEqual([undefined, undefined])
+})
+
+it('applies the delete of an absent key at once at a member whose clock is behind', () => {
+  const { world, one, two } = pair()
+  one.clockOffsetMs = -900
+  one.write('key', Buffer.from('v'))
+  two.write('key', undefined)
+  world.run(50)
+  expect(one.read('key')).toBeUndefined()
+})
+
+it('lets a write replace the delete of an absent key within the same millisecond', () => {
+  const { world, one, two } = pair()
+  one.write('key', undefined)
+  one.write('key', Buffer.from('v'))
+  world.run(100)
+  expect([one.read('key'), two.read('key')]).toEqual(['v', 'v'])
+})
