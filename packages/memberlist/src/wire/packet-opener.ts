@@ -89,8 +89,8 @@ export class PacketOpener {
   }
 
   /**
-   * Whether the packet looks like plaintext. Its first byte must be a message type that is no
-   * encryption version, or it must start like a ping, with the key "Node" or "Nack".
+   * Whether the packet looks like plaintext. Either its first byte is not an encryption version, or
+   * it starts like a ping, with the key "Node" or "Nack".
    */
   private looksPlain(): boolean {
     const { bytes, start, end } = this
