@@ -10,7 +10,7 @@ const head = { handler: 'get', key: 'user:1', timeoutMs: 5_000 }
 
 export function runsFrame(messages) {
   const runs = messages.map(({ count }, index) => ({ topic: { id: index + 1 }, last: 200 + count }))
-  return { runs, frame: encodeRuns(runs, messages, (size) => Buffer.alloc(size)) }
+  return encodeRuns(runs, messages, (size) => Buffer.alloc(size))
 }
 
 /** For the fuzzer: the frames of version 3 never make a decoder, or a reader of its result, throw. */

@@ -34,7 +34,7 @@ describe('a frame of version 3', () => {
   it('has the runs that were written, and any selection of them', () => {
     fc.assert(
       fc.property(runs, fc.nat(), (messages, mask) => {
-        const { runs: extents, frame } = runsFrame(messages)
+        const encoded = runsFrame(messages)
         const isJson = messages.every(({ data }) => typeof data === 'string')
         const expected = messages.map(({ count, form, data, headers }, index) => [
           [index + 1, 201, count, form, headers, hex(data)],
@@ -45,10 +45,10 @@ describe('a frame of version 3', () => {
             [run.topicId, run.first, run.count, run.form, run.headers, hex(run.data)],
             run.parsed,
           ])
-        expect(plain(frame)).toEqual(expected)
+        expect(plain(encoded.frame)).toEqual(expected)
         const indexes = [...messages.keys()].filter((index) => mask & (1 << index))
         if (indexes.length === 0) return
-        const selected = selectRuns(frame, extents, indexes)
+        const selected = selectRuns(encoded, indexes)
         expect(plain(selected)).toEqual(indexes.map((index) => expected[index]))
       }),
     )

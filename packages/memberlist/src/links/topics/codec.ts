@@ -1,138 +1,144 @@
+// Encodes and decodes the `runs` frame, which carries published messages from version 3 on.
+//
+// A run is a batch of consecutive messages of one topic. In the frame, each run has a head, which
+// describes it, and a payload, which only the application can read. All heads come first:
+//
+//   frame   length u32 | type 16 | is JSON u8 | number of runs | head … head | body
+//   head    topic id | number of the first message | number of messages | form u8
+//           | headers as text, which may be empty | length of the payload
+//   body    "[" payload "," payload … "]"
+//
+// The form is a number that tells the application how the payload is encoded. If every payload is
+// JSON, the body is a JSON array, which the receiver parses in one call.
+
 import { Buffer } from 'node:buffer'
 import { ByteReader, ByteWriter } from '../../wire/bytes.ts'
 import { parseArray } from '../content.ts'
 import { linkLimits } from '../limits.ts'
 
-// 16 runs   is JSON u8 | count | count x head | "[" data "," data … "]"
-//    head   topic id | first number | count | form u8 | headers text, may be empty | length of its data
-//
-// If the data of every run is JSON, so is the frame from "[" on, and the receiver parses it once.
-
 export const RUNS_TYPE = 16
 const LENGTH_BYTES = 4
+/** The position of the byte "is JSON", after the length and the type. */
+const IS_JSON_OFFSET = LENGTH_BYTES + 1
+/** The smallest possible run has one byte for each of its head's six fields, and a separator. */
+const MIN_RUN_BYTES = 7
 const [OPEN, COMMA, CLOSE] = Buffer.from('[,]')
 
-/** Consecutive messages of one topic, in one encoding. */
+/** Consecutive messages of one topic, encoded together as one payload. */
 export interface Messages {
   readonly count: number
-  /** Tells the application how to read `data`. */
+  /** A number that tells the application how `data` is encoded. */
   readonly form: number
-  /** A string must be JSON text. */
+  /** The payload. A string must be JSON text. */
   readonly data: Uint8Array | string
   /** Opaque text for the subscriber. Peers before version 3 get the messages without it. */
   readonly headers?: string | undefined
-  /** The result of parsing `data`, if that came with others and could be parsed with them. */
+  /** The parsed value of `data`, if it arrived in a frame whose payloads are all JSON. */
   readonly parsed?: unknown
-  /** The length of `data`, if that is known without making a view of it. */
+  /** The length of `data`, if that is known without creating a view of it. */
   readonly length?: number
 }
 
-/** Messages as they were read. They are valid only until the call that got them returns. */
+/** A received run of messages. It is valid only during the call that delivers it. */
 export interface Run extends Messages {
   readonly topicId: number
-  /** The number of the first message. */
+  /** The sequence number of the first message. */
   readonly first: number
   readonly data: Uint8Array
 }
 
-/** Where a run's head and data end in its frame. They begin where those of the run before it end. */
-export interface Extent {
-  readonly headEnd: number
-  /** Includes the separator. */
-  readonly dataEnd: number
-}
-
-/** A run that has its numbers. `encodeRuns` sets its extent. */
-export interface NumberedRun {
+/** The topic of an outgoing run, and the sequence number of its last message. */
+interface NumberedRun {
   readonly topic: { readonly id: number }
   readonly last: number
-  headEnd: number
-  dataEnd: number
 }
 
-const heads = new ByteWriter(32 * 1024)
+/** A `runs` frame, with an index for copying single runs out of it. */
+export interface EncodedRuns {
+  readonly frame: Buffer
+  /**
+   * Where each piece of the frame starts: first the heads, then the payloads, each with the "[" or
+   * "," before it, and finally the "]". Each piece ends where the next one starts.
+   */
+  readonly offsets: readonly number[]
+}
 
-/** @param allocate returns that many bytes, which become the frame */
+const writer = new ByteWriter(32 * 1024)
+
+/**
+ * Encodes one frame, in which `runs[i]` has the payload `messages[i]`.
+ * @param allocate returns the memory for the frame
+ */
 export function encodeRuns(
   runs: readonly NumberedRun[],
   messages: readonly Messages[],
   allocate: (bytes: number) => Buffer,
-): Buffer {
+): EncodedRuns {
   const json = joinJson(messages)
+  // If the whole body is ASCII, no payload has to be measured in UTF-8.
   const isAscii = json !== undefined && Buffer.byteLength(json) === json.length
-  heads
-    .beginFrame()
-    .byte(RUNS_TYPE)
-    .byte(Number(json !== undefined))
-    .uint(runs.length)
-  let bodyBytes = 1
+  const offsets = new Array<number>(2 * runs.length + 1)
+  let bodyBytes = 0
+  beginFrame(Number(json !== undefined), runs.length)
   for (let index = 0; index < runs.length; index++) {
-    const run = runs[index]
+    const { topic, last } = runs[index]
     const { count, form, data, headers = '' } = messages[index]
+    const first = last - count + 1
     const length = isAscii || typeof data !== 'string' ? data.length : Buffer.byteLength(data)
-    heads
-      .uint(run.topic.id)
-      .uint(run.last - count + 1)
-      .uint(count)
-    heads.byte(form).text(headers).uint(length)
-    bodyBytes += length + 1
-    run.headEnd = heads.length
-    run.dataEnd = bodyBytes
+    offsets[index] = writer.length
+    writer.uint(topic.id).uint(first).uint(count).byte(form).text(headers).uint(length)
+    offsets[runs.length + index] = bodyBytes
+    bodyBytes += 1 + length
   }
-  const head = heads.take()
-  const frame = allocate(head.length + bodyBytes)
-  frame.set(head)
-  frame.writeUInt32BE(frame.length - LENGTH_BYTES)
-  for (const run of runs) run.dataEnd += head.length
-  if (json === undefined) writeEach(frame, head.length, messages)
-  else frame.write(json, head.length, isAscii ? 'latin1' : 'utf8')
-  return frame
+  offsets[2 * runs.length] = bodyBytes
+
+  // The offsets in the body were relative to its start, which is only known now.
+  const bodyStart = writer.length
+  for (let index = runs.length; index < offsets.length; index++) offsets[index] += bodyStart
+
+  const frame = allocate(bodyStart + bodyBytes + 1)
+  copyHeads(frame)
+  if (json === undefined) writeBody(frame, bodyStart, messages)
+  else frame.write(json, bodyStart, isAscii ? 'latin1' : 'utf8')
+  return { frame, offsets }
 }
 
-/** Copies some runs of a frame into a new one, without encoding their messages again. */
-export function selectRuns(
-  frame: Buffer,
-  extents: readonly Extent[],
-  indexes: readonly number[],
-): Uint8Array {
-  const reader = new ByteReader(frame, LENGTH_BYTES + 2)
-  reader.uint()
-  const start = {
-    headEnd: frame.length - reader.left,
-    dataEnd: extents[extents.length - 1].headEnd + 1,
-  }
-  heads
-    .beginFrame()
-    .byte(RUNS_TYPE)
-    .byte(frame[LENGTH_BYTES + 1])
-    .uint(indexes.length)
-  let bodyBytes = 1
+/**
+ * Copies the runs with these indexes into a new frame, without encoding them again. A peer that
+ * subscribes to only some of a frame's topics gets such a copy. `indexes` must not be empty.
+ */
+export function selectRuns({ frame, offsets }: EncodedRuns, indexes: readonly number[]): Buffer {
+  const runCount = offsets.length >> 1
+  let bodyBytes = 0
+  beginFrame(frame[IS_JSON_OFFSET], indexes.length)
   for (const index of indexes) {
-    const before = index === 0 ? start : extents[index - 1]
-    for (let at = before.headEnd; at < extents[index].headEnd; at++) heads.byte(frame[at])
-    bodyBytes += extents[index].dataEnd - before.dataEnd
+    for (let at = offsets[index]; at < offsets[index + 1]; at++) writer.byte(frame[at])
+    bodyBytes += offsets[runCount + index + 1] - offsets[runCount + index]
   }
-  const head = heads.take()
-  const selected = Buffer.allocUnsafe(head.length + bodyBytes)
-  selected.set(head)
-  selected.writeUInt32BE(selected.length - LENGTH_BYTES)
-  let end = head.length
-  selected[end++] = OPEN
+
+  const bodyStart = writer.length
+  const selected = Buffer.allocUnsafe(bodyStart + bodyBytes + 1)
+  copyHeads(selected)
+  let end = bodyStart
   for (const index of indexes) {
-    const before = index === 0 ? start : extents[index - 1]
-    end += frame.copy(selected, end, before.dataEnd, extents[index].dataEnd)
+    end += frame.copy(selected, end, offsets[runCount + index], offsets[runCount + index + 1])
   }
-  selected[end - 1] = CLOSE
+  selected[bodyStart] = OPEN
+  selected[end] = CLOSE
   return selected
 }
 
-/** From the type byte on. Returns undefined if the heads are malformed or do not match the data. */
+/**
+ * Decodes a frame without its length prefix. Returns undefined if a head is malformed, or if the
+ * lengths in the heads do not add up to the size of the body.
+ */
 export function decodeRuns(frame: Uint8Array): Run[] | undefined {
   const reader = new ByteReader(frame, 1)
   const isJson = reader.byte() === 1
-  const count = reader.count(7)
+  const count = reader.count(MIN_RUN_BYTES)
   const body = new Body(frame, isJson ? count : 0)
   const runs: Run[] = []
+  // The first payload follows the "[", and each payload is followed by a "," or the "]".
   let offset = 1
   while (runs.length < count && !reader.failed) {
     const run = new ReceivedRun(reader, body, runs.length, offset)
@@ -143,11 +149,16 @@ export function decodeRuns(frame: Uint8Array): Run[] | undefined {
   return reader.failed || offset !== reader.left ? undefined : runs
 }
 
-/** The data of all runs of a frame. It is parsed only when a run is, since it may go to a backlog. */
+/**
+ * The payloads of a received frame. Their JSON is parsed only when a run's value is first read,
+ * because a busy application puts the bytes into its backlog instead.
+ */
 class Body {
   readonly frame: Uint8Array
+  /** Where the body starts in the frame. It is known once all heads have been read. */
   start = 0
   private values: readonly unknown[] | undefined
+  /** The number of values in the JSON array, or 0 if the body is not JSON. */
   private readonly jsonValues: number
 
   constructor(frame: Uint8Array, jsonValues: number) {
@@ -162,7 +173,7 @@ class Body {
   }
 }
 
-/** Most runs are read through `parsed`, so the view of their bytes is made on demand. */
+/** A run whose view of `data` is created on demand, since most are read through `parsed`. */
 class ReceivedRun implements Run {
   readonly topicId: number
   readonly first: number
@@ -174,6 +185,7 @@ class ReceivedRun implements Run {
   private readonly index: number
   private readonly offset: number
 
+  /** Reads the next head from `reader`. `offset` is the position of its payload in the body. */
   constructor(reader: ByteReader, body: Body, index: number, offset: number) {
     this.topicId = reader.uint()
     this.first = reader.uint()
@@ -196,7 +208,18 @@ class ReceivedRun implements Run {
   }
 }
 
-/** Returns undefined if some of the data is bytes. */
+/** Starts a frame in `writer`, up to its first head. */
+function beginFrame(isJson: number, runCount: number): void {
+  writer.beginFrame().byte(RUNS_TYPE).byte(isJson).uint(runCount)
+}
+
+/** Moves the bytes in `writer` to the start of `frame`, and fills in the frame's length. */
+function copyHeads(frame: Buffer): void {
+  frame.set(writer.take())
+  frame.writeUInt32BE(frame.length - LENGTH_BYTES)
+}
+
+/** Joins the payloads into a JSON array. Returns undefined if any of them is bytes. */
 function joinJson(messages: readonly Messages[]): string | undefined {
   let json = ''
   for (const { data } of messages) {
@@ -206,7 +229,8 @@ function joinJson(messages: readonly Messages[]): string | undefined {
   return `${json}]`
 }
 
-function writeEach(frame: Buffer, start: number, messages: readonly Messages[]): void {
+/** Writes the body payload by payload, which is necessary if any of them is bytes. */
+function writeBody(frame: Buffer, start: number, messages: readonly Messages[]): void {
   let end = start
   for (const { data } of messages) {
     frame[end] = end === start ? OPEN : COMMA

@@ -2,20 +2,20 @@ import type { Buffer } from 'node:buffer'
 import type { Budget } from '../budget.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { Peer } from '../link.ts'
-import { encodeRuns, type Messages } from './codec.ts'
+import { type EncodedRuns, encodeRuns, type Messages } from './codec.ts'
 import { Ring, type Segment } from './ring.ts'
 import type { LoggedRun } from './topic.ts'
 
 /** The approximate heap size of a log entry, and of each of its runs. */
 const ENTRY_HEAP_BYTES = 200
 const RUN_HEAP_BYTES = 100
+const NO_OFFSETS: readonly number[] = []
 
 /**
  * The runs (batches of one topic's messages) that were published together, and their encoded frame.
  */
-export interface LogEntry {
+export interface LogEntry extends EncodedRuns {
   readonly runs: readonly LoggedRun[]
-  readonly frame: Buffer
   readonly segment: Segment
 }
 
@@ -57,8 +57,10 @@ export class Log {
   }
 
   append(now: number, runs: readonly LoggedRun[], messages: readonly Messages[]): void {
-    const frame = encodeRuns(runs, messages, this.ring.allocate)
-    this.entries.push({ runs, frame, segment: this.ring.current })
+    const { frame, offsets } = encodeRuns(runs, messages, this.ring.allocate)
+    // A single run is sent whole or not at all, so its offsets would only take up memory.
+    const kept = runs.length > 1 ? offsets : NO_OFFSETS
+    this.entries.push({ runs, frame, offsets: kept, segment: this.ring.current })
     this.end++
     this.heapBytes += heapBytesOf(runs)
     this.trim(now)

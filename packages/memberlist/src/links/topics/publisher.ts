@@ -87,8 +87,6 @@ export class Publisher {
         offset: this.log.end,
         publishedAt: now,
         unbatch,
-        headEnd: 0,
-        dataEnd: 0,
         next: undefined,
       }
       topic.logged(run)

@@ -31,8 +31,6 @@ export interface LoggedRun {
   readonly offset: number
   readonly publishedAt: number
   readonly unbatch: Unbatch | undefined
-  headEnd: number
-  dataEnd: number
   /** The next run of the same topic. */
   next: LoggedRun | undefined
 }
