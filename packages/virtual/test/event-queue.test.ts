@@ -29,8 +29,8 @@ const takeAll = (queue: EventQueue<Entry>): Entry[] => {
 const inOrder = (entries: readonly Entry[]): Entry[] =>
   [...entries].sort((one, other) => one.at - other.at || one.order - other.order)
 
-describe('the queue of events', () => {
-  it('gives what is due in the order of time, and of asking where the time is the same', () => {
+describe('EventQueue', () => {
+  it('returns events in order of time, and in order of insertion for equal times', () => {
     fc.assert(
       fc.property(times, (all) => {
         const queue = new EventQueue<Entry>()
@@ -42,7 +42,7 @@ describe('the queue of events', () => {
     )
   })
 
-  it('keeps that order when what is added and what is taken alternate', () => {
+  it('keeps that order when adding and taking alternate', () => {
     fc.assert(
       fc.property(times, times, (before, after) => {
         const queue = new EventQueue<Entry>()
@@ -60,7 +60,7 @@ describe('the queue of events', () => {
     )
   })
 
-  it('says when the next is due, whatever comes in between', () => {
+  it('reports the time of the earliest event after each addition', () => {
     fc.assert(
       fc.property(times, (all) => {
         const queue = new EventQueue<number>()
@@ -74,7 +74,7 @@ describe('the queue of events', () => {
     )
   })
 
-  it('can give up what belongs to one, and leaves the rest as it was', () => {
+  it('removes the events that pass a test, and keeps the others in order', () => {
     fc.assert(
       fc.property(times, (all) => {
         const queue = new EventQueue<Entry>()

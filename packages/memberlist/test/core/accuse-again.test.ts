@@ -32,50 +32,50 @@ function accusing(names: readonly string[], options: BenchOptions = {}, by = 'me
 
 const OURS = ['l at 10.0.0.22:7946 by me']
 
-describe('a suspicion that we began', () => {
-  it('is told to its member again at each probe', () => {
+describe('a suspicion that we started', () => {
+  it('is sent to the suspected member again in every probe interval', () => {
     const scene = accusing(['l'])
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
   })
 
-  it('is not told again when it was refuted', () => {
+  it('is not sent again once the member has refuted it', () => {
     const scene = accusing(['l'])
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
     scene.me.hear([alive('l', { host: at('l'), incarnation: 6 })])
     expect(accusedAtNextProbe(scene)).toEqual([])
   })
 
-  it('is told again when another one shares it, who may only have copied it', () => {
+  it('is still sent again after a confirmation, which may be only a copy of ours', () => {
     const scene = accusing(['l'])
     scene.me.hear([suspect('l', 5, 'b')])
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
   })
 
-  it('is that of others, who tell it themselves, when they accused first', () => {
+  it('is the only kind that we resend: one that another member started is not', () => {
     const scene = accusing(['l'], {}, 'b')
     expect(accusedAtNextProbe(scene)).toEqual([])
   })
 
-  it('is told again where there are too few others to share it', () => {
+  it('is sent again in a cluster that is too small to confirm it', () => {
     const scene = accusing(['b'], { names: ['a', 'b'] })
     expect(accusedAtNextProbe(scene)).toEqual([`b at ${at('b')}:7946 by me`])
   })
 
-  it('is told to no more members at a time than the limit', () => {
+  it('is resent to at most the limit of members per interval', () => {
     const many = letters(12).slice(1)
     const scene = accusing(many)
     expect(many.length).toBeGreaterThan(limits.accusationsAgain)
     expect(accusedAtNextProbe(scene)).toHaveLength(limits.accusationsAgain)
   })
 
-  it("is told once by Go's rules", () => {
+  it("is not sent again under Go's rules", () => {
     const scene = accusing(['l'], { rules: goRules })
     expect(accusedAtNextProbe(scene)).toEqual([])
   })
 })
 
-describe('a member of whose packets one of five arrives', () => {
+describe('a member that loses 80% of its outgoing packets', () => {
   /** What the other nineteen told of each other's failures in five minutes. */
   function failuresOfOthers(seed: number, rules?: Rules): string[] {
     const world = new World(seed)
@@ -90,7 +90,7 @@ describe('a member of whose packets one of five arrives', () => {
       .filter((text) => /^fail [^a]/.test(text))
   }
 
-  it("gets nobody evicted, as it does by Go's rules", () => {
+  it("gets no healthy member declared dead, although it does under Go's rules", () => {
     const seeds = Array.from({ length: 4 }, (_, seed) => seed)
     expect(seeds.flatMap((seed) => failuresOfOthers(seed))).toEqual([])
     expect(failuresOfOthers(0, goRules)).not.toEqual([])

@@ -4,7 +4,7 @@ import { at, bench, pingOf } from './probe-bench.ts'
 import { solo } from './solo.ts'
 
 describe('an ack', () => {
-  it('is believed from where the ping went', () => {
+  it('is accepted from the address that was pinged', () => {
     const { me, advance } = bench()
     advance(1_000)
     me.hear([ack(pingOf(me).sequence)], at('a'))
@@ -15,7 +15,7 @@ describe('an ack', () => {
   it.each([
     ['another address of the same host', '10.0.0.66', 7_946],
     ['another port, behind a router', at('a'), 7_000],
-  ])('is believed from %s: only who got the ping knows its number', (_what, host, port) => {
+  ])("is accepted from %s, since only the ping's receiver knows its sequence number", (_what, host, port) => {
     const { me, advance } = bench()
     advance(1_000)
     me.hear([ack(pingOf(me).sequence)], host, port)
@@ -23,7 +23,7 @@ describe('an ack', () => {
     expect(me.rejections.size).toBe(0)
   })
 
-  it('is not believed from who has to guess the number, wherever it comes from', () => {
+  it('is rejected if its sequence number is guessed, even from the right address', () => {
     const { me, advance } = bench()
     const guesses: number[] = []
     for (let second = 1; second <= 4; second++) {
@@ -38,7 +38,7 @@ describe('an ack', () => {
     expect(me.rejectedFor('unexpected-ack')).toBe(16)
   })
 
-  it('is believed from a member that was asked', () => {
+  it('is accepted from a member that we asked for an indirect ping', () => {
     const { me, advance } = bench({ settings: { indirectChecks: 1 } })
     advance(1_000)
     const { sequence } = pingOf(me)
@@ -48,7 +48,7 @@ describe('an ack', () => {
     expect(me.state('a')).toBe('alive')
   })
 
-  it('is dropped when nobody waits for its number, and when it comes again', () => {
+  it('is dropped if its sequence number is unknown, or if it is a duplicate', () => {
     const { me, advance } = bench()
     advance(1_000)
     const { sequence } = pingOf(me)
@@ -58,7 +58,7 @@ describe('an ack', () => {
     expect(me.health).toBe(0)
   })
 
-  it('is dropped after the end of its probe', () => {
+  it('is dropped after its probe has ended', () => {
     const { me, advance } = bench()
     advance(1_000)
     const { sequence } = pingOf(me)
@@ -70,7 +70,7 @@ describe('an ack', () => {
 })
 
 describe('a nack', () => {
-  it('counts once somebody was asked, and for the probe that it names', () => {
+  it("counts only after indirect pings were requested, and only with the probe's sequence number", () => {
     const { me, advance } = bench()
     advance(1_000)
     const { sequence } = pingOf(me)
@@ -83,7 +83,7 @@ describe('a nack', () => {
     expect(me.health).toBe(0)
   })
 
-  it('leaves the wait open: the ack may still come', () => {
+  it('does not end the probe, which still accepts a later ack', () => {
     const { me, advance } = bench()
     advance(1_000)
     const { sequence } = pingOf(me)
@@ -96,7 +96,7 @@ describe('a nack', () => {
   })
 })
 
-describe('a ping that the application asks for', () => {
+describe('a ping requested by the application', () => {
   const asking = () => {
     const result = solo()
     result.me.hear([alive('a', { host: at('a') })])
@@ -107,14 +107,14 @@ describe('a ping that the application asks for', () => {
     return { ...result, ping, sequence: pingOf(result.me).sequence }
   }
 
-  it('tells the round trip and the payload', () => {
+  it("reports the round-trip time and the ack's payload", () => {
     const { me, world, sequence } = asking()
     world.run(30)
     me.hear([ack(sequence, 'payload')], at('a'))
     expect(me.told()).toEqual(['ping-done a 30 payload'])
   })
 
-  it('tells that no ack came in time, once', () => {
+  it('reports a timeout once, and ignores a late ack', () => {
     const { me, world, sequence } = asking()
     world.run(499)
     expect(me.told()).toEqual([])
@@ -125,28 +125,28 @@ describe('a ping that the application asks for', () => {
     expect(me.rejectedFor('unexpected-ack')).toBe(1)
   })
 
-  it('is over with the ack: its timer finds nothing to do', () => {
+  it('reports no timeout after the ack has arrived', () => {
     const { me, world, sequence } = asking()
     me.hear([ack(sequence)], at('a'))
     world.run(1_000)
     expect(me.told()).toEqual(['ping-done a 0 '])
   })
 
-  it('believes only who knows its number', () => {
+  it('ignores an ack with the wrong sequence number', () => {
     const { me, sequence } = asking()
     me.hear([ack((sequence + 1) >>> 0)], at('a'))
     expect(me.told()).toEqual([])
     expect(me.rejectedFor('unexpected-ack')).toBe(1)
   })
 
-  it('says nothing of the health of either', () => {
+  it("changes neither our health nor the target's state when it times out", () => {
     const { me, world } = asking()
     world.run(1_000)
     expect(me.health).toBe(0)
     expect(me.state('a')).toBe('alive')
   })
 
-  it('is over when who waits for it has had enough', () => {
+  it('reports its timeout only once if it is timed out early', () => {
     const { me, world, ping } = asking()
     ping.timedOut()
     expect(me.told()).toEqual(['ping-done a lost '])
@@ -154,7 +154,7 @@ describe('a ping that the application asks for', () => {
     expect(me.told()).toEqual([])
   })
 
-  it('has another number than those that are under way', () => {
+  it('gets a sequence number that no pending ping has', () => {
     let draws = 0
     const { me, world } = solo({ decisions: { sequence: () => (draws++ < 4 ? 0xffffffff : 5) } })
     me.hear([alive('a', { host: at('a') })])

@@ -33,14 +33,14 @@ function knowing({
 const hostOf = ({ me }: ReturnType<typeof solo>): string =>
   me.core.members.record(me.slot('a')).host
 
-describe('a member that is said to be at another address', () => {
+describe('an alive message with a new address for a known member', () => {
   it.each([
     ['another address', { ...moved }],
     ['another port', { ...old, port: 7_947, incarnation: 6 }],
     ['the same address in sixteen bytes', { address: mapped, incarnation: 6 }],
     ['another address, with an older incarnation', { ...moved, incarnation: 1 }],
   ])(
-    'at %s is a conflict when it answers where it was: told, counted, and dropped',
+    '(%s) is reported as a conflict and dropped if the old address still answers',
     (_what, fields) => {
       const bench = knowing({ at: ['10.0.0.2', '10.0.0.3', '10.0.0.2:7947'] })
       bench.me.hear([alive('a', fields)])
@@ -56,7 +56,7 @@ describe('a member that is said to be at another address', () => {
     },
   )
 
-  it('has moved when it only answers there', () => {
+  it('moves the member if only the new address answers', () => {
     const bench = knowing({ at: ['10.0.0.3'] })
     bench.me.hear([alive('a', moved)])
     bench.world.run(VERDICT_MS + 1)
@@ -65,7 +65,7 @@ describe('a member that is said to be at another address', () => {
     expect(bench.me.queued()).toMatchObject([{ type: 'alive', host: '10.0.0.3', incarnation: 6 }])
   })
 
-  it('stays where it was when it answers nowhere: whoever said so may have made it up', () => {
+  it('changes nothing if neither address answers', () => {
     const bench = knowing()
     bench.me.hear([alive('a', moved)])
     bench.world.run(VERDICT_MS + 1)
@@ -74,7 +74,7 @@ describe('a member that is said to be at another address', () => {
     expect(hostOf(bench)).toBe('10.0.0.2')
   })
 
-  it('is passed on before that is known when the old address is silent, and corrected', () => {
+  it('is gossiped early if the old address is slow, and corrected when that address answers', () => {
     const bench = knowing({ at: ['10.0.0.2', '10.0.0.3'] })
     const [, holder] = bench.world.nodes
     holder.pause(700)
@@ -86,7 +86,7 @@ describe('a member that is said to be at another address', () => {
     expect(bench.me.queued()).toMatchObject([{ host: '10.0.0.2', incarnation: 5 }])
   })
 
-  it('is asked once about the same claim, however often that comes', () => {
+  it('is checked only once, however often it is repeated', () => {
     const bench = knowing({ at: ['10.0.0.2'] })
     for (let second = 0; second < 20; second++) {
       bench.me.hear([alive('a', moved), alive('a', { ...moved, incarnation: 3 })])
@@ -97,14 +97,14 @@ describe('a member that is said to be at another address', () => {
 })
 
 describe('a member that left', () => {
-  it('is taken at another address without a question when it is a newer life', () => {
+  it('rejoins at another address without a ping if its incarnation is higher', () => {
     const bench = knowing({ said: [dead('a', 5, 'a')] })
     bench.me.hear([alive('a', moved)])
     expect(bench.me.told()).toEqual(['join a'])
     expect(hostOf(bench)).toBe('10.0.0.3')
   })
 
-  it('is taken there whatever the incarnation, once it has answered', () => {
+  it('rejoins at another address with a lower incarnation once it answers a ping', () => {
     const bench = knowing({ said: [dead('a', 5, 'a')], at: ['10.0.0.2', '10.0.0.3'] })
     bench.me.hear([alive('a', { ...moved, incarnation: 1 })])
     expect(bench.me.state('a')).toBe('left')
@@ -114,7 +114,7 @@ describe('a member that left', () => {
     expect(bench.me.told()).toEqual(['join a'])
   })
 
-  it('does not come back by what was recorded before, at that address or another', () => {
+  it('is not brought back by a replayed alive message, for any address', () => {
     const bench = knowing({ said: [dead('a', 5, 'a')] })
     bench.me.hear([alive('a', old), alive('a', { ...moved, incarnation: 2 })])
     bench.world.run(60_000)
@@ -124,7 +124,7 @@ describe('a member that left', () => {
 })
 
 describe('a dead member that comes back at another address', () => {
-  it('is taken when it answers there, without any reclaim time', () => {
+  it('is accepted when it answers at the new address, even without deadNodeReclaimMs', () => {
     const bench = knowing({ said: [dead('a', 5, 'b')], at: ['10.0.0.3'] })
     bench.me.hear([alive('a', moved)])
     bench.world.run(VERDICT_MS + 1)
@@ -132,7 +132,7 @@ describe('a dead member that comes back at another address', () => {
     expect(hostOf(bench)).toBe('10.0.0.3')
   })
 
-  it('is taken without a question when it is dead for longer than the reclaim time', () => {
+  it('is accepted without a ping once it has been dead for longer than deadNodeReclaimMs', () => {
     const bench = knowing({ deadNodeReclaimMs: 10_000, said: [dead('a', 5, 'b')] })
     bench.world.run(10_001)
     bench.me.hear([alive('a', moved)])
@@ -141,8 +141,8 @@ describe('a dead member that comes back at another address', () => {
   })
 })
 
-describe('the number of members', () => {
-  it('is bounded: further ones are refused and counted, and the known go on', () => {
+describe('the member table', () => {
+  it('refuses and counts members beyond maxMembers, but still updates known ones', () => {
     const { me } = solo({ settings: { maxMembers: 4 } })
     for (const name of ['a', 'b', 'c', 'd', 'e']) me.hear([alive(name, { incarnation: 5 })])
     expect(me.core.members.size).toBe(4)
@@ -152,7 +152,7 @@ describe('the number of members', () => {
     expect(me.incarnation('a')).toBe(6)
   })
 
-  it('is bounded in names of the longest length too', () => {
+  it('accepts a member whose name and metadata both have the maximum size', () => {
     const { me } = solo()
     me.hear([alive('n'.repeat(limits.nameBytes), { meta: 'm'.repeat(limits.metaBytes) })])
     expect(me.core.members.size).toBe(2)

@@ -14,8 +14,8 @@ const invented = (count: number, from = 0, incarnation = RECENT): Uint8Array[] =
     alive(`x${from + index}`, { incarnation, host: `10.9.${index >> 8}.${index & 255}` }),
   )
 
-describe('a name that we do not know', () => {
-  it('is taken as it comes when its member has just started', () => {
+describe('an unknown member', () => {
+  it('is admitted at once if it has just started', () => {
     const { me } = wary()
     me.hear([alive('a', { incarnation: RECENT })])
     expect(me.told()).toEqual(['join a'])
@@ -23,8 +23,8 @@ describe('a name that we do not know', () => {
 
   it.each([
     ['by packet', false],
-    ['by a stream that somebody opened', true],
-  ])('has to answer first when it started long ago, told %s', (_way, byStream) => {
+    ['in an incoming push/pull', true],
+  ])('must answer a ping first if it started long ago and is announced %s', (_way, byStream) => {
     const { world, me } = wary()
     world.node('a', { host: '10.0.0.2', settings: quiet })
     const [there, gone] = [
@@ -43,13 +43,13 @@ describe('a name that we do not know', () => {
     expect(me.core.registry.size).toBe(2)
   })
 
-  it('has to answer first when it seems to start in the future', () => {
+  it('must answer a ping first if its incarnation is a start time in the future', () => {
     const { me } = wary()
     me.hear([alive('a', { incarnation: 200 })])
     expect(me.state('a')).toBe('unknown')
   })
 
-  it('is taken when a member tells it in answer to a question of ours', () => {
+  it('is admitted at once if it is listed in the reply to our own push/pull', () => {
     const world = new World()
     const one = world.node('one', { trusting: true })
     one.hear([alive('a', { incarnation: 1 })])
@@ -60,7 +60,7 @@ describe('a name that we do not know', () => {
   })
 })
 
-describe('a newcomer that stands still', () => {
+describe('a new member whose process is blocked', () => {
   /** It has finished gossiping about itself, so its acks carry nothing else. */
   function stalled(world: World, name: string, options: object, pauseMs: number): void {
     const node = world.node(name, { ...options, settings: quiet })
@@ -68,7 +68,7 @@ describe('a newcomer that stands still', () => {
     node.pause(pauseMs, { noticed: false })
   }
 
-  it.each([1_800, 5_000, 25_000])('for %i ms is listed as soon as it continues', (pauseMs) => {
+  it.each([1_800, 5_000, 25_000])('for %i ms is admitted as soon as it resumes', (pauseMs) => {
     const { world, me } = wary()
     stalled(world, 'a', { host: '10.0.0.2' }, pauseMs)
     me.hear([alive('a', { host: '10.0.0.2', incarnation: 1 })])
@@ -80,7 +80,7 @@ describe('a newcomer that stands still', () => {
     expect(me.rejectedFor('unanswered')).toBe(0)
   })
 
-  it('is listed within two seconds although its pings were lost', () => {
+  it('is admitted within two seconds even if the first pings to it were lost', () => {
     const { world, me } = wary()
     me.hear([alive('a', { host: '10.0.0.2', incarnation: 1 })])
     world.run(3_500)
@@ -89,7 +89,7 @@ describe('a newcomer that stands still', () => {
     expect(me.state('a')).toBe('alive')
   })
 
-  it('is listed once, although gossip has started a second check', () => {
+  it('is admitted only once, even if gossip has started a second check', () => {
     const { world, me } = wary()
     stalled(world, 'a', { host: '10.0.0.2' }, 1_800)
     for (let heard = 0; heard < 2; heard++) {
@@ -101,9 +101,9 @@ describe('a newcomer that stands still', () => {
   })
 
   it.each([
-    ['of Go', 1],
-    ['of ours', RECENT],
-  ])('is listed with a hundred others %s that did the same', (_, incarnation) => {
+    ['that run Go', 1],
+    ['that run hearsay', RECENT],
+  ])('is admitted along with a hundred other blocked members %s', (_, incarnation) => {
     const world = new World()
     const me = world.node('me', { incarnation: 100, settings: quiet })
     const seed = world.node('seed', { host: '10.0.0.2', settings: quiet, trusting: true })
@@ -124,8 +124,8 @@ describe('a newcomer that stands still', () => {
   })
 })
 
-describe('invented members', () => {
-  it('are given up after eight pings each, and leave nothing behind', () => {
+describe('a flood of invented members', () => {
+  it('costs eight pings per member, and leaves no state behind', () => {
     const { world, me } = wary()
     me.hear(invented(10, 0, 1))
     world.run(33_100)
@@ -133,7 +133,7 @@ describe('invented members', () => {
     expect(me.core.registry.size).toBe(1)
   })
 
-  it('get in by a handful, whatever their number, and those are suspected within seconds', {
+  it('gets only a handful admitted, and those are suspected within seconds', {
     tags: 'slow',
   }, () => {
     const { world, me } = wary()
@@ -150,7 +150,7 @@ describe('invented members', () => {
     expect(told.filter((text) => text.startsWith('suspect'))).toHaveLength(joined.length)
   })
 
-  it('cost few packets: nobody can have us flood somebody else', { tags: 'slow' }, () => {
+  it('makes us send only a few packets, so it cannot be used to flood a third party', { tags: 'slow' }, () => {
     const { world, me } = wary()
     const before = me.packets.length
     for (let packet = 0; packet < 1_000; packet++) {
@@ -161,7 +161,7 @@ describe('invented members', () => {
     expect(me.packets.length - before).toBeLessThan(3_000)
   })
 
-  it('do not keep a member out that says by stream that it is there', () => {
+  it('does not keep out a real member that announces itself over TCP', () => {
     const { world, me } = wary()
     const there = world.node('a', { host: '10.0.0.2', settings: quiet })
     for (let packet = 0; packet < 500; packet++) me.hearPacket(packetOf(invented(20, packet * 20)))
@@ -174,7 +174,7 @@ describe('invented members', () => {
 })
 
 describe('many members that start at once', () => {
-  it('are taken on the word of others, after a few of them were asked', () => {
+  it('are admitted from gossip alone, after a sample of them has answered pings', () => {
     const { world, me } = wary()
     const members = invented(800)
     for (let index = 0; index < members.length; index++) {

@@ -3,8 +3,8 @@ import type { Hooks } from '../../src/core/core.ts'
 import { alive, dead, packetFrom, suspect, VERSIONS } from './messages.ts'
 import { LONGEST_MS, solo } from './solo.ts'
 
-describe('alive about a member that is not known', () => {
-  it('takes it in as alive, tells that it joined, and passes it on', () => {
+describe('an alive message about an unknown member', () => {
+  it('adds the member, emits join, and is gossiped on', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 7, host: '10.0.0.2', port: 1_234, meta: 'blue' })])
     expect(me.state('a')).toBe('alive')
@@ -23,7 +23,7 @@ describe('alive about a member that is not known', () => {
     ])
   })
 
-  it('passes nil metadata and an address of sixteen bytes on as they came', () => {
+  it('is gossiped with nil metadata and a 16-byte address unchanged', () => {
     const { me } = solo()
     const address = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 10, 0, 0, 2)
     me.hear([alive('a', { address, meta: undefined }), alive('b', { meta: '' })])
@@ -36,12 +36,12 @@ describe('alive about a member that is not known', () => {
 
   it.each([
     ['no name', alive('')],
-    ['a name longer than any', alive('n'.repeat(256))],
+    ['a name over the limit', alive('n'.repeat(256))],
     ['no address', alive('a', { address: new Uint8Array(0) })],
     ['an address of five bytes', alive('a', { address: new Uint8Array(5) })],
     ['metadata over the limit', alive('a', { meta: 'm'.repeat(513) })],
-    ['incarnation 0, which no life has', alive('a', { incarnation: 0 })],
-  ])('refuses %s', (_what, message) => {
+    ['incarnation 0', alive('a', { incarnation: 0 })],
+  ])('is rejected if it has %s', (_what, message) => {
     const { me } = solo()
     me.hear([message])
     expect(me.rejectedFor('bad-member')).toBe(1)
@@ -54,7 +54,7 @@ describe('alive about a member that is not known', () => {
     ['highest is 0', [1, 0, 2, 0, 0, 0]],
     ['lowest is above its highest', [4, 3, 3, 0, 0, 0]],
     ['lowest is above its highest, with nothing after', [4, 3, 3]],
-  ])('refuses versions whose %s', (_what, versions) => {
+  ])('is rejected if it has versions whose %s', (_what, versions) => {
     const { me } = solo()
     me.hear([alive('a', { versions })])
     expect(me.state('a')).toBe('unknown')
@@ -62,7 +62,7 @@ describe('alive about a member that is not known', () => {
   })
 
   it.each([[undefined], [[]], [[1, 5]], [[1, 5, 2]], [[1, 5, 2, 0, 0]]])(
-    'takes versions %j for none, and passes none on',
+    'with the incomplete versions %j is accepted, and gossiped without versions',
     (versions) => {
       const { me } = solo()
       me.hear([alive('a', { versions })])
@@ -72,8 +72,8 @@ describe('alive about a member that is not known', () => {
   )
 })
 
-describe('alive about a member that is known', () => {
-  it('says nothing new with the same or an older incarnation, whatever else it says', () => {
+describe('an alive message about a known member', () => {
+  it('is ignored if its incarnation is the same or older, whatever its contents', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5, meta: 'blue' })])
     me.queued()
@@ -86,7 +86,7 @@ describe('alive about a member that is known', () => {
     expect(me.incarnation('a')).toBe(5)
   })
 
-  it('takes everything over from a newer incarnation, and tells an update', () => {
+  it('with a newer incarnation replaces the metadata and emits update', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5, meta: 'blue' })])
     me.told()
@@ -97,7 +97,7 @@ describe('alive about a member that is known', () => {
     expect(me.queued()).toMatchObject([{ node: 'a', incarnation: 6, meta: 'red' }])
   })
 
-  it('tells no update when only the incarnation is newer', () => {
+  it('emits no update if only the incarnation is newer', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5, meta: 'blue' })])
     me.told()
@@ -106,7 +106,7 @@ describe('alive about a member that is known', () => {
     expect(me.incarnation('a')).toBe(6)
   })
 
-  it('tells an update when the versions changed, which Go does not', () => {
+  it('emits update if the protocol versions changed, which Go does not', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 })])
     me.told()
@@ -114,7 +114,7 @@ describe('alive about a member that is known', () => {
     expect(me.told()).toEqual(['update a'])
   })
 
-  it('keeps the versions that it knows when the newer message has none', () => {
+  it('keeps the known versions if it carries none', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 })])
     me.hear([alive('a', { incarnation: 6, versions: undefined })])
@@ -123,14 +123,14 @@ describe('alive about a member that is known', () => {
     expect(me.told()).toEqual(['join a'])
   })
 
-  it('goes on without versions where it never had any, also with other metadata', () => {
+  it('is gossiped without versions if the member never sent any', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5, versions: undefined })])
     me.hear([alive('a', { incarnation: 6, versions: undefined, meta: 'new' })])
     expect(me.queued()).toMatchObject([{ meta: 'new', versions: undefined }])
   })
 
-  it('ends a running suspicion, and tells that it is alive again', () => {
+  it('with a newer incarnation ends a suspicion and emits alive', () => {
     const { world, me } = solo()
     me.hear([alive('a', { incarnation: 5 }), suspect('a', 5, 'b')])
     me.told()
@@ -147,7 +147,7 @@ describe('alive about a member that is known', () => {
     expect(me.state('a')).toBe('suspect')
   })
 
-  it('brings a dead member back with a newer incarnation only, as a join', () => {
+  it('brings back a dead member only with a newer incarnation, and emits join', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 }), dead('a', 5, 'b'), alive('a', { incarnation: 5 })])
     expect(me.state('a')).toBe('dead')
@@ -157,7 +157,7 @@ describe('alive about a member that is known', () => {
     expect(me.told()).toEqual(['join a'])
   })
 
-  it('brings one that left back with a newer incarnation only, as a join', () => {
+  it('brings back a member that left only with a newer incarnation, and emits join', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 }), dead('a', 5, 'a'), alive('a', { incarnation: 5 })])
     expect(me.state('a')).toBe('left')
@@ -166,14 +166,14 @@ describe('alive about a member that is known', () => {
     expect(me.told()).toEqual(['join a'])
   })
 
-  it('replaces what was queued about the same member', () => {
+  it('replaces the message that was queued about the same member', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 }), suspect('a', 5, 'b'), alive('a', { incarnation: 6 })])
     expect(me.queued()).toMatchObject([{ type: 'alive', incarnation: 6 }])
   })
 })
 
-describe('the alive veto', () => {
+describe('the hook judgeAlive', () => {
   const asked: string[] = []
   const judge = (verdict: 'accept' | 'refuse' | 'later'): Hooks => ({
     judgeAlive: (record, incarnation) => {
@@ -182,7 +182,7 @@ describe('the alive veto', () => {
     },
   })
 
-  it('is asked about every alive that says something new', () => {
+  it('is called for each alive message that contains something new', () => {
     asked.length = 0
     const { me } = solo({ hooks: judge('accept') })
     me.hear([alive('a', { incarnation: 5 }), alive('a', { incarnation: 5 })])
@@ -190,7 +190,7 @@ describe('the alive veto', () => {
     expect(asked).toEqual(['a 5', 'a 6'])
   })
 
-  it('refuses the message and nothing else', () => {
+  it('can refuse a message, which is counted and leaves no state behind', () => {
     const { me } = solo({ hooks: judge('refuse') })
     me.hear([alive('a'), alive('b')])
     expect(me.rejectedFor('vetoed')).toBe(2)
@@ -198,7 +198,7 @@ describe('the alive veto', () => {
     expect(me.core.registry.size).toBe(1)
   })
 
-  it('may take its time, and the member is taken in when it agrees', () => {
+  it('can decide later, and the member is added when it accepts', () => {
     const pending: Parameters<NonNullable<Hooks['judgeAlive']>>[] = []
     const { world, me } = solo({
       hooks: {
@@ -219,7 +219,7 @@ describe('the alive veto', () => {
     expect(me.core.registry.size).toBe(2)
   })
 
-  it('may take its time over the same message twice, which is news once', () => {
+  it('can accept the same message twice later on, which adds the member only once', () => {
     const { world, me } = solo({ hooks: { judgeAlive: () => 'later' } })
     const message = alive('a', { incarnation: 5 })
     me.hear([message, message])
@@ -232,7 +232,7 @@ describe('the alive veto', () => {
     expect(me.core.counters.aliveMessages).toBe(1)
   })
 
-  it('may take its time, in which a newer message can overtake the judged one', () => {
+  it('does not undo a newer message that arrived while it was deciding', () => {
     let answer: 'accept' | 'later' = 'later'
     const { world, me } = solo({ hooks: { judgeAlive: () => answer } })
     me.hear([alive('a', { incarnation: 5, meta: 'old' })])
@@ -248,24 +248,24 @@ describe('the alive veto', () => {
   })
 })
 
-describe('the allow list', () => {
+describe('the address allow list', () => {
   const hooks: Hooks = { allowsAddress: (host) => host.startsWith('10.0.0.') }
 
-  it('refuses a member at an address outside of it, whoever tells', () => {
+  it("rejects a member whose address is not listed, even if the sender's is", () => {
     const { me } = solo({ hooks })
     me.hear([alive('a', { host: '10.0.1.2' })], '10.0.0.9')
     expect(me.state('a')).toBe('unknown')
     expect(me.rejectedFor('address-not-allowed')).toBe(1)
   })
 
-  it('refuses what is told from outside of it', () => {
+  it('rejects an alive message from a sender whose address is not listed', () => {
     const { me } = solo({ hooks })
     me.hear([alive('a', { host: '10.0.0.2' })], '10.0.1.9')
     expect(me.state('a')).toBe('unknown')
     expect(me.rejectedFor('address-not-allowed')).toBe(1)
   })
 
-  it('refuses a move to an address outside of it', () => {
+  it("rejects a member's move to an address that is not listed", () => {
     const { me } = solo({ hooks })
     me.hear([alive('a', { host: '10.0.0.2' }), dead('a', 1, 'a')])
     me.hear([alive('a', { host: '10.0.1.2', incarnation: 9 })], '10.0.0.9')
@@ -273,7 +273,7 @@ describe('the allow list', () => {
     expect(me.rejectedFor('address-not-allowed')).toBe(1)
   })
 
-  it('takes what is inside of it', () => {
+  it('accepts a member whose address is listed', () => {
     const { me } = solo({ hooks })
     me.hear([alive('a', { host: '10.0.0.2' })])
     expect(me.state('a')).toBe('alive')
@@ -281,21 +281,21 @@ describe('the allow list', () => {
   })
 })
 
-describe('a port that is left out', () => {
-  it('stands for our own bind port', () => {
+describe("a member's port", () => {
+  it('defaults to our own bind port if an alive message omits it', () => {
     const { me } = solo({ port: 7_777 })
     me.hear([alive('a', { port: 0 }), alive('b', { port: 1_234 })])
     expect(me.core.members.record(me.slot('a')).port).toBe(7_777)
     expect(me.core.members.record(me.slot('b')).port).toBe(1_234)
   })
 
-  it('stands for it too in what a push/pull tells', () => {
+  it('defaults to our own bind port if a push/pull omits it', () => {
     const { me } = solo({ port: 7_777 })
     me.merge([{ name: 'a', port: 0 }])
     expect(me.core.members.record(me.slot('a')).port).toBe(7_777)
   })
 
-  it('is every port to a member that speaks protocol 1, since that has none', () => {
+  it('is always our own bind port under protocol version 1, which has no ports', () => {
     const { me } = solo({ port: 7_777, settings: { protocolVersion: 1 } })
     me.hear([alive('a', { port: 1_234, versions: [1, 1, 1, 0, 0, 0] })])
     me.merge([{ name: 'b', port: 1_234, versions: [1, 1, 1, 0, 0, 0] }])

@@ -8,7 +8,7 @@ function health(awarenessMaxMultiplier: number, deltas: readonly number[]) {
   return { score: me.health, changes: me.events.length }
 }
 
-describe('Local health', () => {
+describe('the local health score', () => {
   it.each([
     { deltas: [], score: 0 },
     { deltas: [-1], score: 0 },
@@ -17,20 +17,20 @@ describe('Local health', () => {
     { deltas: [10], score: 7 },
     { deltas: [10, -1], score: 6 },
     { deltas: [10, -20], score: 0 },
-  ])('after $deltas with a multiplier of 8 the score is $score', ({ deltas, score }) => {
+  ])('is $score after the changes $deltas, with a multiplier of 8', ({ deltas, score }) => {
     expect(health(8, deltas).score).toBe(score)
   })
 
-  it('says whether the score changed', () => {
+  it('emits an event only when it actually changes', () => {
     const before = health(3, []).changes
     expect(health(3, [-1, 5, 1, -1]).changes - before).toBe(2)
   })
 
-  it('with a multiplier of 1 stays healthy whatever happens', () => {
+  it('always stays 0 with a multiplier of 1', () => {
     expect(health(1, [5]).score).toBe(0)
   })
 
-  it('stays within 0 and one less than the multiplier', () => {
+  it('stays between 0 and the multiplier minus one', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 20 }), fc.array(fc.integer()), (most, deltas) => {
         const { score } = health(most, deltas)

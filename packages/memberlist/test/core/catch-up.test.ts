@@ -35,7 +35,7 @@ function newcomer(options: NodeOptions = {}) {
 }
 
 describe('a member whose table grows quickly', () => {
-  it('asks again within a second, for as long as the table grows', () => {
+  it('makes an extra push/pull every second, as long as the table keeps growing', () => {
     const { world, joined, answer, times } = newcomer()
     joined(20)
     for (const learnt of [5, 1, 0]) {
@@ -46,7 +46,7 @@ describe('a member whose table grows quickly', () => {
     expect(times()).toEqual([999, 1_999, 2_999])
   })
 
-  it('does so also if it joined early, and hears of the others afterwards', () => {
+  it('also makes an extra push/pull if it joined early and learns of the others later', () => {
     const { world, joined, learn, times } = newcomer()
     joined(1)
     world.run(1_000)
@@ -55,7 +55,7 @@ describe('a member whose table grows quickly', () => {
     expect(times()).toEqual([1_999])
   })
 
-  it('asks neither the seed nor anybody twice', () => {
+  it('picks a new partner for each extra push/pull, and never the seed', () => {
     const { world, joined, answer, repeats } = newcomer()
     joined(16)
     for (let round = 0; round < 25; round++) {
@@ -66,7 +66,7 @@ describe('a member whose table grows quickly', () => {
     expect(new Set(hosts).size).toBe(26)
   })
 
-  it('rests twice as long as a slow answer took', () => {
+  it('waits twice as long as a slow push/pull took before starting the next', () => {
     const { world, joined, answer, times } = newcomer()
     joined(20, 1_500)
     world.run(5_000)
@@ -75,7 +75,7 @@ describe('a member whose table grows quickly', () => {
     expect(times()).toEqual([3_000, 9_000])
   })
 
-  it('does not ask again while an answer is outstanding', () => {
+  it('starts no extra push/pull while one is still waiting for its reply', () => {
     const { world, learn, times } = newcomer()
     for (let second = 0; second < 5; second++) {
       learn(20)
@@ -84,7 +84,7 @@ describe('a member whose table grows quickly', () => {
     expect(times()).toEqual([999])
   })
 
-  it('does not take the answer of another member for the outstanding one', () => {
+  it("does not mistake another member's reply for the one that it is waiting for", () => {
     const { world, me, learn, times } = newcomer()
     learn(20)
     world.run(1_000)
@@ -94,7 +94,7 @@ describe('a member whose table grows quickly', () => {
     expect(times()).toEqual([999])
   })
 
-  it('does not ask while it is behind itself', () => {
+  it('makes no extra push/pull while its own health is bad', () => {
     const { world, me, joined, times } = newcomer()
     joined(20)
     me.engine.stalled(world.now, 2_000)
@@ -103,9 +103,9 @@ describe('a member whose table grows quickly', () => {
   })
 
   it.each([
-    ["by Go's rules", { rules: goRules }],
+    ["under Go's rules", { rules: goRules }],
     ['if push/pulls are off', { settings: { pushPullIntervalMs: 0 } }],
-  ])('does not ask %s', (_, options) => {
+  ])('makes no extra push/pull %s', (_, options) => {
     const { world, joined, times } = newcomer(options)
     joined(20)
     world.run(20_000)
@@ -113,7 +113,7 @@ describe('a member whose table grows quickly', () => {
   })
 })
 
-it('members that come a few at a time cause no extra push/pull', () => {
+it('members that join a few at a time cause no extra push/pull', () => {
   const { world, learn, times } = newcomer()
   for (let round = 0; round < 5; round++) {
     learn(15)
@@ -122,7 +122,7 @@ it('members that come a few at a time cause no extra push/pull', () => {
   expect(times()).toEqual([])
 })
 
-it('a state that is written in slices has the table as it was at the first one', () => {
+it('a push/pull that is encoded in slices contains the table as of the first slice', () => {
   const { me, learn } = newcomer()
   learn(9)
   const whole = me.engine.beginState(false, EMPTY).whole()

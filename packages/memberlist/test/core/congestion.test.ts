@@ -50,8 +50,8 @@ function tellings({ me, world }: ReturnType<typeof crowd>, durationMs: number) {
 const nameIn = (message: Message): string | undefined =>
   message.type === 'alive' ? message.node : undefined
 
-describe('a congested queue', () => {
-  it('goes to one member in each round of gossip, and a short one to all of the fan-out', () => {
+describe('a congested gossip queue', () => {
+  it('is sent to one member per round, while a short queue is sent to gossipNodes members', () => {
     const congested = crowd(COUNT)
     congested.world.run(200)
     expect(congested.me.sent()).toHaveLength(1)
@@ -60,7 +60,7 @@ describe('a congested queue', () => {
     expect(calm.me.sent()).toHaveLength(3)
   })
 
-  it("does not hold up the application's messages: the rest of the fan-out gets them alone", () => {
+  it('does not hold up user messages, which still go to gossipNodes members', () => {
     const { me, world } = crowd(COUNT)
     me.engine.broadcast(world.now, Buffer.from('config'), undefined, () => undefined)
     world.run(200)
@@ -72,7 +72,7 @@ describe('a congested queue', () => {
     ])
   })
 
-  it('brings a push/pull with somebody, after a twelfth to a quarter of the interval', () => {
+  it('triggers an extra push/pull after a twelfth to a quarter of the usual interval', () => {
     const { me, world } = crowd(COUNT)
     world.run(2_500)
     expect(exchanges(me)).toEqual([])
@@ -80,7 +80,7 @@ describe('a congested queue', () => {
     expect(exchanges(me)).toHaveLength(1)
   })
 
-  it('brings that push/pull also when the crowd is gone by then', () => {
+  it('triggers the extra push/pull even if the congestion has ended by then', () => {
     const { me, world } = crowd(COUNT)
     world.run(200)
     me.core.membership.clear()
@@ -90,7 +90,7 @@ describe('a congested queue', () => {
     expect(exchanges(me)).toHaveLength(1)
   })
 
-  it('leaves the user state to the usual push/pull, and does not delay that', () => {
+  it('triggers a push/pull without user state, and does not delay the regular one', () => {
     const { me, world } = crowd(COUNT)
     world.run(200)
     me.core.membership.clear()
@@ -100,7 +100,7 @@ describe('a congested queue', () => {
     expect(exchanges(me)).toEqual(['members', 'all'])
   })
 
-  it('takes no further members that we learn by stream, unless push/pulls are off', () => {
+  it('does not get the new members from a push/pull, unless periodic push/pulls are off', () => {
     const { me } = crowd(COUNT)
     const queued = me.core.membership.length
     expect(queued).toBeLessThan(COUNT * 0.7)
@@ -110,7 +110,7 @@ describe('a congested queue', () => {
     expect(crowd(COUNT, ourRules, 0).me.core.membership.length).toBe(COUNT)
   })
 
-  it('still takes a refutation that we learn by stream', () => {
+  it('still gets a refutation that arrives in a push/pull', () => {
     const bench = crowd(COUNT)
     bench.me.hear([suspect('member-197', INCARNATION, 'x')])
     bench.me.merge([{ ...entry(197), incarnation: INCARNATION + 1 }])
@@ -118,17 +118,17 @@ describe('a congested queue', () => {
   })
 
   it.each([
-    ['a short one', 20, ourRules],
+    ['a short queue', 20, ourRules],
     ["Go's rules", COUNT, goRules],
-  ])('brings none with %s', (_, count, rules) => {
+  ])('is the only cause of an extra push/pull: there is none with %s', (_, count, rules) => {
     const { me, world } = crowd(count, rules)
     world.run(20_000)
     expect(exchanges(me)).toEqual([])
   })
 })
 
-describe('what others tell as well', () => {
-  it('is told by us as often less, while the queue is congested', () => {
+describe('a duplicate of a queued alive message', () => {
+  it('counts as one of our transmissions while the queue is congested', () => {
     const bench = crowd(COUNT, ourRules, 0)
     for (let time = 0; time < LIMIT / 2; time++) bench.me.hear([told(197)])
     const counts = tellings(bench, 60_000)
@@ -136,7 +136,7 @@ describe('what others tell as well', () => {
     expect(counts.get('member-198')).toBeGreaterThan(0)
   })
 
-  it('is told as often as ever where the queue is short', () => {
+  it('does not reduce our transmissions while the queue is short', () => {
     const bench = crowd(20)
     for (let time = 0; time < LIMIT; time++) bench.me.hear([told(7)])
     const counts = tellings(bench, 60_000)
@@ -144,7 +144,7 @@ describe('what others tell as well', () => {
     expect(counts.get('member-8')).toBe(8)
   })
 
-  it('counts for a quarter when a random member knows it, in a push/pull', () => {
+  it('counts as a quarter of our transmissions if it arrives in a push/pull', () => {
     const bench = crowd(COUNT, ourRules, 0)
     bench.me.merge([entry(197)])
     expect(tellings(bench, 60_000).has('member-197')).toBe(true)
@@ -154,7 +154,7 @@ describe('what others tell as well', () => {
     expect(tellings(other, 60_000).has('member-197')).toBe(false)
   })
 
-  it('does not count when it is older, nor for what we say against it', () => {
+  it('does not count if its incarnation is older, or if we have queued a suspicion instead', () => {
     const bench = crowd(COUNT, ourRules, 0)
     bench.me.hear([suspect('member-8', INCARNATION, 'x')])
     for (let time = 0; time < 2 * LIMIT; time++) {
@@ -167,8 +167,8 @@ describe('what others tell as well', () => {
   })
 })
 
-describe('many that join one at once', () => {
-  it('know each other within four seconds', () => {
+describe('150 members that join the same seed at once', () => {
+  it('all know each other within four seconds', () => {
     const world = new World(3)
     const nodes = Array.from({ length: 150 }, (_, index) => world.node(`m${index}`))
     for (const node of nodes.slice(1)) node.join(nodes[0].address)

@@ -149,8 +149,8 @@ function check(live: WorldNode): void {
   expect(members.state(self)).toBe(ALIVE)
 }
 
-describe('after any interleaving of faults, and then healing', () => {
-  it('all live members agree within bounded time, and nothing is leaked', {
+describe('after any sequence of faults has healed', () => {
+  it('all live members agree within a time limit, and no state is leaked', {
     tags: 'slow',
     timeout: 60_000,
   }, () => {

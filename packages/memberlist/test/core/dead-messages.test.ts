@@ -30,10 +30,10 @@ describe.each([
   ['is suspected', [suspect('b', 5, 'c')]],
   ['has failed', [dead('b', 5, 'c')]],
   ['has refuted a suspicion', [suspect('b', 5, 'c'), aliveAt('b', 6)]],
-  ['has refuted a verdict', [dead('b', 5, 'c'), aliveAt('b', 6)]],
-  ['has refuted what we never heard', [aliveAt('b', 6)]],
-])('the verdict of a member that %s', (_what, messages) => {
-  it('is neither believed nor passed on if the accused answers', () => {
+  ['has refuted a dead message', [dead('b', 5, 'c'), aliveAt('b', 6)]],
+  ['has refuted an accusation that we never received', [aliveAt('b', 6)]],
+])('a dead message from an accuser that %s', (_what, messages) => {
+  it('is neither applied nor gossiped if the accused member answers our ping', () => {
     const { me, world } = verdictAfter(messages)
     me.hear([ack(pingOf(me).sequence)], at('a'))
     world.run(10 * CHECK_MS)
@@ -42,7 +42,7 @@ describe.each([
     expect(me.said().filter(({ type }) => type === 'dead')).toEqual([])
   })
 
-  it('is believed, with its accuser, if the accused is silent', () => {
+  it('is applied, with the original accuser, if the accused member does not answer', () => {
     const { me, world } = verdictAfter(messages)
     world.run(CHECK_MS - 1)
     expect(me.told()).toEqual([])
@@ -51,7 +51,7 @@ describe.each([
   })
 })
 
-it('checks the verdict of a failed member that the table has forgotten', () => {
+it('a dead message is checked by ping if its accuser has failed and was already forgotten', () => {
   const world = new World()
   const [a, b, c] = world.cluster(['a', 'b', 'c'])
   world.partition([b], [a, c])
@@ -62,10 +62,10 @@ it('checks the verdict of a failed member that the table has forgotten', () => {
   expect(c.told().filter((text) => text.startsWith('fail'))).toEqual([])
 })
 
-describe('a verdict that is being checked', () => {
+describe('a dead message that we are checking by ping', () => {
   const doubted = [suspect('b', 5, 'c')]
 
-  it('is told to the accused once, however often it comes', () => {
+  it('is sent to the accused member once, however often it arrives', () => {
     const { me } = verdictAfter(doubted)
     me.hear([dead('a', 5, 'b'), dead('a', 5, 'b')])
     expect(me.said()).toMatchObject([
@@ -74,14 +74,14 @@ describe('a verdict that is being checked', () => {
     ])
   })
 
-  it('is dropped when the refutation comes without an ack', () => {
+  it('is dropped if a refutation arrives, even without an ack', () => {
     const { me, world } = verdictAfter(doubted)
     me.hear([aliveAt('a', 6)])
     world.run(CHECK_MS)
     expect(me.state('a')).toBe('alive')
   })
 
-  it('becomes final no sooner than an unchecked one, though a push/pull starts a suspicion', () => {
+  it('becomes final no sooner than an unchecked one, even if a suspicion starts meanwhile', () => {
     const finalAt = ({ events }: WorldNode): number[] =>
       events.flatMap(({ at, event }) =>
         event.type === 'fail' && event.from === 'b' ? [at + event.provisionalMs] : [],
@@ -94,7 +94,7 @@ describe('a verdict that is being checked', () => {
     expect(finalAt(me)).toEqual(unchecked)
   })
 
-  it('is dropped when the name has moved to another address meanwhile', () => {
+  it('is dropped if the member has moved to another address meanwhile', () => {
     const { me, world } = solo()
     me.hear(['a', 'b', 'c'].map((name) => aliveAt(name, 5)))
     me.hear(doubted)
@@ -109,7 +109,7 @@ describe('a verdict that is being checked', () => {
     expect(me.told()).toEqual(['update a'])
   })
 
-  it('does not hold up the verdict of another member', () => {
+  it('does not delay a dead message from another accuser', () => {
     const { me, world } = verdictAfter(doubted)
     me.hear([dead('a', 5, 'c')])
     expect(me.told()).toEqual(['fail a by c'])
@@ -117,14 +117,14 @@ describe('a verdict that is being checked', () => {
     expect(me.told()).toEqual([])
   })
 
-  it('does not hold up a goodbye', () => {
+  it("does not delay the member's own leave message", () => {
     const { me } = verdictAfter(doubted)
     me.hear([dead('b', 5, 'b'), dead('a', 5, 'a')])
     expect(me.told()).toEqual(['leave b', 'leave a'])
   })
 })
 
-describe('a verdict is believed at once', () => {
+describe('a dead message is applied without a ping', () => {
   it.each([
     ['has only changed its metadata', [alive('b', { host: at('b'), incarnation: 6, meta: 'new' })]],
     ['has left', [dead('b', 5, 'b')]],
@@ -133,18 +133,18 @@ describe('a verdict is believed at once', () => {
     expect(verdictAfter(messages).me.told()).toEqual(['fail a by b'])
   })
 
-  it('when all suspicions that its accuser had at its return are over', () => {
+  it('once every suspicion that its accuser held before its return must have ended', () => {
     expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS).me.told()).toEqual([])
     expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS + 1).me.told()).toEqual(['fail a by b'])
   })
 
-  it("by Go's rules", () => {
+  it("under Go's rules", () => {
     const { me } = verdictAfter([suspect('b', 5, 'c')], { rules: goRules })
     expect(me.told()).toEqual(['fail a by b'])
   })
 })
 
-describe('a split of five members that heals', () => {
+describe('a partition of five members that heals', () => {
   const failuresWithin = (side: readonly WorldNode[]): string[] =>
     side
       .flatMap((node) => node.told())
@@ -169,7 +169,7 @@ describe('a split of five members that heals', () => {
     [1, 26_000],
     [1, 45_000],
   ])(
-    'makes none of the others fail after %i were cut off for %i ms',
+    'causes no failure within the majority after %i were cut off for %i ms',
     { tags: 'slow' },
     (cutOff, durationMs) => {
       const seeds = Array.from({ length: 60 }, (_, index) => index + 1)

@@ -11,8 +11,8 @@ function withA(): ReturnType<typeof solo> {
   return result
 }
 
-describe('dead about another', () => {
-  it('makes it dead, tells that it failed and who said so, and passes it on', () => {
+describe('a dead message about another member', () => {
+  it('marks the member as dead, emits fail with the accuser, and is gossiped on', () => {
     const { me } = withA()
     me.hear([dead('a', 5, 'b')])
     expect(me.state('a')).toBe('dead')
@@ -20,7 +20,7 @@ describe('dead about another', () => {
     expect(me.queued()).toEqual([{ type: 'dead', node: 'a', incarnation: 5, from: 'b' }])
   })
 
-  it('tells failed from left: whoever says it of itself has left', () => {
+  it('marks the member as left if the member itself is the sender', () => {
     const { me } = withA()
     me.hear([dead('a', 5, 'a')])
     expect(me.state('a')).toBe('left')
@@ -28,7 +28,7 @@ describe('dead about another', () => {
     expect(me.queued()).toEqual([{ type: 'dead', node: 'a', incarnation: 5, from: 'a' }])
   })
 
-  it('takes a newer incarnation over', () => {
+  it("updates the member's incarnation if its own is newer", () => {
     const { me } = withA()
     me.hear([dead('a', 8, 'b')])
     expect(me.incarnation('a')).toBe(8)
@@ -37,7 +37,7 @@ describe('dead about another', () => {
   it.each([
     ['a member that is not known', dead('z', 5, 'b')],
     ['an older incarnation', dead('a', 4, 'b')],
-  ])('says nothing about %s', (_what, message) => {
+  ])('is ignored if it is about %s', (_what, message) => {
     const { me } = withA()
     me.hear([message])
     expect(me.state('a')).toBe('alive')
@@ -45,7 +45,7 @@ describe('dead about another', () => {
     expect(me.queued()).toEqual([])
   })
 
-  it('says nothing about one that is gone already: dead does not become left, nor left dead', () => {
+  it('is ignored if the member is already gone, so dead and left never turn into each other', () => {
     const { me } = withA()
     me.hear([dead('a', 5, 'b'), dead('b', 5, 'b')])
     me.told()
@@ -55,7 +55,7 @@ describe('dead about another', () => {
     expect(me.told()).toEqual([])
   })
 
-  it('ends a running suspicion, whose timer then finds nothing to do', () => {
+  it('ends a running suspicion, whose timer then has no effect', () => {
     const { world, me } = withA()
     me.hear([suspect('a', 5, 'b'), dead('a', 5, 'c')])
     expect(me.core.suspicions.size).toBe(0)
@@ -64,13 +64,13 @@ describe('dead about another', () => {
     expect(me.told()).toEqual([])
   })
 
-  it('replaces what was queued about the same member', () => {
+  it('replaces the message that was queued about the same member', () => {
     const { me } = withA()
     me.hear([suspect('a', 5, 'b'), dead('a', 5, 'c')])
     expect(me.queued()).toMatchObject([{ type: 'dead' }])
   })
 
-  it('is refused from an accuser whose name is longer than any', () => {
+  it("is rejected if the accuser's name exceeds the size limit", () => {
     const { me } = withA()
     me.hear([dead('a', 5, 'n'.repeat(limits.nameBytes + 1))])
     expect(me.rejectedFor('bad-member')).toBe(1)
@@ -78,8 +78,8 @@ describe('dead about another', () => {
   })
 })
 
-describe('a suspicion that nobody refutes', () => {
-  it('ends with our own word, at the incarnation that was suspected', () => {
+describe('a suspicion that is not refuted', () => {
+  it('ends with us declaring the member dead, at the suspected incarnation', () => {
     const { world, me } = withA()
     me.hear([suspect('a', 7, 'b')])
     world.run(2 * LONGEST_MS)
@@ -89,7 +89,7 @@ describe('a suspicion that nobody refutes', () => {
     expect(me.told()).toEqual(['suspect a by b', 'fail a by me'])
   })
 
-  it('is passed on as dead, from us', { tags: 'slow' }, () => {
+  it('is gossiped as a dead message with us as the accuser', { tags: 'slow' }, () => {
     const { world, me } = withA()
     me.hear([suspect('a', 5, 'b')])
     world.runUntil(() => me.state('a') === 'dead', 2 * LONGEST_MS, 10)

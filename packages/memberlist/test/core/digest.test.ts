@@ -18,16 +18,16 @@ function digest(me: WorldNode, parts = 1): string {
 const a = alive('a', { incarnation: 5, meta: 'm' })
 const b = alive('b', { incarnation: 7 })
 
-describe('the digest of a table', () => {
+describe('the digest of a member table', () => {
   // Members of other releases compare theirs with it: another way to make it is another field.
-  it('is these bytes', () => {
+  it('has fixed bytes for known tables, so that all releases agree', () => {
     expect(digest(knowing())).toBe('83f2f186f4792b44')
     expect(digest(knowing(a, b))).toBe('2ed25f77a200bfbf')
     expect(digest(knowing(a, b), 2)).toBe('04957b1f37860d142a3de4576b7ab1ab')
     expect(digest(knowing(a, suspect('a', 5, 'x')))).toBe('08bcd762abbe7847')
   })
 
-  it('does not depend on the order in which members became known', () => {
+  it('does not depend on the order in which the members were added', () => {
     expect(digest(knowing(a, b), 4)).toBe(digest(knowing(b, a), 4))
   })
 
@@ -39,11 +39,11 @@ describe('the digest of a table', () => {
     ['port', alive('a', { incarnation: 5, meta: 'm', port: 1 })],
     ['versions', alive('a', { incarnation: 5, meta: 'm', versions: [1, 5, 3, 0, 0, 0] })],
     ['name', alive('A', { incarnation: 5, meta: 'm' })],
-  ])('is another one for another %s', (_what, message) => {
+  ])("changes with a member's %s", (_what, message) => {
     expect(digest(knowing(message))).not.toBe(digest(knowing(a)))
   })
 
-  it('is another one while a member is suspected, and after it refuted', () => {
+  it('changes when a member is suspected, and again when it refutes', () => {
     const me = knowing(a)
     const before = digest(me)
     me.hear([suspect('a', 5, 'x')])
@@ -55,15 +55,15 @@ describe('the digest of a table', () => {
   it.each([
     ['dead', dead('a', 5, 'x')],
     ['left', dead('a', 5, 'a')],
-  ])('does not hold who is %s: they are forgotten at different times', (_what, message) => {
+  ])('omits %s members, since tables forget them at different times', (_what, message) => {
     expect(digest(knowing(a, b, message))).toBe(digest(knowing(b)))
   })
 
-  it('does not hold a member of unknown versions, of which no push/pull tells', () => {
+  it('omits a member with unknown versions, as push/pulls do', () => {
     expect(digest(knowing(b, alive('z', { versions: undefined })))).toBe(digest(knowing(b)))
   })
 
-  it('differs in the part of the member that differs, and in no other', () => {
+  it('changes only in the part that contains the changed member', () => {
     const names = Array.from({ length: 200 }, (_, index) => `node-${index}`)
     const me = knowing(...names.map((name) => alive(name, { incarnation: 1 })))
     const before = digest(me, 16)
@@ -83,7 +83,7 @@ describe('the digest of a table', () => {
     [1_000, 64],
     [10_000, 512],
     [1_000_000, limits.digestParts],
-  ])('of %d members has %d parts', (size, parts) => {
+  ])('with %d members has %d parts', (size, parts) => {
     const { core } = solo().me
     Object.defineProperty(core.members, 'size', { value: size })
     expect(new Digest(core).parts).toBe(parts)
@@ -98,7 +98,7 @@ describe('the digest of a table', () => {
     [64, 8],
     [8 * limits.digestParts, limits.digestParts],
     [16 * limits.digestParts, 0],
-  ])('of %d bytes from a peer has %d parts that can be compared', (length, parts) => {
+  ])('that a peer sends as %d bytes has %d comparable parts', (length, parts) => {
     expect(partsOf(new Uint8Array(length))).toBe(parts)
   })
 })

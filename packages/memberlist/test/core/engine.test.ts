@@ -19,8 +19,8 @@ import { World } from './world.ts'
 
 const peer = { host: '10.0.0.9', port: 7_946 }
 
-describe('the start', () => {
-  it('makes us alive with the incarnation of this life, and tells all', () => {
+describe('starting the engine', () => {
+  it('adds the local member as alive with its first incarnation, and gossips it', () => {
     const world = new World()
     const me = world.node('me', { meta: 'blue', incarnation: 7 })
     expect(me.present()).toEqual(['me'])
@@ -38,7 +38,7 @@ describe('the start', () => {
     ])
   })
 
-  it('says which versions of the protocol and of the application we speak', () => {
+  it('announces the configured protocol and delegate versions', () => {
     const { me } = solo({
       settings: {
         protocolVersion: 4,
@@ -50,7 +50,7 @@ describe('the start', () => {
     expect([...me.core.selfRecord.versions]).toEqual([1, 5, 4, 1, 3, 2])
   })
 
-  it('spreads the periodic tasks over a random part of their intervals', () => {
+  it('delays each periodic task by a random part of its interval', () => {
     const drawn: number[] = []
     const world = new World()
     world.node('me', {
@@ -64,7 +64,7 @@ describe('the start', () => {
     expect(drawn.sort((one, other) => one - other)).toEqual([200, 1_000, 30_000, 30_000])
   })
 
-  it('sets no timer for what is turned off', () => {
+  it('sets no timer for a task that is turned off', () => {
     const world = new World()
     const { timers } = world.node('me', {
       settings: {
@@ -78,8 +78,8 @@ describe('the start', () => {
   })
 })
 
-describe('the stop', () => {
-  it('lets go of all names, and tells what was not sent', () => {
+describe('stopping the engine', () => {
+  it('releases all names, and reports unsent broadcasts as shed', () => {
     const { me, world } = solo()
     for (const name of ['a', 'b']) me.hear([alive(name), suspect(name, 1, 'x')])
     const outcomes: BroadcastOutcome[] = []
@@ -89,7 +89,7 @@ describe('the stop', () => {
     expect(outcomes).toEqual(['shed'])
   })
 
-  it('leaves alone what others in the process know', () => {
+  it('keeps the names that other engines in the process still use', () => {
     const world = new World()
     const [one, other] = world.cluster(['one', 'other'])
     one.crash()
@@ -111,14 +111,14 @@ describe('leaving', () => {
     return { ...result, outcomes }
   }
 
-  it('is dead about ourselves from ourselves', () => {
+  it('gossips a dead message about us, with us as the sender', () => {
     const { me } = leaving()
     expect(me.queued()).toEqual([{ type: 'dead', node: 'me', incarnation: 100, from: 'me' }])
     expect(me.state('me')).toBe('left')
     expect(me.told()).toEqual(['leave me'])
   })
 
-  it('is done when its broadcast was sent to the limit', () => {
+  it('completes once its dead message was sent the full number of times', () => {
     const { me, world, outcomes } = leaving()
     world.run(200)
     expect(outcomes).toEqual([])
@@ -127,7 +127,7 @@ describe('leaving', () => {
     expect(me.said().filter(({ type }) => type === 'dead')).toHaveLength(4)
   })
 
-  it('is not taken back by anything that is said of us', () => {
+  it('is not undone by any later message about us', () => {
     const { me } = leaving()
     me.hear([suspect('me', 100, 'a'), dead('me', 100, 'a'), dead('me', 200, 'a')])
     me.hear([alive('me', { host: '10.0.0.1', incarnation: 500 })])
@@ -137,7 +137,7 @@ describe('leaving', () => {
     expect(me.core.counters.refutations).toBe(0)
   })
 
-  it('is not taken back by an alive that the application thought about meanwhile', () => {
+  it('is not undone by an alive message that the application accepts afterwards', () => {
     const { me, world } = solo({ hooks: { judgeAlive: () => 'later' } })
     me.hear([alive('me', { host: '10.0.0.1', incarnation: 500 })])
     const { latest } = me.core.selfRecord.name
@@ -148,7 +148,7 @@ describe('leaving', () => {
     expect(me.queued()).toMatchObject([{ type: 'dead' }])
   })
 
-  it('is told apart from failing by all others', () => {
+  it('is reported as leave, and not as fail, by all other members', () => {
     const world = new World(3)
     const nodes = world.cluster(['a', 'b', 'c', 'd', 'e'])
     nodes[0].engine.leave(world.now, () => undefined)
@@ -162,7 +162,7 @@ describe('leaving', () => {
     }
   })
 
-  it('ends with probing and gossip going on until the stop', () => {
+  it('lets probing and gossip continue until the engine stops', () => {
     const { me, world } = solo({
       settings: { probeIntervalMs: 1_000 },
       decisions: { stagger: (below) => below - 1 },
@@ -178,8 +178,8 @@ describe('leaving', () => {
   })
 })
 
-describe('new metadata', () => {
-  it('is the next incarnation, told to all, and an event of our own', () => {
+describe('updating our metadata', () => {
+  it('gossips it with the next incarnation, and emits update', () => {
     const { me, world } = solo({ meta: 'old' })
     const outcomes: BroadcastOutcome[] = []
     me.hear([alive('a')])
@@ -195,7 +195,7 @@ describe('new metadata', () => {
     expect(outcomes).toEqual(['sent'])
   })
 
-  it('and a new address are told in the same way', () => {
+  it('works the same way for a new address', () => {
     const { me, world } = solo({ meta: 'kept' })
     me.engine.move(world.now, addressOf('10.0.0.9'), '10.0.0.9')
     expect(me.told()).toEqual(['update me'])
@@ -204,7 +204,7 @@ describe('new metadata', () => {
     ])
   })
 
-  it('that comes before the former was sent replaces it', () => {
+  it('replaces an earlier update that is still queued', () => {
     const { me } = solo()
     const outcomes: string[] = []
     me.engine.updateMeta(0, Buffer.from('1'), (outcome) => outcomes.push(`1 ${outcome}`))
@@ -213,14 +213,14 @@ describe('new metadata', () => {
     expect(me.queued()).toMatchObject([{ incarnation: 102, meta: '2' }])
   })
 
-  it('is what a later refutation says', () => {
+  it('puts the new metadata into later refutations', () => {
     const { me } = solo({ meta: 'old' })
     me.engine.updateMeta(0, Buffer.from('new'), () => undefined)
     me.hear([suspect('me', 101, 'a')])
     expect(me.queued()).toMatchObject([{ incarnation: 102, meta: 'new' }])
   })
 
-  it('reaches every member of a cluster', () => {
+  it('reaches every member of the cluster', () => {
     const world = new World(4)
     const nodes = world.cluster(['a', 'b', 'c', 'd', 'e', 'f'])
     nodes[2].engine.updateMeta(world.now, Buffer.from('new'), () => undefined)
@@ -233,8 +233,8 @@ describe('new metadata', () => {
   })
 })
 
-describe('a message of the application', () => {
-  it('that is gossiped reaches every member, once or more', () => {
+describe('a user message', () => {
+  it('that is broadcast reaches several members directly', () => {
     const world = new World(5)
     const nodes = world.cluster(Array.from({ length: 12 }, (_, index) => `n${index}`))
     for (const node of nodes) node.told()
@@ -247,14 +247,14 @@ describe('a message of the application', () => {
     expect(heard.length).toBeGreaterThanOrEqual(4)
   })
 
-  it('that comes is told with where it came from, an empty one too', () => {
+  it('that arrives is emitted with its source address, even if it is empty', () => {
     const { me } = solo()
     me.hear([user('hello'), user('')], '10.0.0.8', 99)
     expect(me.told()).toEqual(['message hello from 10.0.0.8:99', 'message  from 10.0.0.8:99'])
     expect(me.core.counters.userMessages).toBe(2)
   })
 
-  it('is a copy: the packet may be used again', () => {
+  it("is copied, so that the packet's buffer can be reused", () => {
     const { me } = solo()
     const packet = Buffer.from(packetOf([user('hello'), alive('web-1')]))
     me.hearPacket(packet)
@@ -265,7 +265,7 @@ describe('a message of the application', () => {
     expect(me.present()).toEqual(['me', 'web-1'])
   })
 
-  it('that is sent to one member goes alone, with a checksum for those that read one', () => {
+  it('to one member is sent alone, with a checksum if that member supports one', () => {
     const { me, world } = solo()
     me.hear([alive('a'), alive('old', { versions: [1, 4, 2, 0, 0, 0] })])
     const send = (name: string): boolean =>
@@ -286,7 +286,7 @@ describe('a message of the application', () => {
     expect(me.packets.map(({ bytes }) => bytes.length)).toEqual([1_395])
   })
 
-  it('that cannot be sent is told so', () => {
+  it('is reported as failed if its packet cannot be sent', () => {
     const { me } = solo()
     me.unreachable.add('10.0.0.9')
     expect(me.engine.sendUserMessage(0, Buffer.from('x'), peer)).toBe(false)
@@ -295,7 +295,7 @@ describe('a message of the application', () => {
 })
 
 describe('encryption and labels', () => {
-  it('let a cluster with the same key and label form, and nobody else in', () => {
+  it('let members with the same key and label form a cluster, and reject all other senders', () => {
     const world = new World(6)
     const security = { keyring: new Keyring([new Uint8Array(16)]), label: Buffer.from('blue') }
     const nodes = world.cluster(['a', 'b', 'c'], { security })
@@ -314,7 +314,7 @@ describe('encryption and labels', () => {
     expect(world.agrees(nodes)).toBe(true)
   })
 
-  it('are read at each packet: keys may come and go', () => {
+  it('are read for each packet, so an added key takes effect at once', () => {
     const keyring = new Keyring([new Uint8Array(16)])
     const { me } = solo({ security: { keyring } })
     const later = new Keyring([new Uint8Array(16).fill(1)])
@@ -327,8 +327,8 @@ describe('encryption and labels', () => {
   })
 })
 
-describe('messages in one packet', () => {
-  it('stand each alone: one that cannot be read does not take the others along', () => {
+describe('the messages in one packet', () => {
+  it('are handled separately, so an invalid one does not affect the others', () => {
     const { me } = solo()
     me.hear([alive('a'), Uint8Array.of(4, 0xc3), Uint8Array.of(99), alive('b'), ack(1)])
     expect(me.present()).toEqual(['a', 'b', 'me'])
@@ -339,7 +339,7 @@ describe('messages in one packet', () => {
     })
   })
 
-  it('of types that belong on streams only are refused', () => {
+  it('are rejected if their type is valid only on streams', () => {
     const { me } = solo()
     me.hear([6, 10, 13, 244].map((type) => Uint8Array.of(type, 0x80)))
     expect(me.rejectedFor('unknown-type')).toBe(4)

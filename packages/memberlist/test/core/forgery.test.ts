@@ -33,9 +33,9 @@ const meta = (node: WorldNode, name: string): string => {
   return Buffer.from(record.metaBytes).toString()
 }
 
-describe.each(cases)('one forged %s with the highest incarnation', (kind) => {
+describe.each(cases)('a forged %s message with the maximum incarnation', (kind) => {
   it.each(['all', 'the victim', 'the others'] as const)(
-    'to %s is refused: nobody is even suspected',
+    'that is sent to %s is rejected, and no member is suspected',
     (whom) => {
       const { world, nodes, victim, others } = cluster(1)
       const targets = { all: nodes, 'the victim': [victim], 'the others': others }[whom]
@@ -51,7 +51,7 @@ describe.each(cases)('one forged %s with the highest incarnation', (kind) => {
     },
   )
 
-  it('does not keep the victim from being suspected and refuting afterwards', () => {
+  it('does not prevent the victim from refuting a later suspicion', () => {
     const { world, nodes, victim } = cluster(2)
     for (const node of nodes) node.hear([kinds[kind](victim, HIGHEST)])
     victim.pause(3_000)
@@ -61,9 +61,9 @@ describe.each(cases)('one forged %s with the highest incarnation', (kind) => {
   })
 })
 
-describe.each(cases)('one forged %s with the highest incarnation that is believed', (kind) => {
+describe.each(cases)('a forged %s message with the highest plausible incarnation', (kind) => {
   it.each(['all', 'the victim', 'the others', 'one other'] as const)(
-    'to %s evicts nobody for good',
+    'that is sent to %s removes no member permanently',
     (whom) => {
       const { world, nodes, victim, others } = cluster(3)
       const targets = {
@@ -86,8 +86,8 @@ describe.each(cases)('one forged %s with the highest incarnation that is believe
   )
 })
 
-describe('a member whose incarnation was driven up', () => {
-  it('is believed at its own word by stream where its gossip is refused', () => {
+describe('a member whose incarnation was driven up by forgery', () => {
+  it('has its incarnation accepted from its own push/pull, although its gossip is rejected', () => {
     const { world, nodes, victim, others } = cluster(4)
     victim.hear([suspect('c', BOUND, 'b')])
     expect(victim.incarnation()).toBe(BOUND + 1)
@@ -100,7 +100,7 @@ describe('a member whose incarnation was driven up', () => {
     expect(nodes[0].incarnation('c')).toBe(BOUND + 1)
   })
 
-  it('is not believed at the word of others, by stream or not', () => {
+  it("does not have its incarnation accepted from another member's push/pull or from a packet", () => {
     const { nodes, victim } = cluster(5)
     const claim = { name: 'c', host: victim.host, incarnation: BOUND + 1 }
     nodes[0].merge([claim], { host: nodes[1].host })
@@ -109,7 +109,7 @@ describe('a member whose incarnation was driven up', () => {
     expect(nodes[0].rejectedFor('incarnation-jump')).toBe(2)
   })
 
-  it('is learned by those that do not know it, by stream, but not near the end of the range', () => {
+  it("is learned from a third member's push/pull, unless its incarnation is near the maximum", () => {
     const { nodes } = cluster(6, { trusting: true })
     nodes[0].hear([alive('x', { incarnation: BOUND + 1 })])
     expect(nodes[0].state('x')).toBe('unknown')
@@ -121,7 +121,7 @@ describe('a member whose incarnation was driven up', () => {
     expect(nodes[0].state('y')).toBe('alive')
   })
 
-  it('is followed by its next life, which others tell of it by stream', () => {
+  it("catches up with that incarnation after a restart, from its join's reply", () => {
     const { world, nodes, victim } = cluster(9)
     for (const node of nodes) node.hear([suspect('c', BOUND, 'b')])
     world.runUntil(() => world.agrees(nodes), MINUTE)
@@ -135,7 +135,7 @@ describe('a member whose incarnation was driven up', () => {
     expect(again.incarnation()).toBeGreaterThan(BOUND + 1)
   })
 
-  it('is heard in its next life also where a stream drove it to the bound of what streams may say', () => {
+  it('can rejoin after a restart even if a push/pull drove it to the limit for TCP', () => {
     const { world, nodes, victim } = cluster(11)
     const incarnation = MAX_STREAM_INCARNATION
     victim.merge([{ name: 'c', host: victim.host, incarnation, state: 2 }])
@@ -149,7 +149,7 @@ describe('a member whose incarnation was driven up', () => {
     expect(again.incarnation()).toBeGreaterThan(MAX_STREAM_INCARNATION + 1)
   })
 
-  it('follows a stream neither to the end of the range', () => {
+  it('does not follow an incarnation above the limit for TCP, even from a push/pull', () => {
     const { victim } = cluster(10)
     for (const incarnation of [HIGHEST, MAX_STREAM_INCARNATION + 2 ** 20 + 1]) {
       victim.merge([{ name: 'c', host: victim.host, incarnation, state: 2 }])
@@ -159,7 +159,7 @@ describe('a member whose incarnation was driven up', () => {
     expect(victim.rejectedFor('incarnation-jump')).toBe(4)
   })
 
-  it('by a hundred forged steps is still a member of all, and far from wrapping', () => {
+  it('stays in the cluster after a hundred forged steps, far from the maximum incarnation', () => {
     const { world, nodes, victim } = cluster(7)
     for (let step = 0; step < 100; step++) {
       for (const node of nodes) node.hear([suspect('c', victim.incarnation() + 2 ** 20, 'b')])
@@ -172,7 +172,7 @@ describe('a member whose incarnation was driven up', () => {
 })
 
 describe('a forged suspicion with the right incarnation', () => {
-  it('is refuted before it runs out, again and again', () => {
+  it('is refuted before it times out, however often it is repeated', () => {
     const { world, nodes, victim } = cluster(8)
     for (let time = 0; time < 20; time++) {
       nodes[0].hear([suspect('c', nodes[0].incarnation('c'), 'nobody')])
@@ -184,8 +184,8 @@ describe('a forged suspicion with the right incarnation', () => {
   })
 })
 
-describe('a member that was driven further than others are believed', () => {
-  it('is asked itself by who does not know it yet and hears of it by stream', () => {
+describe('a member whose incarnation is too high to accept from third parties', () => {
+  it('is contacted directly by a member that first learns of it in a push/pull', () => {
     const world = new World(4)
     const settings = { reconnectIntervalMs: 5_000, pushPullIntervalMs: 0 }
     const [a] = world.cluster(['a', 'b', 'c'], { settings })
@@ -200,7 +200,7 @@ describe('a member that was driven further than others are believed', () => {
     expect(a.state('late')).toBe('alive')
   })
 
-  it('is asked itself by who missed a step of it, at the next interval', () => {
+  it('is contacted directly, in the next interval, by a member that missed one of its steps', () => {
     const world = new World(3)
     const settings = { reconnectIntervalMs: 5_000, pushPullIntervalMs: 0 }
     const nodes = world.cluster(['a', 'b', 'c', 'd', 'e'], { settings })
@@ -222,8 +222,8 @@ describe('a member that was driven further than others are believed', () => {
   })
 })
 
-describe('a forgery that its member catches up with, without having heard of it', () => {
-  it('is put right at the next interval: who hears otherwise by stream asks the member itself', () => {
+describe('forged metadata whose incarnation the real member later reaches by itself', () => {
+  it('is corrected in the next interval, after a push/pull has shown the contradiction', () => {
     const world = new World(6)
     const settings = { reconnectIntervalMs: 5_000, pushPullIntervalMs: 0, probeIntervalMs: 0 }
     const nodes = world.cluster(['a', 'b', 'c'], { settings, meta: 'true' })

@@ -39,7 +39,7 @@ describe('roundsToTell', () => {
     [4_200, 1, 3, 1_400, 1],
     [75_000, 16, 3, 1_400, 285.7],
     [75_000, 16, 1, 1_400, 857.1],
-  ])('%d bytes, %d times each, to %d members, in packets of %d: %d', (...values) => {
+  ])('for %d bytes, sent %d times each to %d members in packets of %d bytes, is %d', (...values) => {
     const [bytes, transmits, nodes, packet, expected] = values
     expect(roundsToTell(bytes, transmits, nodes, packet)).toBeCloseTo(expected, 1)
   })
@@ -61,7 +61,7 @@ describe('suspicionTimeoutMs', () => {
     [9_999, 3_999],
     [10_000, 4_000],
     [100_000, 5_000],
-  ])('cuts the logarithm of %d members to three decimals: %d ms', (members, milliseconds) => {
+  ])('truncates the logarithm to three decimals: %d members give %d ms', (members, milliseconds) => {
     expect(suspicionTimeoutMs(1, members, 1_000)).toBe(milliseconds)
   })
 
@@ -71,7 +71,7 @@ describe('suspicionTimeoutMs', () => {
     [6, 1_000, 5_000, 90_000],
     [3, 5, 1_000, 3_000],
     [5, 2_000, 333, 5_496.165],
-  ])('multiplies after the cut: %d x, %d members, %d ms', (multiplier, n, interval, expected) => {
+  ])('multiplies after truncating: multiplier %d, %d members, interval %d ms', (multiplier, n, interval, expected) => {
     expect(suspicionTimeoutMs(multiplier, n, interval)).toBe(expected)
   })
 })
@@ -93,7 +93,7 @@ describe('expectedConfirmations', () => {
     [2, 2, 0, 0],
     [1, 100, 0, 2],
     [1, 1, 0, 0],
-  ])('with multiplier %i among %i is %i, or %i', (multiplier, members, go, ours) => {
+  ])("with multiplier %i and %i members is %i by Go's rule and %i by ours", (multiplier, members, go, ours) => {
     expect(expectedConfirmations(multiplier, members, 0)).toBe(go)
     expect(expectedConfirmations(multiplier, members, 2)).toBe(ours)
   })
@@ -118,19 +118,19 @@ describe('suspicionLengthMs', () => {
     [5, 7, 6_766],
     [6, 7, 5_284],
     [7, 7, 4_000],
-  ])('after %d of %d confirmations, between 4 s and 24 s, is %d ms', (count, expected, length) => {
+  ])('after %d of %d confirmations is %d ms, for a range of 4 s to 24 s', (count, expected, length) => {
     expect(suspicionLengthMs(count, expected, 4_000, 24_000)).toBe(length)
   })
 
-  it('rounds a result that is a whole millisecond as Go does', () => {
+  it('rounds like Go when the result is a whole millisecond', () => {
     expect(suspicionLengthMs(3, 7, 600, 3_600)).toBe(1_600)
   })
 
-  it('is the shortest from the start when no confirmation is waited for', () => {
+  it('is the minimum from the start if no confirmation is expected', () => {
     expect(suspicionLengthMs(0, 0, 4_000.5, 24_000)).toBe(4_000.5)
   })
 
-  it('is never below the shortest, whose fraction the flooring would cut', () => {
+  it('is never rounded down below a fractional minimum', () => {
     expect(suspicionLengthMs(2, 2, 4_000.5, 24_000)).toBe(4_000.5)
   })
 })
@@ -164,24 +164,24 @@ describe('isPlausibleIncarnation', () => {
     [0xffffffff, 0, false],
     [0xffffffff, 0xffffffff - 100, true],
     [0, 0xffffffff, true],
-  ])('claimed %d where %d is known, with a jump of 100: %s', (claimed, known, plausible) => {
+  ])('for a claim of %d, with %d known and a maximum jump of 100, is %s', (claimed, known, plausible) => {
     expect(isPlausibleIncarnation(claimed, known, 100)).toBe(plausible)
   })
 })
 
 describe('initialIncarnation', () => {
-  it('is the seconds since 2020, so that a later life is above any earlier one', () => {
+  it('is the number of seconds since 2020, so a restart always raises it', () => {
     expect(initialIncarnation(Date.UTC(2020, 0, 1, 0, 0, 7))).toBe(7)
     expect(initialIncarnation(Date.UTC(2026, 0, 1))).toBe(189_388_800)
   })
 
-  it('is below half of the range until 2088, and stays there after', () => {
+  it('stays below half of the 32-bit range, even after 2088', () => {
     expect(initialIncarnation(Date.UTC(2087, 11, 31))).toBeLessThan(2 ** 31)
     expect(initialIncarnation(Date.UTC(2100, 0, 1))).toBe(2 ** 31 - 1)
     expect(2 ** 31).toBeLessThan(MAX_STREAM_INCARNATION)
   })
 
-  it('is 1 with a clock that is before 2020, as Go starts', () => {
+  it('is 1, as in Go, if the clock shows a time before 2020', () => {
     expect(initialIncarnation(0)).toBe(1)
   })
 })

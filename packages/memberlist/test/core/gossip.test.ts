@@ -26,8 +26,8 @@ const say = ({ me, world }: ReturnType<typeof among>, text: string, subject?: st
 
 const targets = (me: WorldNode): string[] => me.sent().map(({ to }) => to.split(':')[0])
 
-describe('a round of gossip', () => {
-  it('goes to as many different members as the fan-out says', () => {
+describe('a gossip round', () => {
+  it('goes to gossipNodes distinct members', () => {
     const bench = among(10)
     say(bench, 'hello')
     bench.world.run(INTERVAL)
@@ -37,7 +37,7 @@ describe('a round of gossip', () => {
     expect(hosts).not.toContain('10.0.0.1')
   })
 
-  it('goes to the alive and the suspected, and never to those that left', () => {
+  it('goes to live and suspected members, but never to members that left', () => {
     const bench = among(3)
     bench.me.hear([suspect('m0', 5, 'm1'), dead('m2', 5, 'm2')])
     bench.me.sent()
@@ -45,7 +45,7 @@ describe('a round of gossip', () => {
     expect(targets(bench.me).sort()).toEqual([host(0), host(1)])
   })
 
-  it('goes to the dead as long as they may still refute', () => {
+  it('goes to dead members until gossipToTheDeadMs has passed', () => {
     const bench = among(2, { settings: { gossipToTheDeadMs: 5_000 } })
     bench.me.hear([dead('m0', 5, 'm1')])
     bench.world.run(4_900)
@@ -60,7 +60,7 @@ describe('a round of gossip', () => {
     expect(new Set(targets(bench.me))).toEqual(new Set([host(1)]))
   })
 
-  it('sends a message as often as the limit says, over rounds and members', () => {
+  it('sends a message exactly the retransmit limit of times, over several rounds', () => {
     const bench = among(5)
     say(bench, 'hello')
     bench.world.run(60_000)
@@ -76,7 +76,7 @@ describe('a round of gossip', () => {
     expect(bench.me.said()).toHaveLength(12)
   })
 
-  it('goes on while there is nobody to gossip to, and ends when somebody is', () => {
+  it('keeps a message queued while we are alone, and sends it once a member appears', () => {
     const bench = among(0)
     say(bench, 'hello')
     bench.world.run(1_000)
@@ -86,7 +86,7 @@ describe('a round of gossip', () => {
     expect(targets(bench.me)).toEqual([host(1)])
   })
 
-  it('has a checksum for those that read one, and for nobody else', () => {
+  it('adds a checksum only for members that support one', () => {
     const bench = among(1)
     bench.me.hear([alive('old', { host: host(9), versions: [1, 4, 2, 0, 0, 0] })])
     bench.me.core.membership.clear()
@@ -97,7 +97,7 @@ describe('a round of gossip', () => {
     expect(firstBytes.get(`${host(9)}:7946`)).toBe(8)
   })
 
-  it('does not happen when it is turned off', () => {
+  it('sends nothing if gossip is turned off', () => {
     for (const settings of [{ gossipIntervalMs: 0 }, { gossipNodes: 0 }]) {
       const bench = among(3, { settings })
       say(bench, 'hello')
@@ -107,11 +107,11 @@ describe('a round of gossip', () => {
   })
 })
 
-describe('the timer of gossip', () => {
+describe('the gossip timer', () => {
   const gossipTimers = (me: WorldNode): number =>
     [...me.timers.keys()].filter(({ kind }) => kind === 'gossip').length
 
-  it('runs only while something is queued', () => {
+  it('runs only while a message is queued', () => {
     const bench = among(3)
     bench.world.run(INTERVAL)
     expect(gossipTimers(bench.me)).toBe(0)
@@ -125,7 +125,7 @@ describe('the timer of gossip', () => {
     expect(gossipTimers(bench.me)).toBe(0)
   })
 
-  it('keeps its phase, as if it always ran', () => {
+  it('keeps its phase, as if it had never stopped', () => {
     const bench = among(3)
     for (const wait of [1_000, 1_057, 3_333, 7_199]) {
       bench.world.run(wait)
@@ -138,7 +138,7 @@ describe('the timer of gossip', () => {
     }
   })
 
-  it('is not followed by another at once when its timer was a little early', () => {
+  it('does not repeat a round if it fired a little early', () => {
     const bench = among(3)
     const delays: number[] = []
     const { setTimer } = bench.me
@@ -153,7 +153,7 @@ describe('the timer of gossip', () => {
     expect(delays).toEqual([INTERVAL - 1, INTERVAL + 2])
   })
 
-  it('waits for the next round when something is said right at one', () => {
+  it('waits for the next round if a message is queued exactly at the time of a round', () => {
     const bench = among(3)
     bench.world.time.runTo(10 * INTERVAL - 1)
     say(bench, 'hello')
@@ -164,15 +164,15 @@ describe('the timer of gossip', () => {
   })
 })
 
-describe('a packet', () => {
+describe('an outgoing packet', () => {
   const sizes = (me: WorldNode): number[] => me.packets.map(({ bytes }) => bytes.length)
 
   it.each<[string, NodeOptions]>([
-    ['in the clear', {}],
+    ['in plaintext', {}],
     ['with a label', { security: { label: Buffer.from('a label of some length') } }],
-    ['encrypted', { security: { keyring: new Keyring([new Uint8Array(32)]) } }],
+    ['with encryption', { security: { keyring: new Keyring([new Uint8Array(32)]) } }],
     [
-      'encrypted as protocol 1 has it, with a label',
+      'with encryption version 0 and a label',
       {
         security: {
           keyring: new Keyring([new Uint8Array(16)]),
@@ -181,7 +181,7 @@ describe('a packet', () => {
         },
       },
     ],
-  ])('%s is full, and never longer than it may be, checksum included', (_what, options) => {
+  ])('%s is nearly full but never exceeds udpBufferSize, including its checksum', (_what, options) => {
     const bench = among(4, options)
     for (let index = 0; index < 300; index++)
       say(bench, `message ${index} ${'.'.repeat(index % 60)}`)
@@ -198,14 +198,14 @@ describe('a packet', () => {
     expect(bench.me.sent()[0].messages).toHaveLength(127)
   })
 
-  it('of one message is no compound', () => {
+  it('with a single message has no compound header', () => {
     const bench = among(1)
     say(bench, 'x')
     bench.world.run(INTERVAL)
     expect([...bench.me.packets[0].bytes.subarray(CHECKSUM_LENGTH)]).toEqual([8, 120])
   })
 
-  it('takes gossip along on an answer, and counts that as sent', () => {
+  it('with an ack carries queued gossip, which counts as a transmission', () => {
     const bench = among(3)
     say(bench, 'hello')
     for (let index = 0; index < 4; index++) bench.me.hear([ping(index, 'me')], host(0))
@@ -213,7 +213,7 @@ describe('a packet', () => {
     expect(bench.me.core.userMessages.length).toBe(0)
   })
 
-  it('too small for a message of somebody does not keep it waiting for good', () => {
+  it('that is too small for a queued message causes that message to be dropped', () => {
     const bench = among(1, { settings: { udpBufferSize: 512 } })
     bench.me.hear([alive('a', { host: host(7), meta: 'm'.repeat(500) })])
     say(bench, 'x'.repeat(600))
@@ -226,7 +226,7 @@ describe('a packet', () => {
   })
 })
 
-describe('the share of user messages', () => {
+describe('the packet share for user messages', () => {
   /** Kinds of the messages in the first packet, when there is much of both. */
   function firstPacket(userMessageShare: number): { users: number; others: number } {
     const bench = among(1, { settings: { userMessageShare } })
@@ -240,13 +240,13 @@ describe('the share of user messages', () => {
     return { users, others: messages.length - users }
   }
 
-  it('is kept while both wait, so that churn cannot starve them', () => {
+  it('is reserved while both queues have messages, so churn cannot starve user messages', () => {
     const { users, others } = firstPacket(25)
     expect(users).toBeGreaterThanOrEqual(5)
     expect(others).toBeGreaterThan(2 * users)
   })
 
-  it('is what the setting says', () => {
+  it('follows the setting userMessageShare', () => {
     expect(firstPacket(0).users).toBe(0)
     expect(firstPacket(100).others).toBe(0)
     const half = firstPacket(50)
@@ -254,7 +254,7 @@ describe('the share of user messages', () => {
     expect(half.others).toBeLessThan(firstPacket(25).others)
   })
 
-  it('lets a message of any permitted length out while membership fills every packet', () => {
+  it('lets a user message of any allowed size through while membership messages fill every packet', () => {
     for (const length of [100, 340, 346, 348, 350, 700, 1_000, 1_390]) {
       const bench = among(3)
       for (let index = 0; index < 100; index++) {
@@ -268,7 +268,7 @@ describe('the share of user messages', () => {
     }
   })
 
-  it('leaves most packets to membership when every message needs a whole one', () => {
+  it('leaves most packets to membership messages if each user message needs a whole packet', () => {
     const bench = among(3)
     for (let index = 0; index < 100; index++) {
       bench.me.hear([alive(`n${100 + index}`, { host: host(2), port: 1_000 + index })])
@@ -279,7 +279,7 @@ describe('the share of user messages', () => {
     expect(firsts.join(' ')).toBe(Array(3).fill('alive alive alive user').join(' '))
   })
 
-  it('is not kept when there are none', () => {
+  it('is not reserved if no user message is queued', () => {
     const bench = among(1)
     for (let index = 0; index < 100; index++) {
       bench.me.hear([alive(`n${100 + index}`, { host: host(2), port: 1_000 + index })])
@@ -288,14 +288,14 @@ describe('the share of user messages', () => {
     expect(bench.me.packets[0].bytes.length).toBeGreaterThan(1_320)
   })
 
-  it('is all of the packet when there is nothing else', () => {
+  it('is the whole packet if no membership message is queued', () => {
     const bench = among(1)
     for (let index = 0; index < 100; index++) say(bench, 'u'.repeat(59))
     bench.world.run(INTERVAL)
     expect(bench.me.packets[0].bytes.length).toBeGreaterThan(1_330)
   })
 
-  it('cannot hold membership up, however many they are', () => {
+  it('does not delay a membership message, however many user messages are queued', () => {
     const bench = among(5)
     for (let index = 0; index < 5_000; index++) say(bench, 'u'.repeat(59))
     bench.me.hear([dead('m0', 5, 'm1')])
@@ -304,8 +304,8 @@ describe('the share of user messages', () => {
   })
 })
 
-describe('messages of the application that wait', () => {
-  it('are bounded in number: the oldest goes, and is told', () => {
+describe('queued user broadcasts', () => {
+  it('are limited in number, and the oldest is dropped and reported as shed', () => {
     const bench = among(1, { settings: { maxQueuedBroadcasts: 16 } })
     const outcomes: string[] = []
     for (let index = 0; index < 20; index++) {
@@ -317,14 +317,14 @@ describe('messages of the application that wait', () => {
     expect(bench.me.core.userMessages.length).toBe(16)
   })
 
-  it('are bounded in bytes', () => {
+  it('are limited in total size', () => {
     const bench = among(1, { settings: { maxQueuedBytes: 65_536 } })
     for (let index = 0; index < 100; index++) say(bench, 'x'.repeat(1_000))
     expect(bench.me.core.userMessages.bytes).toBeLessThanOrEqual(65_536)
     expect(bench.me.core.userMessages.length).toBe(65)
   })
 
-  it('are replaced by a newer one of the same name', () => {
+  it('are replaced by a newer broadcast with the same subject', () => {
     const bench = among(1)
     say(bench, 'old', 'config')
     say(bench, 'new', 'config')
@@ -332,7 +332,7 @@ describe('messages of the application that wait', () => {
     expect(bench.me.said()).toEqual([{ type: 'user', text: 'new' }])
   })
 
-  it('are told as sent when they were sent to the limit', () => {
+  it('are reported as sent once they reach the retransmit limit', () => {
     const bench = among(5)
     const outcomes: string[] = []
     bench.me.engine.broadcast(0, Buffer.from('m'), undefined, (outcome) => outcomes.push(outcome))
@@ -343,7 +343,7 @@ describe('messages of the application that wait', () => {
   })
 })
 
-it('a burst of broadcasts collects the candidates for the delegate once', () => {
+it('a burst of broadcasts builds the candidate list for choosePartners only once', () => {
   const lists = new Set<unknown>()
   let choices = 0
   const choosePartners = ({ candidates, count }) => {

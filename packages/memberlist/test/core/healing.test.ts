@@ -13,7 +13,7 @@ const failures = (nodes: readonly WorldNode[]): string[] =>
   )
 
 describe('a partition', () => {
-  it('is seen by both sides, each of which goes on by itself', () => {
+  it('is detected by both sides, which continue as separate clusters', () => {
     const world = new World(1)
     const nodes = world.cluster(names(8))
     const [one, other] = [nodes.slice(0, 4), nodes.slice(4)]
@@ -25,7 +25,7 @@ describe('a partition', () => {
 
   it.each([
     ['is short enough for refutations', 20_000, 30_000],
-    ['is longer than the dead get gossip', 2 * MINUTE, 2 * MINUTE],
+    ['outlasts gossipToTheDeadMs', 2 * MINUTE, 2 * MINUTE],
     ['lasts so long that both sides have forgotten each other', 10 * MINUTE, 5 * MINUTE],
   ])('heals by itself when it %s', (_what, durationMs, withinMs) => {
     const world = new World(2)
@@ -37,7 +37,7 @@ describe('a partition', () => {
     world.runUntil(() => world.agrees(nodes), withinMs, 200)
   })
 
-  it('heals by itself also when it cuts off one, or cuts into three', () => {
+  it('also heals by itself if it isolates one member, or splits the cluster in three', () => {
     const world = new World(3)
     const nodes = world.cluster(names(9))
     world.partition(nodes.slice(0, 1), nodes.slice(1))
@@ -53,7 +53,7 @@ describe('a partition', () => {
     world.runUntil(() => world.agrees(nodes), 5 * MINUTE, 200)
   })
 
-  it('heals by itself when all members of both sides were restarted in it, so that nobody is missed', () => {
+  it('heals through the join addresses even if neither side has ever known the other', () => {
     const world = new World(4)
     const [seed, ...others] = names(6).map((name) => world.node(name))
     const addresses = [seed, ...others].map(({ address }) => address)
@@ -65,7 +65,7 @@ describe('a partition', () => {
     world.runUntil(() => world.agrees(), 10 * MINUTE, 500)
   })
 
-  it('does not heal without reconnecting, as in Go', () => {
+  it('does not heal if reconnecting is off, as in Go', () => {
     const world = new World(2)
     const nodes = world.cluster(names(8), { settings: { reconnectIntervalMs: 0 } })
     world.partition(nodes.slice(0, 4), nodes.slice(4))
@@ -76,8 +76,8 @@ describe('a partition', () => {
   })
 })
 
-describe('an address to join', () => {
-  it('that answers only later is joined then', () => {
+describe('a join address', () => {
+  it('is joined as soon as a member starts there, even ten minutes later', () => {
     const world = new World(5)
     const early = world.node('early')
     early.join('10.7.7.7:7946')
@@ -87,8 +87,8 @@ describe('an address to join', () => {
   })
 })
 
-describe('a bad network', () => {
-  it('evicts nobody while it loses a tenth of all packets, doubles others and reorders them', () => {
+describe('an unreliable network', () => {
+  it('causes no failure with 10% packet loss, duplication and reordering', () => {
     const world = new World(6)
     const nodes = world.cluster(names(8))
     world.network.change({ loss: 0.1, duplication: 0.1, delayMs: [5, 150] })
@@ -98,7 +98,7 @@ describe('a bad network', () => {
     world.runUntil(() => world.agrees(nodes), MINUTE)
   })
 
-  it('with one direction of one link cut evicts nobody: others and streams tell better', () => {
+  it('causes no failure if one direction between two members is cut, thanks to indirect pings', () => {
     const world = new World(7)
     const nodes = world.cluster(names(5))
     world.cutLink(nodes[0], nodes[1])
@@ -106,7 +106,7 @@ describe('a bad network', () => {
     expect(failures(nodes)).toEqual([])
   })
 
-  it('that takes only packets to one member, not its streams, evicts nobody and is told', () => {
+  it('causes no failure, and reports udp-blocked, if it drops only the UDP packets to one member', () => {
     const world = new World(8)
     const nodes = world.cluster(names(3))
     const { carry } = world
@@ -120,7 +120,7 @@ describe('a bad network', () => {
 })
 
 describe('a crash', () => {
-  it('is found by all within the time that the settings give, and by nobody twice', () => {
+  it('is detected once by every member, within the time that the settings imply', () => {
     const world = new World(9)
     const nodes = world.cluster(names(8))
     nodes[3].crash()
@@ -130,7 +130,7 @@ describe('a crash', () => {
     expect(failures(world.live).filter((text) => text.startsWith('fail n3'))).toHaveLength(7)
   })
 
-  it('of most of a cluster is found by the others', () => {
+  it('of most of the cluster is detected by the remaining members', () => {
     const world = new World(10)
     const nodes = world.cluster(names(12))
     for (const node of nodes.slice(3)) node.crash()

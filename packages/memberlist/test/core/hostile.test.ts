@@ -89,7 +89,7 @@ function known(options: Parameters<typeof solo>[0] = {}) {
 }
 
 describe('hostile packets', () => {
-  it('never throw, and leave a member that goes on', { tags: 'slow' }, () => {
+  it('never throw, and the member still answers pings afterwards', { tags: 'slow' }, () => {
     const bits = bitsOf(1)
     const { me, world } = known({ settings: { probeIntervalMs: 1_000 } })
     for (let round = 0; round < 6_000; round++) {
@@ -109,7 +109,7 @@ describe('hostile packets', () => {
     expect(me.said()[0]).toMatchObject({ type: 'ack', sequence: 99 })
   })
 
-  it('of random bytes never throw, in the clear or with a key', () => {
+  it('of random bytes never throw, with or without a key', () => {
     const bits = bitsOf(2)
     for (const security of [{}, { keyring: new Keyring([new Uint8Array(16)]) }]) {
       const { me } = known({ security })
@@ -123,7 +123,7 @@ describe('hostile packets', () => {
     }
   })
 
-  it('are counted under a reason each, and nothing else happens', () => {
+  it('are each counted with a reason, and have no other effect', () => {
     const { me } = known()
     const sent = me.packets.length
     const reasons: [string, Uint8Array][] = [
@@ -149,8 +149,8 @@ describe('hostile packets', () => {
   })
 })
 
-describe('hostile push/pull states', () => {
-  it('never throw, and take nothing that was not verified', { tags: 'slow' }, () => {
+describe('hostile push/pull messages', () => {
+  it('never throw, and change nothing if they fail verification', { tags: 'slow' }, () => {
     const bits = bitsOf(3)
     const { me } = known({ settings: { maxMembers: 64 } })
     let failed = 0
@@ -167,7 +167,7 @@ describe('hostile push/pull states', () => {
     check(me)
   })
 
-  it('may be looked at by the veto, which never throws either', { tags: 'slow' }, () => {
+  it('can be listed for the merge hook without an exception', { tags: 'slow' }, () => {
     const bits = bitsOf(4)
     const { me } = known()
     for (let round = 0; round < 1_000; round++) {
@@ -183,7 +183,7 @@ describe('hostile push/pull states', () => {
 })
 
 describe('a flood', () => {
-  it('of new names fills the table to its bound, and forgets them again', { tags: 'slow' }, () => {
+  it('of new names fills the table only up to maxMembers, and they are later forgotten', { tags: 'slow' }, () => {
     const { me, world } = known({
       settings: {
         maxMembers: 500,
@@ -204,7 +204,7 @@ describe('a flood', () => {
     expect(me.core.registry.size).toBe(me.core.members.size)
   })
 
-  it('of accusers keeps the few that count', () => {
+  it('of accusers is stored only up to the expected number of confirmations', () => {
     const { me } = known()
     for (let index = 0; index < 6; index++) me.hear([alive(`m${index}`)])
     for (let index = 0; index < 5_000; index++) me.hear([suspect('a', 1, `accuser ${index}`)])
@@ -214,7 +214,7 @@ describe('a flood', () => {
     expect([...me.timers.keys()].filter(({ kind }) => kind === 'suspicion').length).toBeLessThan(5)
   })
 
-  it('of acks and nacks that nobody waits for leaves nothing', () => {
+  it('of unexpected acks and nacks leaves no state behind', () => {
     const { me } = known()
     const timers = me.timers.size
     for (let index = 0; index < 5_000; index++) me.hear([ack(index, 'x'), nack(index)])
@@ -223,7 +223,7 @@ describe('a flood', () => {
     expect(me.packets).toEqual([])
   })
 
-  it('of pings from forged addresses sends no more bytes than came, to those', () => {
+  it('of pings with forged reply addresses makes us send no more bytes than we received', () => {
     const { me } = known({ hooks: { ackPayload: () => new Uint8Array(500) } })
     me.engine.broadcast(0, new Uint8Array(500), undefined, () => undefined)
     let received = 0
@@ -238,7 +238,7 @@ describe('a flood', () => {
     expect(sent).toBeLessThanOrEqual(received)
   })
 
-  it('of the same packet over and over changes nothing after the first', () => {
+  it('of identical packets changes nothing after the first', () => {
     const { me } = known()
     const packet = packetOf([alive('x', { incarnation: 3 }), suspect('x', 3, 'b')], plain())
     me.hearPacket(packet)

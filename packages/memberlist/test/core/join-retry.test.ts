@@ -23,14 +23,14 @@ function joining(options: NodeOptions = {}) {
   return { world, me, tries }
 }
 
-describe('an attempt to join after which nobody else is known', () => {
-  it('is followed by others after 1, 2, 4 and then every 5 s', () => {
+describe('a join that finds no other member', () => {
+  it('is retried after 1, 2 and 4 s, and then every 5 s', () => {
     const { world, tries } = joining()
     world.run(20_000)
     expect(tries).toEqual([1_000, 3_000, 7_000, 12_000, 17_000])
   })
 
-  it('is followed after half of that up to three halves, so that not all come back together', () => {
+  it('is retried with ±50% jitter, so that members do not all retry together', () => {
     const soonest = joining({ decisions: { stagger: () => 0 } })
     soonest.world.run(3_500)
     expect(soonest.tries).toEqual([500, 1_500, 3_500])
@@ -39,13 +39,13 @@ describe('an attempt to join after which nobody else is known', () => {
     expect(latest.tries).toEqual([1_499, 4_498])
   })
 
-  it('is never followed later than failed members and join addresses are looked at anyway', () => {
+  it('is retried at least once per reconnect interval', () => {
     const { world, tries } = joining({ settings: { reconnectIntervalMs: 2_000 } })
     world.run(9_000)
     expect(tries).toEqual([1_000, 3_000, 5_000, 7_000, 9_000])
   })
 
-  it('is followed by no other once somebody is known, nor when the member leaves', () => {
+  it('is not retried once another member is known, or once we are leaving', () => {
     const found = joining()
     found.world.run(1_500)
     found.me.hear([alive('a')])
@@ -57,7 +57,7 @@ describe('an attempt to join after which nobody else is known', () => {
     expect(leaving.tries).toEqual([])
   })
 
-  it('begins with short pauses again when the last of the others is gone', () => {
+  it('is retried with short pauses again after the last other member is gone', () => {
     const { world, me, tries } = joining()
     world.run(10_000)
     me.hear([alive('a')])
@@ -69,7 +69,7 @@ describe('an attempt to join after which nobody else is known', () => {
     expect(tries).toHaveLength(1)
   })
 
-  it('has one successor, however many attempts end', () => {
+  it('schedules only one retry, however many attempts end', () => {
     const { world, me, tries } = joining()
     me.engine.joinTried(world.now)
     me.engine.joinTried(world.now)
@@ -81,7 +81,7 @@ describe('an attempt to join after which nobody else is known', () => {
 it.each([
   ['has ended', false, 1],
   ['still waits for a slow seed', true, 0],
-])('a ping after a join that %s (stalled: %s) brings %i further joins', (_, isStalled, joins) => {
+])('a ping after a join that %s (stalled: %s) triggers %i further joins', (_, isStalled, joins) => {
   const { world, me } = solo({ settings: { reconnectIntervalMs: 30_000 } })
   const name = new Span()
   name.set(Buffer.from('other'), 0, 5)

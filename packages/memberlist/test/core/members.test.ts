@@ -56,7 +56,7 @@ const inOrder: Decisions = {
 }
 
 describe('the probe list', () => {
-  it('is gone through member by member, each once in a round', () => {
+  it('yields each member exactly once per round', () => {
     const table = new Table()
     const names = ['a', 'b', 'c', 'd', 'e']
     for (const name of names) table.add(name)
@@ -71,7 +71,7 @@ describe('the probe list', () => {
     expect(new Set(rounds).size).toBe(3)
   })
 
-  it('passes over ourselves, the dead and those that left', () => {
+  it('skips ourselves, dead members and members that left', () => {
     const table = new Table(inOrder)
     const [a, b, c] = ['a', 'b', 'c', 'd', 'e'].map((name) => table.add(name))
     table.members.setState(b, DEAD, 0)
@@ -80,13 +80,13 @@ describe('the probe list', () => {
     expect(table.probes(4, a)).toEqual(['d', 'e', 'd', 'e'])
   })
 
-  it('gives nobody when there is nobody but ourselves', () => {
+  it('yields no member if we are alone', () => {
     const table = new Table()
     expect(table.probes(2)).toEqual(['', ''])
     expect(table.probes(3, table.add('a'))).toEqual(['', '', ''])
   })
 
-  it('lets a wrap forget before the next round begins', () => {
+  it('lets members be forgotten at the end of a round, before the next one begins', () => {
     const table = new Table(inOrder)
     for (const name of ['a', 'b', 'c']) table.add(name)
     table.probes(3)
@@ -97,13 +97,13 @@ describe('the probe list', () => {
     expect(table.probes(2)).toEqual(['c', 'b'])
   })
 
-  it('takes a new member in at a random place, whose former holder goes to the end', () => {
+  it('inserts a new member at a random position, and moves the displaced member to the end', () => {
     const table = new Table({ ...inOrder, 'insert-position': () => 0 })
     for (const name of ['a', 'b', 'c']) table.add(name)
     expect(table.probes(3)).toEqual(['c', 'a', 'b'])
   })
 
-  it('takes a new member in at any place, so that its first probe is not always late', () => {
+  it('can insert a new member at any position, so its first probe is not always last', () => {
     const places = new Set<number>()
     for (let seed = 0; seed < 60; seed++) {
       const table = new Table({}, seed)
@@ -114,8 +114,8 @@ describe('the probe list', () => {
   })
 })
 
-describe('random picks', () => {
-  it('are different members for which it holds, and no more than asked for', () => {
+describe('random picks from the member table', () => {
+  it('are distinct members that pass the filter, and no more than requested', () => {
     const table = new Table()
     const slots = Array.from({ length: 10 }, (_, index) => table.add(`m${index}`))
     const picked: number[] = [99]
@@ -130,7 +130,7 @@ describe('random picks', () => {
     expect(picked).toEqual([])
   })
 
-  it('are even', () => {
+  it('are uniformly distributed', () => {
     const table = new Table()
     for (let index = 0; index < 10; index++) table.add(`m${index}`)
     const counts = new Array<number>(10).fill(0)
@@ -142,7 +142,7 @@ describe('random picks', () => {
     for (const count of counts) expect(Math.abs(count - 1_200)).toBeLessThan(150)
   })
 
-  it('do not touch the probe list', () => {
+  it('do not change the probe order', () => {
     const table = new Table(inOrder)
     for (const name of ['a', 'b', 'c', 'd']) table.add(name)
     table.probes(2)
@@ -151,8 +151,8 @@ describe('random picks', () => {
   })
 })
 
-describe('the members table', () => {
-  it('takes a member in as if it were dead, with incarnation 0', () => {
+describe('the member table', () => {
+  it('adds a member as dead with incarnation 0', () => {
     const table = new Table()
     const name = table.registry.intern(Buffer.from('a'), 0, 1)
     const record = NodeRecord.of(name, new Uint8Array(4), 1, undefined, new Uint8Array(6), '')
@@ -163,7 +163,7 @@ describe('the members table', () => {
     expect(table.members.count(DEAD)).toBe(1)
   })
 
-  it('counts members by state, the gone ones included in its size', () => {
+  it('counts members by state, and includes dead and departed ones in its size', () => {
     const table = new Table()
     const [a, b, c] = ['a', 'b', 'c', 'd'].map((name) => table.add(name))
     table.members.setState(a, SUSPECT, 1)
@@ -179,7 +179,7 @@ describe('the members table', () => {
     expect(table.members.size).toBe(2)
   })
 
-  it('gives a slot out again after its member was forgotten, with nothing left of it', () => {
+  it("reuses a forgotten member's slot, with all its values reset", () => {
     const table = new Table()
     const a = table.add('a')
     table.members.setIncarnation(a, 9)
@@ -195,7 +195,7 @@ describe('the members table', () => {
     expect(table.find('c')).toBe(c)
   })
 
-  it('does not find a member by the name of one that was forgotten, whose id it has now', () => {
+  it('does not confuse a forgotten name with the member that now has its id', () => {
     const table = new Table()
     const gone = table.members.record(table.add('a')).name
     const { id } = gone
@@ -206,12 +206,12 @@ describe('the members table', () => {
     expect(table.members.holds(slot, gone)).toBe(false)
   })
 
-  it('refuses to give the record of a slot that nobody has', () => {
+  it('throws if asked for the record of a free slot', () => {
     const table = new Table()
     expect(() => table.members.record(3)).toThrow('slot 3 is free')
   })
 
-  it('shares names with the other tables of the process, and lets go of its own only', () => {
+  it('shares names with other tables in the process, and releases only its own references', () => {
     const one = new Table()
     const other = new Members(one.registry, seededRandom(1))
     const record = one.members.record(one.add('a'))
@@ -225,7 +225,7 @@ describe('the members table', () => {
     expect(one.registry.size).toBe(0)
   })
 
-  it('changes its version with every change that a snapshot shows', () => {
+  it('changes its version whenever a member is added, changed or forgotten', () => {
     const table = new Table()
     const versions = new Set([table.members.version])
     const slot = table.add('a')
@@ -241,7 +241,7 @@ describe('the members table', () => {
     expect(versions.size).toBe(6)
   })
 
-  it('holds the same as a plain map after any adding and forgetting', () => {
+  it('agrees with a plain Map after any sequence of additions and removals', () => {
     const step = fc.record({ add: fc.boolean(), number: fc.integer({ min: 0, max: 60 }) })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 300 }), fc.integer(), (steps, seed) => {

@@ -35,8 +35,8 @@ function packetsAbout(count: number): Uint8Array[] {
   return packets
 }
 
-describe('a view', () => {
-  it('costs tens of bytes in columns for each entry, all of them counted', () => {
+describe('a member table', () => {
+  it('takes less than 64 bytes per member in its columns', () => {
     const registry = new Registry(1)
     const members = new Members(registry, seededRandom(1))
     const { me } = solo()
@@ -54,7 +54,7 @@ describe('a view', () => {
     expect(bytes / count + 8).toBeLessThan(64)
   })
 
-  it('costs tens of bytes of memory for each entry where members share a process', () => {
+  it('takes less than 100 bytes of memory per member if many tables share a process', () => {
     const members = 1_000
     const views = 60
     const packets = packetsAbout(members)
@@ -81,7 +81,7 @@ describe('a view', () => {
     expect(perEntry).toBeLessThan(100)
   })
 
-  it('shares records with the others of its process', () => {
+  it('shares its records with the other tables in the process', () => {
     const world = new World()
     const [one, other] = ['one', 'other'].map((name) => world.node(name, { trusting: true }))
     for (const node of [one, other]) node.hear([alive('a', { incarnation: 5, meta: 'm' })])
@@ -90,8 +90,8 @@ describe('a view', () => {
   })
 })
 
-describe('a repeated alive', () => {
-  it('makes no record, and no name', () => {
+describe('a repeated alive message', () => {
+  it('creates no new record or name', () => {
     const { me } = solo()
     const packets = packetsAbout(100)
     for (const packet of packets) me.hearPacket(packet)
@@ -110,7 +110,7 @@ describe('a repeated alive', () => {
     expect(me.core.counters.known).toBe(1_000)
   })
 
-  it('allocates next to nothing', () => {
+  it('allocates almost no memory', () => {
     const { me } = solo()
     const packets = packetsAbout(100)
     const rounds = 200

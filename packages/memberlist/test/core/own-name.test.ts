@@ -12,8 +12,8 @@ const nameNews = (node: WorldNode): string[] => [
 const hostsOf = (nodes: readonly WorldNode[], name: string): string[] =>
   nodes.map((node) => node.core.members.record(node.slot(name)).host)
 
-describe('a process that comes with a name that is taken', () => {
-  it('is told whose it is as soon as it has joined, and changes nothing for the others', () => {
+describe('a process that joins with a name that is already in use', () => {
+  it('learns who holds the name right after joining, and does not disturb the other members', () => {
     const world = new World(1)
     const nodes = world.cluster(names)
     for (const node of nodes) node.told()
@@ -30,7 +30,7 @@ describe('a process that comes with a name that is taken', () => {
     expect(disturbed).toEqual([])
   })
 
-  it('leaves without a word, since the others would take it for the one that they know', () => {
+  it("sends no leave message, which the other members would apply to the name's holder", () => {
     const world = new World(1)
     const nodes = world.cluster(names)
     const second = world.node('c')
@@ -47,7 +47,7 @@ describe('a process that comes with a name that is taken', () => {
     expect(news.filter((text) => /^(fail|leave|update|join)/.test(text))).toEqual([])
   })
 
-  it('gets the name when the other one is gone', () => {
+  it('takes over the name once its holder is gone', () => {
     const world = new World(2)
     const nodes = world.cluster(names)
     const second = world.node('c')
@@ -60,7 +60,7 @@ describe('a process that comes with a name that is taken', () => {
     expect(world.agrees()).toBe(true)
   })
 
-  it('is told also when the one that it joined does not know the name', () => {
+  it('learns of the conflict even if its seed does not know the name yet', () => {
     const world = new World(1)
     const nodes = world.cluster(names)
     const newcomer = world.node('new')
@@ -73,8 +73,8 @@ describe('a process that comes with a name that is taken', () => {
   })
 })
 
-describe('a member that stood still while another process took its name', () => {
-  it('is told when it wakes, and everybody stays with the new one', () => {
+describe('a member whose name was taken by another process while it was paused', () => {
+  it('learns of the conflict when it resumes, and the cluster keeps the new process', () => {
     const world = new World(4)
     const nodes = world.cluster(names)
     const [, , old] = nodes
@@ -94,8 +94,8 @@ describe('a member that stood still while another process took its name', () => 
   })
 })
 
-describe('two clusters that meet, each with a member of the same name', () => {
-  it('end with one of the two, and the other one is told', () => {
+describe('two merging clusters that each have a member with the same name', () => {
+  it('keep one of the two members, and the other one learns of the conflict', () => {
     const world = new World(5)
     const one = world.cluster(['a', 'b', 'x'])
     const other = world.cluster(['c', 'd', 'x'])

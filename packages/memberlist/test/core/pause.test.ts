@@ -24,8 +24,8 @@ function pausedAmongThree(noticed: boolean): { world: World; nodes: WorldNode[] 
   return { world, nodes }
 }
 
-describe('a member that stood still for 3 s', () => {
-  it('gives no verdict that its pause has made', () => {
+describe('a member that was paused for 3 s', () => {
+  it('declares no member dead because of its own pause', () => {
     const { world, nodes } = pausedAmongThree(true)
     const [a] = nodes
     expect(accusations(a)).toEqual(['suspect b by c'])
@@ -36,7 +36,7 @@ describe('a member that stood still for 3 s', () => {
     }
   })
 
-  it('gives a suspicion that waited in its socket the time that it has, not that of the pause too', () => {
+  it('does not add the pause to a suspicion that arrived during it', () => {
     const { world, me } = solo()
     me.hear([alive('a', { host: '10.0.0.11' })])
     me.pause(10 * LONGEST_MS)
@@ -49,12 +49,12 @@ describe('a member that stood still for 3 s', () => {
     expect(me.state('a')).toBe('dead')
   })
 
-  it('would give a false one if nobody noticed', () => {
+  it('would wrongly declare a member dead if the pause went undetected', () => {
     const { nodes } = pausedAmongThree(false)
     expect(accusations(nodes[0])).toContain('fail b by a')
   })
 
-  it('lowers its own health by the probes that it missed, and tells of the pause', () => {
+  it('worsens its health by the number of missed probes, and emits pause', () => {
     const { nodes } = pausedAmongThree(true)
     const [a] = nodes
     expect(a.told()).toContain('pause 3000')
@@ -62,7 +62,7 @@ describe('a member that stood still for 3 s', () => {
     expect(a.core.counters.pauses).toBe(1)
   })
 
-  it('is suspected meanwhile perhaps, but refutes on waking and stays a member of all', () => {
+  it('refutes any suspicion when it resumes, and is never declared dead', () => {
     const world = new World(2)
     const settings = { retransmitMultiplier: 8 }
     const nodes = world.cluster(['a', 'b', 'c', 'd', 'e'], { settings })
@@ -76,7 +76,7 @@ describe('a member that stood still for 3 s', () => {
     }
   })
 
-  it('blames nobody else, whatever it was doing when it stopped', () => {
+  it('suspects no other member, at whatever point the pause began', () => {
     for (let seed = 1; seed <= 15; seed++) {
       const world = new World(seed)
       const nodes = world.cluster(['a', 'b', 'c', 'd'])
@@ -88,8 +88,8 @@ describe('a member that stood still for 3 s', () => {
   })
 })
 
-describe('a pause of all at once, as when the machine was suspended', () => {
-  it('makes nobody suspect anybody', () => {
+describe('a simultaneous pause of all members, as on a suspended machine', () => {
+  it('causes no suspicions', () => {
     const world = new World(3)
     const nodes = world.cluster(['a', 'b', 'c', 'd'])
     for (const node of nodes) node.pause(600_000)
@@ -100,8 +100,8 @@ describe('a pause of all at once, as when the machine was suspended', () => {
   })
 })
 
-describe('a pause of ten seconds', () => {
-  it('ends with the member back in, whether others gave it up or not', () => {
+describe('a member that was paused for ten seconds', () => {
+  it('is listed as alive again afterwards, even if it was declared dead', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const world = new World(seed)
       const nodes = world.cluster(['a', 'b', 'c', 'd'])
@@ -114,7 +114,7 @@ describe('a pause of ten seconds', () => {
 })
 
 describe('Engine.stalled', () => {
-  it('takes the running probe back: it says nothing of its target', () => {
+  it('cancels the running probe without suspecting its target', () => {
     const { me, world, advance } = bench()
     advance(1_200)
     me.engine.stalled(world.now, 700)
@@ -125,7 +125,7 @@ describe('Engine.stalled', () => {
     expect(me.said().at(-1)).toMatchObject({ type: 'ping', node: 'b' })
   })
 
-  it('takes back the verdict of a probe that was at its end', () => {
+  it('cancels a probe that was just about to fail', () => {
     const { me, world, advance } = bench()
     advance(1_999)
     me.engine.stalled(world.now, 700)
@@ -133,7 +133,7 @@ describe('Engine.stalled', () => {
     expect(me.state('a')).toBe('alive')
   })
 
-  it('lets no remembered tick start a probe of its own', () => {
+  it('discards a pending tick, so that it starts no extra probe', () => {
     const { me, world, advance } = bench()
     me.core.changeHealth(7)
     advance(2_500)
@@ -143,7 +143,7 @@ describe('Engine.stalled', () => {
     expect(me.sent()).toEqual([])
   })
 
-  it('gives running suspicions the time back in which nobody could be heard', () => {
+  it('extends running suspicions by the length of the pause', () => {
     const { me, world } = solo()
     me.hear([alive('a', { incarnation: 5 }), suspect('a', 5, 'b')])
     world.run(1_000)
@@ -154,7 +154,7 @@ describe('Engine.stalled', () => {
     expect(me.state('a')).toBe('dead')
   })
 
-  it('does not bring back those that were found dead', () => {
+  it('does not revive members that were declared dead', () => {
     const { me, world } = solo()
     me.hear([alive('a', { incarnation: 5 }), dead('a', 5, 'b')])
     me.engine.stalled(world.now, LONGEST_MS)
@@ -166,13 +166,13 @@ describe('Engine.stalled', () => {
     [1_000, 1],
     [2_500, 3],
     [60_000, 7],
-  ])('of %d ms makes health worse by %d', (pausedMs, worse) => {
+  ])('with a pause of %d ms worsens the health score by %d', (pausedMs, worse) => {
     const { me, world } = bench()
     me.engine.stalled(world.now, pausedMs)
     expect(me.health).toBe(worse)
   })
 
-  it('makes the next probes wait longer, as health does', () => {
+  it("lengthens the next probe's timeout, through the health score", () => {
     const { me, world, advance } = bench()
     me.engine.stalled(world.now, 3_000)
     advance(1_000)

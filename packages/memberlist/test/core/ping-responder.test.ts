@@ -32,38 +32,38 @@ function answers(me: WorldNode): string[] {
 }
 
 describe('a ping', () => {
-  it('is answered with its number to where it came from, with gossip on top', () => {
+  it('is acked to its source address, with its sequence number and piggybacked gossip', () => {
     const { me } = knowing()
     me.hear([ping(7, 'me')], STRANGER, 1_234)
     expect(answers(me)).toEqual([`ack 7 to ${STRANGER}:1234 +`])
   })
 
-  it('without a name is for whoever gets it', () => {
+  it('without a target name is answered by any member', () => {
     const { me } = knowing()
     me.hear([ping(7, '')], STRANGER)
     expect(answers(me)).toHaveLength(1)
   })
 
-  it('for another name is not answered, and counted', () => {
+  it("for another member's name is counted and not answered", () => {
     const { me } = knowing()
     me.hear([ping(7, 'you')], STRANGER)
     expect(answers(me)).toEqual([])
     expect(me.rejectedFor('wrong-name')).toBe(1)
   })
 
-  it('is answered with the payload that the application gives', () => {
+  it("is answered with the application's ack payload", () => {
     const { me } = knowing({ hooks: { ackPayload: () => Buffer.from('here') } })
     me.hear([ping(7, 'me')], A)
     expect(me.said()[0]).toEqual({ type: 'ack', sequence: 7, payload: 'here' })
   })
 
-  it('is answered to the address that it names when a member is there by the name it gives', () => {
+  it("is answered at its stated reply address if that is its sender's known address", () => {
     const { me } = knowing()
     me.hear([ping(7, 'me', { sourceHost: A, sourcePort: 7_946, sourceNode: 'a' })], STRANGER, 55)
     expect(answers(me)).toEqual([`ack 7 to ${A}:7946 +`])
   })
 
-  it('is answered to the address that it names when it came from there', () => {
+  it('is answered at its stated reply address if it came from there', () => {
     const { me } = knowing()
     const source = { sourceHost: STRANGER, sourcePort: 7_946, sourceNode: 'new' }
     me.hear([ping(7, 'me', source)], STRANGER)
@@ -74,29 +74,29 @@ describe('a ping', () => {
     ['only the address', { sourceHost: A }],
     ['only the port', { sourcePort: 7_946 }],
     ['only the name', { sourceNode: 'a' }],
-  ])('that names %s is answered to where it came from', (_what, source) => {
+  ])('that states %s of its sender is answered at its source address', (_what, source) => {
     const { me } = knowing()
     me.hear([ping(7, 'me', source)], STRANGER, 55)
     expect(answers(me)).toEqual([`ack 7 to ${STRANGER}:55 +`])
   })
 })
 
-describe('a ping that names an address which is neither where it came from nor a member', () => {
+describe("a ping whose reply address is neither its source nor a known member's", () => {
   const forged = { sourceHost: '10.9.9.9', sourcePort: 53 }
 
   it.each([
-    ['nobody', { ...forged }],
-    ['a member that is elsewhere', { ...forged, sourceNode: 'a' }],
+    ['no member', { ...forged }],
+    ['a member at another host', { ...forged, sourceNode: 'a' }],
     ['a member at another port', { sourceHost: A, sourcePort: 53, sourceNode: 'a' }],
     ['a name that is not known', { ...forged, sourceNode: 'z' }],
-  ])('as %s gets no gossip', (_what, source) => {
+  ])('gets an ack without gossip if it names as its sender %s', (_what, source) => {
     const { me } = knowing()
     me.hear([ping(7, 'me', source)], STRANGER)
     const host = source.sourceHost
     expect(answers(me)).toEqual([`ack 7 to ${host}:53`])
   })
 
-  it('gets no answer that is bigger than the question', () => {
+  it('never gets a reply that is larger than the ping', () => {
     const { me } = knowing({ hooks: { ackPayload: () => new Uint8Array(300) } })
     const question = ping(7, 'me', forged)
     me.hear([question], STRANGER)
@@ -105,20 +105,20 @@ describe('a ping that names an address which is neither where it came from nor a
     expect(me.said()).toEqual([{ type: 'ack', sequence: 7, payload: '' }])
   })
 
-  it('gets the payload where the answer stays the smaller', () => {
+  it('gets the ack payload if the reply is still no larger than the ping', () => {
     const { me } = knowing({ hooks: { ackPayload: () => Buffer.from('p') } })
     me.hear([ping(7, 'me', forged)], STRANGER)
     expect(me.said()).toEqual([{ type: 'ack', sequence: 7, payload: 'p' }])
   })
 
-  it('gets all of it when it was encrypted with our key', () => {
+  it('gets a full reply with gossip if it was encrypted with our key', () => {
     const { me } = knowing({ security: { keyring: new Keyring([new Uint8Array(16)]) } })
     me.hear([ping(7, 'me', forged)], STRANGER)
     expect(answers(me)).toEqual(['ack 7 to 10.9.9.9:53 +'])
   })
 })
 
-describe('an indirect ping', () => {
+describe('an indirect ping request', () => {
   const source = { sourceHost: A, sourcePort: 7_946, sourceNode: 'a' }
   const ask = (fields = {}) => indirectPing(7, 'b', { host: B, ...source, ...fields })
 
@@ -132,7 +132,7 @@ describe('an indirect ping', () => {
     return message.sequence
   }
 
-  it('makes us ping the target, under our own number and in our own name', () => {
+  it('makes us ping the target with our own sequence number and name', () => {
     const { me } = knowing({ decisions: { sequence: () => 99 } }, { gossip: false })
     me.hear([ask()], A)
     expect(me.sent()).toEqual([
@@ -152,7 +152,7 @@ describe('an indirect ping', () => {
     ])
   })
 
-  it('is answered with the number that the asker knows when the ack comes, without its payload', () => {
+  it("is acked with the requester's sequence number, and without the target's payload", () => {
     const { me } = knowing({}, { gossip: false })
     me.hear([ask()], A)
     me.hear([ack(relayed(me), 'payload')], B)
@@ -161,7 +161,7 @@ describe('an indirect ping', () => {
     ])
   })
 
-  it('is answered with a nack, if that is wanted, when no ack came in 0.8 of the probe time-out', () => {
+  it('gets a nack, if it asked for one, after 80% of the probe timeout without an ack', () => {
     for (const wanted of [true, false]) {
       const { me, world } = knowing({}, { gossip: false })
       me.hear([ask({ nack: wanted })], A)
@@ -172,7 +172,7 @@ describe('an indirect ping', () => {
     }
   })
 
-  it('is answered with an ack that comes after the nack, too', () => {
+  it('still gets the ack if that arrives after the nack', () => {
     const { me, world } = knowing({}, { gossip: false })
     me.hear([ask()], A)
     const sequence = relayed(me)
@@ -182,7 +182,7 @@ describe('an indirect ping', () => {
     expect(answers(me)).toEqual([`ack 7 to ${A}:7946`])
   })
 
-  it('is answered with no nack once the ack was passed on', () => {
+  it('gets no nack once the ack was forwarded', () => {
     const { me, world } = knowing({}, { gossip: false })
     me.hear([ask()], A)
     me.hear([ack(relayed(me))], B)
@@ -191,7 +191,7 @@ describe('an indirect ping', () => {
     expect(me.sent()).toEqual([])
   })
 
-  it('does not believe an ack with another number, nor a nack', () => {
+  it('is not answered because of a nack, or an ack with the wrong sequence number', () => {
     const { me } = knowing({}, { gossip: false })
     me.hear([ask()], A)
     const sequence = relayed(me)
@@ -201,14 +201,14 @@ describe('an indirect ping', () => {
     expect(me.rejectedFor('unexpected-ack')).toBe(1)
   })
 
-  it('passes on an ack that came from another address of the target', () => {
+  it('gets an ack that came from another address of the target', () => {
     const { me } = knowing({}, { gossip: false })
     me.hear([ask()], A)
     me.hear([ack(relayed(me))], STRANGER)
     expect(answers(me)).toEqual([`ack 7 to ${A}:7946`])
   })
 
-  it('is over some time after the nack', () => {
+  it('expires one probe interval after the nack', () => {
     const { me, world } = knowing({ settings: { probeIntervalMs: 1_000 } }, { gossip: false })
     me.hear([ask({ host: STRANGER })], A)
     const sequence = relayed(me)
@@ -219,33 +219,33 @@ describe('an indirect ping', () => {
     expect(me.said().filter(({ type }) => type === 'ack')).toEqual([])
   })
 
-  it('is answered to where it came from when it names no address', () => {
+  it('is answered at its source address if it states no reply address', () => {
     const { me, world } = knowing({}, { gossip: false })
     me.hear([indirectPing(7, 'b', { host: B })], STRANGER, 55)
     world.run(500)
     expect(answers(me).at(-1)).toBe(`nack 7 to ${STRANGER}:55`)
   })
 
-  it('names our own port where it leaves the port of the target out', () => {
+  it("uses our own bind port if it omits the target's port", () => {
     const { me } = knowing({ port: 7_777 }, { gossip: false })
     me.hear([ask({ port: 0 })], A)
     expect(me.sent()[0].to).toBe(`${B}:7777`)
   })
 
-  it('names our own port in any case when we speak protocol 1', () => {
+  it('always uses our own bind port under protocol version 1', () => {
     const { me } = knowing({ port: 7_777, settings: { protocolVersion: 1 } }, { gossip: false })
     me.hear([ask({ port: 1_234 })], A)
     expect(me.sent()[0].to).toBe(`${B}:7777`)
   })
 
-  it('without a usable target is refused', () => {
+  it('is rejected if its target address is invalid', () => {
     const { me } = knowing()
     me.hear([ask({ host: '' })], A)
     expect(me.rejectedFor('bad-member')).toBe(1)
     expect(me.sent()).toEqual([])
   })
 
-  it('carries gossip to members, and to nobody else', () => {
+  it('causes gossip to be piggybacked only on packets to known members', () => {
     const { me, world } = knowing()
     me.hear([ask()], A)
     world.run(500)
@@ -255,7 +255,7 @@ describe('an indirect ping', () => {
     expect(answers(me).map((text) => text.endsWith('+'))).toEqual([false, false])
   })
 
-  it('is not made for more than the stated number at a time; later ones are made again', {
+  it('is rejected while the maximum number is pending, and accepted again later', {
     tags: 'slow',
   }, () => {
     const { me, world } = knowing({ settings: { probeIntervalMs: 1_000 } }, { gossip: false })
@@ -271,7 +271,7 @@ describe('an indirect ping', () => {
     expect(me.rejectedFor('overload')).toBe(5)
   })
 
-  it('gives its place back when it was answered', { tags: 'slow' }, () => {
+  it('stops counting against the limit once it is answered or has expired', { tags: 'slow' }, () => {
     const { me, world } = knowing({ settings: { probeIntervalMs: 1_000 } }, { gossip: false })
     for (let round = 0; round < 2; round++) {
       for (let index = 0; index < limits.relayedPings; index++) {
@@ -285,7 +285,7 @@ describe('an indirect ping', () => {
   })
 })
 
-describe('a ping by stream', () => {
+describe('a TCP ping', () => {
   const inStream = (bytes: Uint8Array) => ({ bytes, start: 1, end: bytes.length })
 
   it('is answered with an ack', () => {
@@ -294,7 +294,7 @@ describe('a ping by stream', () => {
     expect(answer).toEqual(ack(7))
   })
 
-  it('for another name gets no answer', () => {
+  it("for another member's name gets no reply", () => {
     const { me } = knowing()
     expect(
       me.engine.answerStreamPing(inStream(ping(7, 'you')), { host: A, port: 1 }),
@@ -302,7 +302,7 @@ describe('a ping by stream', () => {
     expect(me.rejectedFor('wrong-name')).toBe(1)
   })
 
-  it('that cannot be read gets no answer', () => {
+  it('that is malformed gets no reply', () => {
     const { me } = knowing()
     expect(
       me.engine.answerStreamPing(inStream(user('nonsense')), { host: A, port: 1 }),

@@ -10,8 +10,8 @@ function strangers(names: readonly string[]): { world: World; nodes: WorldNode[]
   return { world, nodes }
 }
 
-describe('members that are known from before', () => {
-  it('are alive as they were: nothing is told, nothing is announced', () => {
+describe('preloaded members', () => {
+  it('are added as alive without any events or gossip', () => {
     const { world, nodes } = strangers(['a', 'b', 'c'])
     const [a] = nodes
     const known = nodes.map(({ engine }) => engine.self)
@@ -22,7 +22,7 @@ describe('members that are known from before', () => {
     expect(a.queued()).toEqual([])
   })
 
-  it('can be taken over from another engine, with a probe list of our own', () => {
+  it('can be copied from another engine, and each copy gets its own probe order', () => {
     const names = Array.from({ length: 30 }, (_, index) => `m${index}`)
     const { world, nodes } = strangers(names)
     const known = nodes.map(({ engine }) => engine.self)

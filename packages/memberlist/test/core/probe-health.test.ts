@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { ack, alive, dead, nack } from './messages.ts'
 import { at, bench, pingOf, pingsIn } from './probe-bench.ts'
 
-describe('local health', () => {
+describe('the local health score', () => {
   /** Health after a failed probe of `a` in which so many nacks came. */
   function after(nacks: number, from = ['b', 'c', 'd']): number {
     const { me, advance } = bench()
@@ -20,21 +20,21 @@ describe('local health', () => {
     [1, 2],
     [2, 1],
     [3, 0],
-  ])('with %d of 3 nacks gets worse by %d', (nacks, worse) => {
+  ])('worsens after a failed probe with %d of 3 nacks by %d', (nacks, worse) => {
     expect(after(nacks)).toBe(worse)
   })
 
-  it('does not take more nacks than were asked for', () => {
+  it('counts no more nacks than were requested', () => {
     expect(after(5, ['b', 'b', 'c', 'd', 'd'])).toBe(0)
   })
 
-  it('gets worse by one where nobody could send a nack', () => {
+  it('worsens by one after a failed probe if no member could be asked for a nack', () => {
     const { me, advance } = bench({ names: ['a'] })
     advance(2_000)
     expect(me.health).toBe(1)
   })
 
-  it('gets better by one with each good probe', () => {
+  it('improves by one with each successful probe', () => {
     const { me, advance } = bench()
     me.core.changeHealth(2)
     advance(1_000)
@@ -49,7 +49,7 @@ describe('local health', () => {
     expect(Math.max(...me.events.map(({ event }) => ('score' in event ? event.score : 0)))).toBe(7)
   })
 
-  it('makes a probe last health + 1 intervals, but waits for the first ack no longer', () => {
+  it('stretches a probe to score + 1 intervals, but not the wait for the direct ack', () => {
     const { me, advance } = bench()
     me.core.changeHealth(2)
     advance(1_500)
@@ -62,8 +62,8 @@ describe('local health', () => {
   })
 })
 
-describe('a tick that comes while a probe lasts', () => {
-  it('is remembered, one of them: the next probe begins right after', () => {
+describe('a probe tick that comes while a probe is running', () => {
+  it('starts one more probe as soon as the running one ends, however many ticks were missed', () => {
     const { me, advance } = bench()
     me.core.changeHealth(2)
     advance(3_900)
@@ -89,11 +89,11 @@ describe('a tick that comes while a probe lasts', () => {
   })
 })
 
-describe('a member that is forgotten', () => {
+describe('forgetting a member', () => {
   const forgetful = (): ReturnType<typeof bench> =>
     bench({ names: ['a', 'b'], settings: { gossipToTheDeadMs: 3_000 } })
 
-  it('is dead or left for longer than gossip reaches it when the list wraps', () => {
+  it('happens at the end of a probe round, once it has been gone for gossipToTheDeadMs', () => {
     const { me, advance } = forgetful()
     me.hear([dead('a', 5, 'b')])
     advance(3_000)
@@ -104,7 +104,7 @@ describe('a member that is forgotten', () => {
     expect(me.core.registry.size).toBe(2)
   })
 
-  it('is not one that only just died', () => {
+  it('does not happen if the member has only just died', () => {
     const { me, advance } = forgetful()
     advance(2_500)
     me.hear([dead('a', 5, 'b')])
@@ -112,7 +112,7 @@ describe('a member that is forgotten', () => {
     expect(me.state('a')).toBe('dead')
   })
 
-  it('is never ourselves, also when we have left and go on', () => {
+  it('never removes our own entry, even after we have left', () => {
     const { me, world, advance } = forgetful()
     me.engine.leave(world.now, () => undefined)
     advance(60_000)
@@ -120,7 +120,7 @@ describe('a member that is forgotten', () => {
     expect(me.core.selfRecord.name.text).toBe('me')
   })
 
-  it('does not trouble its probe, nor the member that has its slot now', () => {
+  it('during its probe does not affect the member that reuses its slot', () => {
     const { me, world, advance } = forgetful()
     advance(1_000)
     expect(pingOf(me).node).toBe('a')

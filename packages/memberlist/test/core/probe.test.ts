@@ -9,7 +9,7 @@ import type { WorldNode } from './world-node.ts'
 const state = (me: WorldNode): string[] => ['a', 'b', 'c', 'd'].map((name) => me.state(name))
 
 describe('a probe', () => {
-  it('pings one member in each interval, by its name, with our address to answer to', () => {
+  it('pings one member per interval by name, with our address as the reply address', () => {
     const { me, advance } = bench()
     advance(1_000)
     const [{ to, messages }, ...more] = me.sent()
@@ -26,7 +26,7 @@ describe('a probe', () => {
     ])
   })
 
-  it('is round robin: every member once, and never ourselves', () => {
+  it('visits every member once per round, and never ourselves', () => {
     const { me, advance } = bench()
     const order: string[] = []
     for (let round = 1; round <= 8; round++) {
@@ -38,7 +38,7 @@ describe('a probe', () => {
     expect(order).toEqual(['a', 'b', 'c', 'd', 'a', 'b', 'c', 'd'])
   })
 
-  it('passes over the dead and those that left', () => {
+  it('skips dead members and members that left', () => {
     const { me, advance } = bench()
     me.hear([dead('a', 5, 'b'), dead('c', 5, 'c')])
     me.core.membership.clear()
@@ -49,7 +49,7 @@ describe('a probe', () => {
     expect([node, pingOf(me).node]).toEqual(['b', 'd'])
   })
 
-  it('is good when the ack comes in time: nobody else is asked', () => {
+  it('succeeds without indirect pings if the ack arrives in time', () => {
     const { me, advance } = bench()
     advance(1_000)
     const { sequence } = pingOf(me)
@@ -61,7 +61,7 @@ describe('a probe', () => {
     expect(state(me)).toEqual(['alive', 'alive', 'alive', 'alive'])
   })
 
-  it('has timers that are outdated once it is over, and not before', () => {
+  it('has timers that count as outdated only once the probe is over', () => {
     const { me, advance } = bench()
     const outdated = (): string[] =>
       [...me.timers.keys()].filter(isOutdated).map(({ kind }) => kind)
@@ -77,7 +77,7 @@ describe('a probe', () => {
     expect(outdated()).toEqual(['probe-end'])
   })
 
-  it('tells the round trip and the payload of the ack', () => {
+  it("reports the round-trip time and the ack's payload", () => {
     const { me, advance } = bench()
     advance(1_000)
     const { sequence } = pingOf(me)
@@ -87,7 +87,7 @@ describe('a probe', () => {
     expect(me.core.members.roundTripMs(me.slot('a'))).toBe(40)
   })
 
-  it('carries gossip on its ping, but not when it accuses', () => {
+  it('piggybacks gossip on its ping, except when it carries a suspect message', () => {
     const { me, advance } = bench({ names: ['a'] })
     me.hear([alive('z', { incarnation: 1, host: '10.0.0.99' }), dead('z', 1, 'b')])
     advance(1_000)
@@ -104,7 +104,7 @@ describe('a probe', () => {
     }
   })
 
-  it('accuses a suspect to its face, with a checksum for those that read one', () => {
+  it('of a suspected member includes the suspect message, with a checksum if supported', () => {
     for (const [versions, first] of [
       [[1, 5, 2, 0, 0, 0], HAS_CRC],
       [[1, 4, 2, 0, 0, 0], 7],
@@ -120,7 +120,7 @@ describe('a probe', () => {
     }
   })
 
-  it('draws its sequence numbers, so that nobody can guess them', () => {
+  it('uses random sequence numbers, so that they cannot be guessed', () => {
     const { me, advance } = bench()
     const sequences: number[] = []
     for (let round = 1; round <= 4; round++) {
@@ -134,8 +134,8 @@ describe('a probe', () => {
   })
 })
 
-describe('a probe without an ack in time', () => {
-  it('asks others that are alive, neither us nor the target, for an indirect ping', () => {
+describe('a probe whose ack does not arrive in time', () => {
+  it('requests indirect pings from live members other than ourselves and the target', () => {
     const { me, advance } = bench({ settings: { indirectChecks: 3 } })
     me.hear([suspect('d', 5, 'b')])
     me.core.membership.clear()
@@ -162,7 +162,7 @@ describe('a probe without an ack in time', () => {
     expect(me.core.counters.indirectProbes).toBe(2)
   })
 
-  it('asks as many as are to be asked', () => {
+  it('requests indirectChecks indirect pings', () => {
     const { me, advance } = bench({ settings: { indirectChecks: 1 } })
     advance(1_000)
     me.sent()
@@ -170,7 +170,7 @@ describe('a probe without an ack in time', () => {
     expect(me.sent()).toHaveLength(1)
   })
 
-  it('wants nacks of those that know protocol 4, and counts on no others', () => {
+  it('neither requests nor expects nacks from members below protocol version 4', () => {
     const { me, advance } = bench({ versions: [1, 3, 2, 0, 0, 0] })
     advance(1_000)
     me.sent()
@@ -184,7 +184,7 @@ describe('a probe without an ack in time', () => {
     expect(me.health).toBe(1)
   })
 
-  it('pings by stream at once, for as long as the probe lasts', () => {
+  it("pings over TCP at once, with the rest of the probe's time as the timeout", () => {
     const { me, advance } = bench()
     advance(1_500)
     expect(me.streams.map(({ at, request }) => [at, request.kind])).toEqual([[1_500, 'ping']])
@@ -193,17 +193,17 @@ describe('a probe without an ack in time', () => {
   })
 
   it.each<[string, BenchOptions]>([
-    ['to a member that knows protocol 2 only', { versions: [1, 2, 2, 0, 0, 0] }],
-    ['when that is turned off', { settings: { disableTcpPings: true } }],
-    ['when that is turned off for it', { hooks: { disableTcpPingsFor: (name) => name === 'a' } }],
-  ])('does not ping by stream %s', (_what, options) => {
+    ['to a member that supports only protocol 2', { versions: [1, 2, 2, 0, 0, 0] }],
+    ['if TCP pings are off', { settings: { disableTcpPings: true } }],
+    ['if TCP pings are off for the target', { hooks: { disableTcpPingsFor: (name) => name === 'a' } }],
+  ])('does not ping over TCP %s', (_what, options) => {
     const { me, advance } = bench(options)
     advance(2_000)
     expect(me.streams).toEqual([])
     expect(me.state('a')).toBe('suspect')
   })
 
-  it('is good when the ack comes before the end, from the target or from who was asked', () => {
+  it('succeeds if a direct or indirect ack arrives before the interval ends', () => {
     for (const host of [at('a'), at('c')]) {
       const { me, advance } = bench()
       advance(1_000)
@@ -216,7 +216,7 @@ describe('a probe without an ack in time', () => {
     }
   })
 
-  it('is good when the stream was answered; twice in a row, UDP does not work', () => {
+  it('succeeds if the TCP ping is answered, and reports udp-blocked the second time in a row', () => {
     const { me, world, advance } = bench({ names: ['a'] })
     const answerByStream = (at: number): string[] => {
       advance(at + 500)
@@ -235,7 +235,7 @@ describe('a probe without an ack in time', () => {
     expect(me.state('a')).toBe('alive')
   })
 
-  it('does not believe a stream that failed, or that was answered too late', () => {
+  it('fails if the TCP ping fails or is answered too late', () => {
     const { me, world, advance } = bench()
     advance(1_500)
     const { request } = me.streams[0]
@@ -257,7 +257,7 @@ describe('a probe without an ack in time', () => {
     expect(me.core.counters.probesFailed).toBe(1)
   })
 
-  it('accuses the life that it probed: a newer one that came meanwhile is not meant', () => {
+  it('does not suspect a newer incarnation that appeared during the probe', () => {
     const { me, advance } = bench()
     advance(1_700)
     me.hear([alive('a', { host: at('a'), incarnation: 6 })])
@@ -265,7 +265,7 @@ describe('a probe without an ack in time', () => {
     expect(me.state('a')).toBe('alive')
   })
 
-  it('confirms a suspicion that others have started', () => {
+  it('confirms a suspicion that another member started', () => {
     const { me, advance } = bench()
     advance(1_000)
     me.hear([suspect('a', 5, 'b')])
@@ -275,8 +275,8 @@ describe('a probe without an ack in time', () => {
   })
 })
 
-describe('a probe that could not be sent', () => {
-  it('asks others and the stream at once', () => {
+describe('a probe whose ping could not be sent', () => {
+  it('sends the indirect pings and the TCP ping at once', () => {
     const { me, advance } = bench()
     me.unreachable.add('10.0.0.11')
     advance(1_000)
@@ -298,7 +298,7 @@ describe('a probe that could not be sent', () => {
     expect(me.state('a')).toBe('suspect')
   })
 
-  it('does not make our health better when others reach the target', () => {
+  it('does not improve our health if other members reach the target', () => {
     const { me, advance } = bench()
     me.core.changeHealth(3)
     me.unreachable.add('10.0.0.11')

@@ -67,14 +67,14 @@ function hear(nodes: readonly WorldNode[], ...messages: readonly Uint8Array[]): 
 
 const many = Array.from({ length: 300 }, (_, index) => alive(`node-${index}`))
 
-describe('a push/pull that is not part of a join', () => {
-  it('tells nobody of anybody where both know the same', () => {
+describe('a periodic push/pull', () => {
+  it('sends no members in either direction if both tables are equal', () => {
     const { me, peer } = pair()
     hear([me, peer], ...many, suspect('node-3', 1, 'x'))
     expect(exchange(me, peer)).toEqual([[], []])
   })
 
-  it('is done with the answer where the peer alone knows more', () => {
+  it('needs no follow-up if only the peer has newer entries', () => {
     const { me, peer } = pair()
     hear([me, peer], ...many)
     hear([peer], alive('new'), alive('node-7', { incarnation: 2 }))
@@ -86,7 +86,7 @@ describe('a push/pull that is not part of a join', () => {
     expect([me.state('new'), me.incarnation('node-7')]).toEqual(['alive', 2])
   })
 
-  it('tells the peer just what it lacks, and is not told of it again', () => {
+  it('follows up with just the entries that the peer lacks, and gets no members back', () => {
     const { me, peer } = pair()
     hear([me, peer], ...many)
     hear([me], alive('new'), alive('node-7', { incarnation: 2 }), suspect('node-8', 1, 'x'))
@@ -98,7 +98,7 @@ describe('a push/pull that is not part of a join', () => {
     expect(peer.state('node-8')).toBe('suspect')
   })
 
-  it('tells who died to a peer that holds them for alive', () => {
+  it('sends dead and departed members to a peer that still lists them as alive', () => {
     const { me, peer } = pair()
     hear([me, peer], ...many)
     hear([me], dead('node-1', 1, 'x'), dead('node-2', 1, 'node-2'))
@@ -106,14 +106,14 @@ describe('a push/pull that is not part of a join', () => {
     expect([peer.state('node-1'), peer.state('node-2')]).toEqual(['suspect', 'left'])
   })
 
-  it('says nothing of the dead to a peer that does not know them', () => {
+  it('does not send a dead member to a peer that does not know it', () => {
     const { me, peer } = pair()
     hear([me, peer], ...many)
     hear([me], alive('gone'), dead('gone', 1, 'x'))
     expect(exchange(me, peer)).toEqual([[], []])
   })
 
-  it('says nothing of the dead to a peer that holds them for dead as well', () => {
+  it('does not send a dead member to a peer that also lists it as dead', () => {
     const { me, peer } = pair()
     hear([me, peer], alive('gone'))
     hear([me], alive('gone', { incarnation: 2 }), dead('gone', 2, 'x'), alive('new'))
@@ -121,14 +121,14 @@ describe('a push/pull that is not part of a join', () => {
     expect(exchange(me, peer)).toEqual([[], ['gone', 'me', 'peer'], ['new'], []])
   })
 
-  it('tells a peer what others say of it, and takes what it says to that', () => {
+  it('informs a peer that we list it as dead, which makes the peer refute', () => {
     const { me, peer } = pair()
     hear([me], dead('peer', 100, 'x'))
     expect(exchange(me, peer)).toEqual([[], ['me', 'peer'], ['peer'], []])
     expect(peer.incarnation()).toBe(101)
   })
 
-  it('ends after two questions, whatever the peer answers', () => {
+  it('ends after two requests, whatever the peer replies', () => {
     const { me, peer } = pair()
     hear([me], ...many)
     const asked = me.engine.beginPushPull(false, EMPTY)
@@ -138,7 +138,7 @@ describe('a push/pull that is not part of a join', () => {
     expect(asked.followUp(second)).toBeUndefined()
   })
 
-  it("carries the user state once, with the question, and asks for the peer's once", () => {
+  it('exchanges the user state only in the first request and its reply', () => {
     const { me, peer } = pair()
     hear([me], alive('new'))
     const asked = me.engine.beginPushPull(false, Buffer.from('state'))
@@ -155,8 +155,8 @@ describe('a push/pull that is not part of a join', () => {
   })
 })
 
-describe('a push/pull that is part of a join', () => {
-  it('tells all that both know, as in Go: who joins knows nobody', () => {
+describe('the push/pull of a join', () => {
+  it('sends the whole table in both directions, as in Go', () => {
     const { me, peer } = pair()
     hear([me, peer], alive('a'))
     const all = ['a', 'me', 'peer']
@@ -164,10 +164,10 @@ describe('a push/pull that is part of a join', () => {
   })
 })
 
-describe('a peer that knows nothing of digests', () => {
+describe('a peer that does not support digests', () => {
   const peer = { rules: goRules }
 
-  it('answers with all that it knows, and is told only what it lacks', () => {
+  it('replies with its whole table, and gets only the entries that it lacks', () => {
     const { me, peer: go } = pair({ peer })
     hear([me, go], alive('a'), alive('b'))
     const all = ['a', 'b', 'me', 'peer']
@@ -176,7 +176,7 @@ describe('a peer that knows nothing of digests', () => {
     expect(exchange(me, go)).toEqual([[], all, ['new'], all])
   })
 
-  it('is answered with all that we know', () => {
+  it('gets our whole table in reply to its push/pull', () => {
     const { me, peer: go } = pair({ peer })
     hear([me, go], alive('a'))
     const all = ['a', 'me', 'peer']
@@ -184,7 +184,7 @@ describe('a peer that knows nothing of digests', () => {
   })
 })
 
-describe('the outcome for what either knew of others', () => {
+describe('a push/pull with digests, for any two tables', () => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   const view = fc.record({
     incarnation: fc.integer({ min: 1, max: 3 }),
@@ -217,7 +217,7 @@ describe('the outcome for what either knew of others', () => {
       }),
     )
 
-  it('is that of telling all', { tags: 'slow' }, () => {
+  it('has the same result as exchanging the whole tables', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(views, views, (mine, theirs) => {
         const compared = pair()

@@ -22,8 +22,8 @@ function knowing(): ReturnType<typeof solo> {
 
 const entry = (name: string, state: number, incarnation = 5) => ({ name, state, incarnation })
 
-describe('a state that a peer sends', () => {
-  it('takes alive entries as gossip has them', () => {
+describe("merging a peer's push/pull", () => {
+  it('handles alive entries like gossiped alive messages', () => {
     const { me } = knowing()
     me.merge([entry('a', ALIVE, 6), entry('b', ALIVE, 4), entry('new', ALIVE, 3)])
     expect(me.incarnation('a')).toBe(6)
@@ -35,7 +35,7 @@ describe('a state that a peer sends', () => {
     ])
   })
 
-  it('takes an entry that left as its own word', () => {
+  it("handles a left entry like the member's own leave message", () => {
     const { me } = knowing()
     me.merge([entry('a', LEFT)])
     expect(me.state('a')).toBe('left')
@@ -46,7 +46,7 @@ describe('a state that a peer sends', () => {
   it.each([
     ['dead', DEAD],
     ['suspect', SUSPECT],
-  ])('takes a %s entry as a suspicion of our own, never straight as dead', (_what, state) => {
+  ])('turns a %s entry into a suspicion of our own, never directly into a death', (_what, state) => {
     const { me } = knowing()
     me.merge([entry('a', state)])
     expect(me.state('a')).toBe('suspect')
@@ -54,13 +54,13 @@ describe('a state that a peer sends', () => {
     expect(me.queued()).toEqual([{ type: 'suspect', node: 'a', incarnation: 5, from: 'me' }])
   })
 
-  it('gives a suspicion that nobody else shares its whole time here', () => {
+  it('gives such a suspicion the maximum timeout if no member confirms it', () => {
     const { me, world } = knowing()
     me.merge([entry('a', DEAD)])
     expect(world.runUntil(() => me.state('a') === 'dead', 2 * LONGEST_MS, 1_000)).toBe(LONGEST_MS)
   })
 
-  it('makes us refute what it says of ourselves', () => {
+  it('refutes an entry that lists us as dead or left', () => {
     const { me } = knowing()
     me.merge([{ name: 'me', host: '10.0.0.1', state: DEAD, incarnation: 100 }])
     expect(me.incarnation()).toBe(101)
@@ -69,7 +69,7 @@ describe('a state that a peer sends', () => {
     expect(me.state('me')).toBe('alive')
   })
 
-  it.each([4, 5, 255, 70_000])('does nothing with an entry of state %d', (state) => {
+  it.each([4, 5, 255, 70_000])('ignores an entry with the unknown state %d', (state) => {
     const { me } = knowing()
     const merge = me.merge([entry('a', state, 9), entry('z', state, 9), entry('new', ALIVE)])
     expect(merge.failure).toBeUndefined()
@@ -82,21 +82,21 @@ describe('a state that a peer sends', () => {
     ['suspect', SUSPECT],
     ['dead', DEAD],
     ['left', LEFT],
-  ])('does not make a member known that is %s', (_what, state) => {
+  ])('does not add an unknown member whose state is %s', (_what, state) => {
     const { me } = knowing()
     me.merge([entry('z', state)])
     expect(me.state('z')).toBe('unknown')
     expect(me.core.registry.size).toBe(4)
   })
 
-  it('is not confirmed by itself: a second state with the same suspicion changes nothing', () => {
+  it("does not count a second peer's entry as a confirmation of the suspicion", () => {
     const { me } = knowing()
     me.merge([entry('a', SUSPECT)])
     me.merge([entry('a', DEAD)], { host: '10.0.0.8' })
     expect(me.core.suspicions.get(me.slot('a'))?.confirmations).toBe(0)
   })
 
-  it('with no entries, but with a user state, is one', () => {
+  it('accepts a message that has a user state but no entries', () => {
     const { me } = knowing()
     const merge = me.merge([], { userState: 'state', join: true })
     expect(merge.failure).toBeUndefined()
@@ -105,10 +105,10 @@ describe('a state that a peer sends', () => {
   })
 })
 
-describe('a state whose versions do not overlap with ours', () => {
+describe('a push/pull with incompatible protocol versions', () => {
   const newer = { name: 'z', versions: [3, 9, 7, 0, 0, 0] }
 
-  it('is refused as a whole: nothing of it is taken', () => {
+  it('is rejected as a whole, so that no entry is applied', () => {
     const { me } = knowing()
     const merge = me.merge([entry('a', ALIVE, 6), entry('b', LEFT), newer])
     expect(merge.failure).toBe('version')
@@ -117,12 +117,12 @@ describe('a state whose versions do not overlap with ours', () => {
     expect(me.incarnation('a')).toBe(5)
   })
 
-  it('is refused for one entry without version information', () => {
+  it('is rejected if a single entry has no versions', () => {
     const { me } = knowing()
     expect(me.merge([{ name: 'z', versions: [] }]).failure).toBe('version')
   })
 
-  it('is refused for a member that only we know', () => {
+  it('is rejected if it is incompatible with a member that only we know', () => {
     const { me } = knowing()
     me.hear([alive('z', { versions: [2, 2, 2, 0, 0, 0] })])
     expect(me.state('z')).toBe('alive')
@@ -130,7 +130,7 @@ describe('a state whose versions do not overlap with ours', () => {
     expect(merge.failure).toBe('version')
   })
 
-  it('is never refused because of what somebody gossiped: a member that is not for us is no member', () => {
+  it('cannot be caused by gossip, because incompatible alive messages are rejected', () => {
     const { me } = knowing()
     for (const versions of [
       [3, 5, 3, 0, 0, 0],
@@ -146,7 +146,7 @@ describe('a state whose versions do not overlap with ours', () => {
     expect(me.merge([entry('new', ALIVE)]).failure).toBeUndefined()
   })
 
-  it('is never refused because of a member of whom somebody gossiped no versions; we do not tell of it', () => {
+  it('cannot be caused by a gossiped member without versions, which we omit', () => {
     const { me } = knowing()
     me.hear([alive('z', { versions: undefined })])
     expect(me.state('z')).toBe('alive')
@@ -159,7 +159,7 @@ describe('a state whose versions do not overlap with ours', () => {
     expect(other.state('z')).toBe('unknown')
   })
 
-  it('is refuted where it is said of ourselves, so that nobody believes it for long', () => {
+  it('cannot be caused by a forged alive message about us, which we refute', () => {
     const { me } = knowing()
     const before = me.incarnation()
     me.hear([alive('me', { incarnation: before + 5, versions: [3, 5, 3, 0, 0, 0], host: me.host })])
@@ -167,10 +167,10 @@ describe('a state whose versions do not overlap with ours', () => {
   })
 })
 
-describe('a state that cannot be read', () => {
+describe('a malformed push/pull', () => {
   const good = pushPull([entry('a', ALIVE, 6), entry('new', ALIVE)], { userState: 'user' })
 
-  it('is refused wherever it is cut, before anything is taken', () => {
+  it('is rejected before any entry is applied, wherever it is truncated', () => {
     for (let length = 2; length < good.length; length++) {
       const { me } = knowing()
       const merge = me.mergeBytes(good.slice(0, length), '10.0.0.9')
@@ -179,7 +179,7 @@ describe('a state that cannot be read', () => {
     }
   })
 
-  it('is refused when it announces more than there may be', () => {
+  it('is rejected if its header announces too many entries or too much user state', () => {
     for (const [nodes, userState, reason] of [
       [limits.pushPullNodes + 1, 0, 'too-large'],
       [0, limits.userStateBytes + 1, 'too-large'],
@@ -197,7 +197,7 @@ describe('a state that cannot be read', () => {
     }
   })
 
-  it('is refused when its entries reach into the user state', () => {
+  it('is rejected if its entries overlap the user state', () => {
     const { me } = knowing()
     const bytes = pushPull([entry('a', ALIVE, 6), entry('b', ALIVE, 6)])
     const header = Buffer.from(bytes).indexOf('UserStateLen') + 'UserStateLen'.length
@@ -208,8 +208,8 @@ describe('a state that cannot be read', () => {
   })
 })
 
-describe('the merge veto', () => {
-  it('sees what the peer would make us know, before anything is taken', () => {
+describe('listing a push/pull for the merge hook', () => {
+  it("shows the peer's entries before any of them is applied", () => {
     const { me } = knowing()
     const bytes = pushPull([
       { name: 'a', host: '10.0.0.2', port: 1, meta: 'blue', incarnation: 6, state: SUSPECT },
@@ -234,7 +234,7 @@ describe('the merge veto', () => {
     expect(me.told()).toEqual([])
   })
 
-  it('does not disturb what is taken after it', () => {
+  it('does not affect which entries are applied afterwards', () => {
     const { me } = knowing()
     const bytes = pushPull([entry('x', ALIVE), entry('y', ALIVE), entry('z', ALIVE)])
     const merge = me.engine.beginMerge(bytes, 1, bytes.length, '10.0.0.9')
@@ -245,8 +245,8 @@ describe('the merge veto', () => {
   })
 })
 
-describe('what arrives between two steps of a merge', () => {
-  it('is weighed against: each entry is taken by the table as it is then', () => {
+describe('a message that arrives between two steps of a merge', () => {
+  it('is respected, since each entry is compared with the current table', () => {
     const { me } = knowing()
     const bytes = pushPull([entry('a', ALIVE, 6), entry('b', ALIVE, 6), entry('c', DEAD, 5)])
     const merge = me.engine.beginMerge(bytes, 1, bytes.length, '10.0.0.9')
@@ -259,7 +259,7 @@ describe('what arrives between two steps of a merge', () => {
   })
 })
 
-describe('the state that we send', () => {
+describe('the push/pull that we send', () => {
   function peerOf(me: WorldNode, join = false, userState = '') {
     return readBy(me.engine.beginState(join, Buffer.from(userState)).whole())
   }
@@ -272,7 +272,7 @@ describe('the state that we send', () => {
     return { merge, entries: merge.peers() }
   }
 
-  it('is all that we know, ourselves, the dead and those that left included', () => {
+  it('lists all members, including ourselves and those that are dead or have left', () => {
     const { me } = knowing()
     me.hear([suspect('a', 5, 'x'), dead('b', 5, 'x'), dead('c', 5, 'c')])
     const { entries } = peerOf(me)
@@ -292,8 +292,8 @@ describe('the state that we send', () => {
   })
 })
 
-describe('the push/pull task', () => {
-  it('syncs with one random alive member in each interval', () => {
+describe('the periodic push/pull', () => {
+  it('syncs with one random live member per interval', () => {
     const { me, world } = solo({ settings: { pushPullIntervalMs: 30_000 } })
     for (const name of ['a', 'b', 'c', 'd']) me.hear([alive(name)])
     me.hear([suspect('b', 1, 'x'), dead('c', 1, 'x'), dead('d', 1, 'd')])
@@ -308,14 +308,14 @@ describe('the push/pull task', () => {
     }
   })
 
-  it('gets rarer in a large cluster', () => {
+  it('runs less often in a large cluster', () => {
     const { me, world } = solo({ settings: { pushPullIntervalMs: 30_000 } })
     for (let index = 0; index < 40; index++) me.hear([alive(`m${index}`)])
     world.run(150_000)
     expect(me.streams.map(({ at }) => at)).toEqual([999, 29_999, 89_999, 149_999])
   })
 
-  it('does nothing when there is nobody, and goes on', () => {
+  it('does nothing while we are alone, and resumes once a member is known', () => {
     const { me, world } = solo({ settings: { pushPullIntervalMs: 30_000 } })
     world.run(40_000)
     me.hear([alive('a')])
@@ -324,8 +324,8 @@ describe('the push/pull task', () => {
   })
 })
 
-describe('members that join at once', () => {
-  it('learn of each other within seconds, since each passes on what is news to it', {
+describe('members that join at the same time', () => {
+  it('learn of each other within seconds, since each gossips the entries that are new to it', {
     tags: 'slow',
   }, () => {
     for (const seed of [1, 3, 4]) {

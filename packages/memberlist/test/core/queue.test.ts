@@ -54,7 +54,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet()).toEqual(['c', 'b', 'a'])
   })
 
-  it('sends the longest that still fits first', () => {
+  it('sends the longest message that still fits first', () => {
     const bench = new Bench()
     bench.add('short', 10)
     bench.add('long', 60)
@@ -62,7 +62,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet()).toEqual(['long', 'middle', 'short'])
   })
 
-  it('passes over what does not fit any more for what does', () => {
+  it('skips a message that no longer fits in favour of a shorter one', () => {
     const bench = new Bench()
     bench.add('short', 10)
     bench.add('long', 60)
@@ -71,7 +71,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet({ bytes: 80 })).toEqual(['middle', 'short'])
   })
 
-  it('sends what was sent least before all else, whatever the lengths', () => {
+  it('sends the least transmitted messages first, whatever their lengths', () => {
     const bench = new Bench()
     bench.add('long', 60)
     bench.packet()
@@ -81,7 +81,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet({ bytes: 60 })).toEqual(['long'])
   })
 
-  it('counts each sending, and lets go of a message that was sent to the limit', () => {
+  it('counts each transmission, and removes a message at the limit', () => {
     const bench = new Bench()
     bench.add('a')
     for (let time = 0; time < 3; time++) expect(bench.packet({ limit: 3 })).toEqual(['a'])
@@ -91,7 +91,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet({ limit: 3 })).toEqual([])
   })
 
-  it('counts what others told for sent, when it is asked to', () => {
+  it("counts other members' transmissions as its own, if asked to", () => {
     const bench = new Bench()
     bench.add('a', 1, 'one')
     bench.add('b', 1, 'two')
@@ -103,7 +103,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.length).toBe(0)
   })
 
-  it('sends what others told after what nobody has, when it is asked to', () => {
+  it('sends a message that other members also gossip after the rest, if asked to', () => {
     const bench = new Bench()
     bench.add('a', 1, 'one')
     bench.add('b', 1, 'two')
@@ -111,7 +111,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet({ limit: 9, countHeard: true })).toEqual(['a', 'b'])
   })
 
-  it('sheds the oldest, however many there are and were', () => {
+  it('drops the oldest messages first, even after thousands of additions', () => {
     const bench = new Bench(2_000)
     for (let index = 0; index < 6_000; index++) bench.add(`${index}`)
     expect(bench.queue.length).toBe(2_000)
@@ -122,13 +122,13 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet()).toEqual([])
   })
 
-  it('puts a message into a packet once', () => {
+  it('puts a message into a packet only once', () => {
     const bench = new Bench()
     bench.add('a')
     expect(bench.packet({ bytes: 1_000 })).toEqual(['a'])
   })
 
-  it('lets a newer message of the same subject replace the older, which starts anew', () => {
+  it('replaces a message with a newer one on the same subject, whose count starts at zero', () => {
     const bench = new Bench()
     bench.add('old', 5, 'config')
     bench.add('other', 5, 'else')
@@ -140,7 +140,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.length).toBe(2)
   })
 
-  it('replaces by the identity of a name, and never a message without a subject', () => {
+  it('compares name subjects by identity, and never replaces a message without a subject', () => {
     const registry = new Registry(1)
     const name = registry.intern(Buffer.from('a'), 0, 1)
     const queue = new TransmitLimitedQueue(MANY, MANY)
@@ -153,7 +153,7 @@ describe('TransmitLimitedQueue', () => {
     expect(queue.length).toBe(4)
   })
 
-  it('forgets a subject when its message is sent, so that the next is no replacement', () => {
+  it('forgets a subject once its message is sent, so the next one replaces nothing', () => {
     const bench = new Bench()
     bench.add('a', 1, 'subject')
     bench.packet({ limit: 1 })
@@ -162,7 +162,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet({ limit: 1 })).toEqual(['b'])
   })
 
-  it('leaves the room that is kept for others', () => {
+  it('leaves the reserved bytes of a packet free', () => {
     const bench = new Bench()
     bench.add('a', 40)
     bench.add('b', 40)
@@ -170,7 +170,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet({ bytes: 100, keep: 70 })).toEqual([])
   })
 
-  it('when there are too many lets go of the oldest, and keeps the newest', () => {
+  it('drops the oldest messages when it exceeds its maximum count', () => {
     const bench = new Bench(2)
     for (const tag of ['a', 'b', 'c', 'd']) bench.add(tag)
     expect(bench.outcomes).toEqual(['a shed', 'b shed'])
@@ -178,7 +178,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet()).toEqual(['d', 'c'])
   })
 
-  it('when the bytes are too many lets go of the oldest, how often it was sent or not', () => {
+  it('drops the oldest message when it exceeds its maximum size, whether it was sent or not', () => {
     const bench = new Bench(MANY, 100)
     bench.add('a', 40)
     bench.packet()
@@ -188,14 +188,14 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.bytes).toBe(80)
   })
 
-  it('does not keep a message that is larger than all that may wait', () => {
+  it('drops a message that alone exceeds its maximum size', () => {
     const bench = new Bench(MANY, 100)
     bench.add('a', 101)
     expect(bench.outcomes).toEqual(['a shed'])
     expect(bench.queue.length).toBe(0)
   })
 
-  it('lets go of what is longer than any packet, and of nothing else', () => {
+  it('drops only the messages above a given length with shedLongerThan', () => {
     const bench = new Bench()
     bench.add('a', 50)
     bench.add('b', 51)
@@ -205,7 +205,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.bytes).toBe(50)
   })
 
-  it('tells all that wait when it is emptied', () => {
+  it('reports all queued messages as shed when it is cleared', () => {
     const bench = new Bench()
     bench.add('a')
     bench.add('b')
@@ -252,8 +252,8 @@ class Model {
   }
 }
 
-describe('TransmitLimitedQueue against a plain model', () => {
-  it('gives the same packets for any adding and sending', () => {
+describe('TransmitLimitedQueue compared with a simple model', () => {
+  it('builds the same packets for any sequence of additions and sends', () => {
     const step = fc.oneof(
       fc.record({
         length: fc.integer({ min: 4, max: 40 }),

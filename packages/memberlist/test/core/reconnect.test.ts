@@ -23,7 +23,7 @@ const attempts = ({ me }: ReturnType<typeof bench>): string[] =>
   })
 
 describe('a failed member', () => {
-  it('is tried again at its last address, rarer and rarer, up to 8 intervals', () => {
+  it('is retried at its last address, with a backoff of up to 8 intervals', () => {
     const result = bench()
     result.me.hear([dead('a', 1, 'b')])
     result.world.run(40 * INTERVAL)
@@ -32,7 +32,7 @@ describe('a failed member', () => {
     )
   })
 
-  it('is tried again after the table has forgotten it', () => {
+  it('is still retried after the table has forgotten it', () => {
     const result = bench({
       settings: { probeIntervalMs: 1_000, gossipToTheDeadMs: 1_000 },
       decisions: { stagger: (below) => below - 1 },
@@ -43,7 +43,7 @@ describe('a failed member', () => {
     expect(attempts(result)).toEqual(['1 reconnect 10.0.0.11'])
   })
 
-  it('is given up after the stated time', () => {
+  it('is no longer retried after reconnectTimeoutMs', () => {
     const result = bench({ settings: { reconnectTimeoutMs: 4 * INTERVAL } })
     result.me.hear([dead('a', 1, 'b')])
     result.world.run(40 * INTERVAL)
@@ -51,7 +51,7 @@ describe('a failed member', () => {
     expect(result.me.core.sync.failedCount).toBe(0)
   })
 
-  it('is not tried when it left, nor once it is back', () => {
+  it('is not retried once it is back, and neither is a member that left', () => {
     const result = bench()
     result.me.hear([alive('b'), dead('b', 1, 'b'), dead('a', 1, 'b')])
     result.me.hear([alive('a', { host: '10.0.0.11', incarnation: 2 })])
@@ -60,7 +60,7 @@ describe('a failed member', () => {
     expect(attempts(result)).toEqual([])
   })
 
-  it('is not tried when that is turned off', () => {
+  it('is not retried if reconnecting is off', () => {
     const result = bench({ settings: { reconnectIntervalMs: 0 } })
     result.me.hear([dead('a', 1, 'b')])
     result.world.run(10 * INTERVAL)
@@ -68,7 +68,7 @@ describe('a failed member', () => {
     expect(result.me.core.sync.failedCount).toBe(0)
   })
 
-  it('does not keep us from asking the living, however many have failed', () => {
+  it('does not reduce the push/pulls with live members, however many have failed', () => {
     const result = bench({ settings: { pushPullIntervalMs: INTERVAL } })
     const failed = Array.from({ length: 20 }, (_, index) => `m${index}`)
     result.me.hear(failed.flatMap((name) => [alive(name), dead(name, 1, 'b')]))
@@ -80,7 +80,7 @@ describe('a failed member', () => {
     expect(asked.filter((name) => name === 'reconnect')).toHaveLength(20)
   })
 
-  it('begins anew when it fails again', () => {
+  it('starts with a fresh backoff if it fails again', () => {
     const result = bench()
     result.me.hear([dead('a', 1, 'b')])
     result.world.run(12 * INTERVAL)
@@ -89,7 +89,7 @@ describe('a failed member', () => {
     expect(attempts(result).slice(-2)).toEqual(['13 reconnect 10.0.0.11', '14 reconnect 10.0.0.11'])
   })
 
-  it('is tried by about one member of the cluster in an interval, however many those are', () => {
+  it("is retried by about one member per interval, whatever the cluster's size", () => {
     let tried = 0
     const rounds = 400
     const result = bench({
@@ -104,7 +104,7 @@ describe('a failed member', () => {
     expect(tried).toBeLessThan(35)
   })
 
-  it('is one of a bounded number: the oldest is given up first', () => {
+  it('is dropped, oldest first, if too many members have failed', () => {
     const result = bench()
     const count = limits.reconnectTargets + 10
     for (let index = 0; index < count; index++) {
@@ -120,15 +120,15 @@ describe('a failed member', () => {
   })
 })
 
-describe('the addresses that were joined', () => {
-  it('are tried again when we are alone', () => {
+describe('the join addresses', () => {
+  it('are retried while we are alone', () => {
     const result = solo({ settings: { reconnectIntervalMs: INTERVAL } })
     result.me.join('10.0.0.50:7946')
     result.world.run(3 * INTERVAL)
     expect(attempts(result)).toEqual(['1 rejoin', '2 rejoin', '3 rejoin'])
   })
 
-  it('are tried again while members are failed', () => {
+  it('are retried while any member is listed as failed', () => {
     const result = bench()
     result.me.join('10.0.0.50:7946')
     result.me.hear([dead('a', 1, 'b')])
@@ -136,7 +136,7 @@ describe('the addresses that were joined', () => {
     expect(attempts(result)).toEqual(['1 rejoin', '1 reconnect 10.0.0.11'])
   })
 
-  it('are looked at by about one of the cluster in an interval when nobody has failed', () => {
+  it('are retried by about one member per interval if no member has failed', () => {
     const result = bench()
     for (let index = 0; index < 19; index++) result.me.hear([alive(`m${index}`)])
     result.me.join('10.0.0.50:7946')
@@ -145,7 +145,7 @@ describe('the addresses that were joined', () => {
     expect(attempts(result).length).toBeLessThan(20)
   })
 
-  it('are left alone when there are none, and when we are leaving', () => {
+  it('are not retried if there are none, or if we are leaving', () => {
     const alone = solo({ settings: { reconnectIntervalMs: INTERVAL } })
     alone.world.run(5 * INTERVAL)
     expect(attempts(alone)).toEqual([])

@@ -7,13 +7,13 @@ const own = { host: '10.0.0.1', meta: 'mine' }
 /** `me` has incarnation 100 and says `mine`. */
 const refuting = () => solo({ meta: 'mine', settings: { maxIncarnationJump: 1_000 } })
 
-describe('an accusation of ourselves', () => {
+describe('an accusation against us', () => {
   it.each([
     ['suspect', suspect('me', 100, 'b')],
     ['dead', dead('me', 100, 'b')],
     ['dead, in our own name', dead('me', 100, 'me')],
   ])(
-    '(%s) is refuted with the next incarnation, to all, and with what we say of ourselves',
+    '(%s) is refuted by gossiping our alive message with the next incarnation',
     (_, m) => {
       const { me } = refuting()
       me.hear([m])
@@ -34,20 +34,20 @@ describe('an accusation of ourselves', () => {
     },
   )
 
-  it('is beaten by one when it is ahead of us', () => {
+  it('with a higher incarnation than ours is refuted with the one above it', () => {
     const { me } = refuting()
     me.hear([suspect('me', 250, 'b')])
     expect(me.incarnation()).toBe(251)
   })
 
-  it('is old news when we have refuted it before', () => {
+  it('is not refuted a second time', () => {
     const { me } = refuting()
     me.hear([suspect('me', 100, 'b'), suspect('me', 100, 'c'), dead('me', 99, 'b')])
     expect(me.incarnation()).toBe(101)
     expect(me.core.counters.refutations).toBe(1)
   })
 
-  it('that was refuted before makes us say it again, unless that still waits to be sent', () => {
+  it('that was already refuted makes us gossip the refutation again, unless it is still queued', () => {
     for (const outdated of [suspect('me', 100, 'c'), dead('me', 99, 'c'), suspect('me', 0, 'c')]) {
       const { me } = refuting()
       const { membership } = me.core
@@ -60,7 +60,7 @@ describe('an accusation of ourselves', () => {
     }
   })
 
-  it('that was refuted before is left alone once we are leaving', () => {
+  it('that is outdated is ignored once we are leaving', () => {
     const { me } = refuting()
     me.engine.leave(0, () => undefined)
     me.core.membership.clear()
@@ -68,7 +68,7 @@ describe('an accusation of ourselves', () => {
     expect(me.queued()).toEqual([])
   })
 
-  it('makes our health worse by one each time', () => {
+  it('worsens our health score by one each time', () => {
     const { me } = refuting()
     me.hear([suspect('me', 100, 'b'), suspect('me', 101, 'b')])
     expect(me.health).toBe(2)
@@ -83,8 +83,8 @@ describe('an accusation of ourselves', () => {
   })
 })
 
-describe('an alive about ourselves', () => {
-  it('is our own on its way back when all is the same', () => {
+describe('an alive message about us', () => {
+  it('is ignored if it is identical to our own', () => {
     const { me } = refuting()
     me.hear([alive('me', { ...own, incarnation: 100 })])
     expect(me.incarnation()).toBe(100)
@@ -92,7 +92,7 @@ describe('an alive about ourselves', () => {
     expect(me.queued()).toEqual([])
   })
 
-  it('is old when its incarnation is smaller, whatever it says', () => {
+  it('is ignored if its incarnation is lower, whatever its contents', () => {
     const { me } = refuting()
     me.hear([alive('me', { ...own, incarnation: 99, meta: 'other' })])
     expect(me.incarnation()).toBe(100)
@@ -101,20 +101,20 @@ describe('an alive about ourselves', () => {
   it.each([
     ['other metadata', { ...own, meta: 'other' }],
     ['other versions', { ...own, versions: [1, 5, 4, 0, 0, 0] }],
-  ])('of an earlier life with the same incarnation but %s is refuted', (_what, fields) => {
+  ])('is refuted if it has our incarnation but %s', (_what, fields) => {
     const { me } = refuting()
     me.hear([alive('me', { ...fields, incarnation: 100 })])
     expect(me.incarnation()).toBe(101)
     expect(me.queued()).toMatchObject([{ incarnation: 101, meta: 'mine' }])
   })
 
-  it('of an earlier life with a higher incarnation is refuted, even with the same contents', () => {
+  it('is refuted if it has a higher incarnation, even with the same contents', () => {
     const { me } = refuting()
     me.hear([alive('me', { ...own, incarnation: 500 })])
     expect(me.incarnation()).toBe(501)
   })
 
-  it('at another address is a conflict, which we do not answer with a refutation', () => {
+  it('with another address is reported as a conflict, and not refuted', () => {
     const { me } = refuting()
     me.hear([alive('me', { host: '10.0.0.77', incarnation: 500 })])
     expect(me.incarnation()).toBe(100)
@@ -123,14 +123,14 @@ describe('an alive about ourselves', () => {
   })
 })
 
-describe('an accusation that no honest life can have earned', () => {
+describe('a message about us with an extremely high incarnation', () => {
   const bound = 2 ** 31 + 1_000
 
   it.each([
     ['suspect', (incarnation: number) => suspect('me', incarnation, 'b')],
     ['dead', (incarnation: number) => dead('me', incarnation, 'b')],
     ['alive', (incarnation: number) => alive('me', { ...own, incarnation })],
-  ])('(%s) is followed up to the bound, and no further', (_what, message) => {
+  ])('(%s) raises our incarnation only if it is within the plausible range', (_what, message) => {
     const { me } = refuting()
     me.hear([message(bound + 1)])
     expect(me.incarnation()).toBe(101)
@@ -140,13 +140,13 @@ describe('an accusation that no honest life can have earned', () => {
     expect(me.rejectedFor('incarnation-jump')).toBe(1)
   })
 
-  it('above the bound moves us in steps only, and never to where it would wrap', () => {
+  it('raises our incarnation by only one each time if it is implausible', () => {
     const { me } = refuting()
     for (let step = 0; step < 5_000; step++) me.hear([suspect('me', 0xffffffff, 'b')])
     expect(me.incarnation()).toBe(100 + 5_000)
   })
 
-  it('does not wrap the counter, wherever it stands', () => {
+  it('never makes our incarnation wrap around', () => {
     const { me } = refuting()
     me.core.members.setIncarnation(me.core.self, 0xfffffffe)
     for (let time = 0; time < 5; time++) me.hear([suspect('me', 0xffffffff, 'b')])

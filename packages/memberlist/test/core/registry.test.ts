@@ -20,7 +20,7 @@ function span(bytes: Uint8Array | undefined): Span {
 }
 
 describe('Registry', () => {
-  it('gives the same name for the same bytes, wherever in a packet they are', () => {
+  it('returns the same name for the same bytes, wherever they are in a packet', () => {
     const registry = new Registry(1)
     const name = intern(registry, 'web-1')
     const packet = Buffer.from('..web-1..')
@@ -28,7 +28,7 @@ describe('Registry', () => {
     expect(registry.size).toBe(1)
   })
 
-  it('keeps names apart that differ only in bytes that are no UTF-8', () => {
+  it('distinguishes names that differ only in invalid UTF-8 bytes', () => {
     const registry = new Registry(1)
     const one = intern(registry, 'a\xff')
     const other = intern(registry, 'a\xfe')
@@ -36,7 +36,7 @@ describe('Registry', () => {
     expect(one.text).not.toBe(other.text)
   })
 
-  it('keeps a name as long as it is held as often as it was let go of', () => {
+  it('keeps a name until it was released as often as it was retained', () => {
     const registry = new Registry(1)
     const name = intern(registry, 'a')
     registry.retain(name)
@@ -47,7 +47,7 @@ describe('Registry', () => {
     expect(registry.size).toBe(0)
   })
 
-  it('does no harm when a name is let go of once too often', () => {
+  it('is not corrupted if a name is released once too often', () => {
     const registry = new Registry(1)
     const name = intern(registry, 'a')
     const other = intern(registry, 'b')
@@ -58,7 +58,7 @@ describe('Registry', () => {
     expect(find(registry, 'b')).toBe(other)
   })
 
-  it('gives the ids of released names out again, so that they stay dense', () => {
+  it('reuses the ids of released names, so that ids stay dense', () => {
     const registry = new Registry(1)
     for (let round = 0; round < 50; round++) {
       const names = Array.from({ length: 20 }, (_, index) => intern(registry, `${round}.${index}`))
@@ -67,7 +67,7 @@ describe('Registry', () => {
     }
   })
 
-  it('copies a name out of the packet, also when the packet is a Buffer', () => {
+  it('copies a name out of the packet, even if the packet is a Buffer', () => {
     const registry = new Registry(1)
     const packet = Buffer.from('web-1')
     const name = registry.intern(packet, 0, 5)
@@ -77,7 +77,7 @@ describe('Registry', () => {
     expect(name.bytes.buffer.byteLength).toBeLessThanOrEqual(1_024)
   })
 
-  it('finds each of many names, whatever was let go of in between', () => {
+  it('finds every retained name after any sequence of additions and releases', () => {
     fc.assert(
       fc.property(
         fc.integer(),
@@ -102,7 +102,7 @@ describe('Registry', () => {
     )
   })
 
-  it('spreads names evenly over its buckets, seed by seed in another way', () => {
+  it('spreads names evenly over its buckets, differently for each seed', () => {
     const hashes = (seed: number): number[] =>
       Array.from({ length: 64 }, (_, index) => intern(new Registry(seed), `web-${index}`).hash & 63)
     expect(new Set(hashes(1)).size).toBeGreaterThan(30)
@@ -131,7 +131,7 @@ describe('recordOf', () => {
     )
   }
 
-  it('gives the record that is there already when all is the same', () => {
+  it('reuses the existing record if all values are the same', () => {
     expect(record({})).toBe(record({}))
   })
 
@@ -140,26 +140,26 @@ describe('recordOf', () => {
     ['form of the address', { address: [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 10, 0, 0, 1] }],
     ['port', { port: 7947 }],
     ['metadata', { meta: Buffer.from('n') }],
-    ['nil metadata', { meta: undefined }],
+    ['presence of metadata', { meta: undefined }],
     ['versions', { versions: Uint8Array.of(1, 5, 3, 0, 0, 0) }],
-    ['missing versions', { versions: Uint8Array.of(1, 5) }],
-  ])('makes another for another %s', (_what, change) => {
+    ['presence of versions', { versions: Uint8Array.of(1, 5) }],
+  ])('creates a new record if there is a change in the %s', (_what, change) => {
     const before = record({})
     expect(record(change)).not.toBe(before)
   })
 
-  it('tells nil metadata from empty metadata, so that each is passed on as it came', () => {
+  it('distinguishes nil metadata from empty metadata', () => {
     expect(record({ meta: undefined }).meta).toBeUndefined()
     expect(record({ meta: new Uint8Array(0) }).meta).toEqual(new Uint8Array(0))
   })
 
-  it('reads a mapped address as IPv4, and keeps its sixteen bytes', () => {
+  it('shows an IPv4-mapped address as IPv4, and keeps its 16 bytes', () => {
     const mapped = record({ address: [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 10, 0, 0, 1] })
     expect(mapped.host).toBe('10.0.0.1')
     expect(mapped.address).toHaveLength(16)
   })
 
-  it('has no versions to pass on where none came', () => {
+  it('has no versions to forward if the message had incomplete ones', () => {
     expect(record({ versions: Uint8Array.of(1, 5) }).versionsOnWire).toBeUndefined()
     expect(record({}).versionsOnWire).toEqual(versions)
   })

@@ -9,13 +9,13 @@ function restart(world: World, old: WorldNode, options: NodeOptions = {}): World
   return world.node(old.name, { host: old.host, ...options })
 }
 
-describe('a member that was restarted', () => {
+describe('a member that restarts', () => {
   it.each([
-    ['before anybody noticed', 'alive'],
+    ['before its crash is noticed', 'alive'],
     ['while it is suspected', 'suspect'],
     ['after it was found dead', 'dead'],
     ['after it was forgotten', 'unknown'],
-  ])('%s is believed at once, without having to be told of its death', (_what, state) => {
+  ])('%s is accepted at once, without having to refute its death', (_what, state) => {
     const world = new World(1)
     const nodes = world.cluster(names)
     world.run(1_000)
@@ -27,7 +27,7 @@ describe('a member that was restarted', () => {
     expect(again.core.counters.refutations).toBe(0)
   })
 
-  it('with an incarnation of 1, as in Go, has to refute first', () => {
+  it('with incarnation 1, as in Go, has to refute its death first', () => {
     const world = new World(1)
     const nodes = world.cluster(names)
     nodes[3].crash()
@@ -38,7 +38,7 @@ describe('a member that was restarted', () => {
     expect(again.core.counters.refutations).toBeGreaterThan(0)
   })
 
-  it('within the same second, or with a clock set back, refutes and is believed too', () => {
+  it('within the same second, or with its clock set back, is still accepted', () => {
     for (const incarnation of [0, -5]) {
       const world = new World(2)
       const nodes = world.cluster(names)
@@ -50,7 +50,7 @@ describe('a member that was restarted', () => {
     }
   })
 
-  it('comes back with other metadata at once', () => {
+  it('with new metadata has it accepted at once', () => {
     const world = new World(3)
     const nodes = world.cluster(names, { meta: 'old' })
     nodes[3].crash()
@@ -63,7 +63,7 @@ describe('a member that was restarted', () => {
     }
   })
 
-  it('comes back after leaving, also at another address', () => {
+  it('after leaving is accepted even at another address', () => {
     const world = new World(4)
     const nodes = world.cluster(names)
     nodes[3].engine.leave(world.now, () => undefined)
@@ -74,7 +74,7 @@ describe('a member that was restarted', () => {
   })
 
   it.each([8, 60])(
-    'is back at all of %i members within 5 s when it crashed and comes at another address',
+    'at another address after a crash is listed by all %i members within 5 s',
     { tags: 'slow' },
     (size) => {
       const world = new World(9)
@@ -86,7 +86,7 @@ describe('a member that was restarted', () => {
     },
   )
 
-  it('comes back at another address after a crash, at once when names may be reclaimed', () => {
+  it('at another address after its death is accepted at once if deadNodeReclaimMs is set', () => {
     const world = new World(5)
     const nodes = world.cluster(names, { settings: { deadNodeReclaimMs: 3_600_000 } })
     nodes[3].crash()
@@ -98,8 +98,8 @@ describe('a member that was restarted', () => {
   })
 })
 
-describe('all members restarted at once', () => {
-  it('are a cluster again within seconds, though they remember nothing', () => {
+describe('when all members restart', () => {
+  it('at once, they form a cluster again within seconds', () => {
     const world = new World(6)
     const nodes = world.cluster(names)
     for (const node of nodes) node.crash()
@@ -109,7 +109,7 @@ describe('all members restarted at once', () => {
     expect(world.runUntil(() => world.agrees(), 10_000)).toBeLessThan(2_000)
   })
 
-  it('are believed by the one that was not restarted and holds all of them for dead', () => {
+  it('except one, that member accepts them although it lists them as dead', () => {
     const world = new World(7)
     const nodes = world.cluster(names)
     for (const node of nodes.slice(1)) node.crash()
@@ -123,7 +123,7 @@ describe('all members restarted at once', () => {
     }
   })
 
-  it('one after the other, as a rolling update does it, never disturb the rest', () => {
+  it('one by one, as in a rolling update, no member is reported as failed', () => {
     const world = new World(8)
     const nodes = world.cluster(names)
     for (const node of nodes) {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { Slab } from '../../src/core/table/slab.ts'
 
 describe('a slab', () => {
-  it('keeps copies that neither the source nor each other changes', () => {
+  it('makes copies that are independent of the source and of each other', () => {
     const slab = new Slab()
     const source = Buffer.alloc(200)
     const kept: Uint8Array[] = []
@@ -17,7 +17,7 @@ describe('a slab', () => {
     }
   })
 
-  it('puts many short copies into one block, and a block is never more than a kilobyte', () => {
+  it('packs many short copies into blocks of one kilobyte', () => {
     const slab = new Slab()
     const name = Buffer.from('web-0001.example')
     const blocks = new Set<ArrayBufferLike>()
@@ -26,7 +26,7 @@ describe('a slab', () => {
     for (const block of blocks) expect(block.byteLength).toBe(1_024)
   })
 
-  it('gives what is long memory of its own, which holds nothing else', () => {
+  it('gives a long copy its own block', () => {
     const slab = new Slab()
     const short = slab.copy(Buffer.from('short'), 0, 5)
     const long = slab.copy(Buffer.alloc(600, 7), 50, 550)

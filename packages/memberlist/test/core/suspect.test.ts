@@ -23,8 +23,8 @@ function timeToFailure({ world, me }: ReturnType<typeof solo>): number {
   return world.runUntil(() => me.state('a') === 'dead', 2 * LONGEST_MS, 1_000)
 }
 
-describe('suspect about another', () => {
-  it('makes it a suspect, tells so, and passes it on with who said it', () => {
+describe('a suspect message about another member', () => {
+  it('marks the member as suspect, emits suspect, and is gossiped with its accuser', () => {
     const { me } = among(3)
     me.hear([suspect('a', 5, 'b')])
     expect(me.state('a')).toBe('suspect')
@@ -32,7 +32,7 @@ describe('suspect about another', () => {
     expect(me.queued()).toEqual([{ type: 'suspect', node: 'a', incarnation: 5, from: 'b' }])
   })
 
-  it('takes a newer incarnation over', () => {
+  it("updates the member's incarnation if its own is newer", () => {
     const { me } = among(3)
     me.hear([suspect('a', 9, 'b')])
     expect(me.incarnation('a')).toBe(9)
@@ -41,7 +41,7 @@ describe('suspect about another', () => {
   it.each([
     ['a member that is not known', suspect('z', 5, 'b')],
     ['an older incarnation', suspect('a', 4, 'b')],
-  ])('says nothing about %s', (_what, message) => {
+  ])('is ignored if it is about %s', (_what, message) => {
     const { me } = among(3)
     me.hear([message])
     expect(me.told()).toEqual([])
@@ -52,7 +52,7 @@ describe('suspect about another', () => {
   it.each([
     ['dead', dead('a', 5, 'b')],
     ['left', dead('a', 5, 'a')],
-  ])('says nothing about one that is %s', (state, message) => {
+  ])("is ignored if the member's state is %s", (state, message) => {
     const { me } = among(3)
     me.hear([message])
     me.told()
@@ -62,7 +62,7 @@ describe('suspect about another', () => {
     expect(me.told()).toEqual([])
   })
 
-  it('is refused from an accuser whose name is longer than any, since it would fit no packet', () => {
+  it("is rejected if the accuser's name exceeds the size limit", () => {
     const { me } = among(3)
     me.hear([suspect('a', 5, 'n'.repeat(limits.nameBytes + 1))])
     expect(me.rejectedFor('bad-member')).toBe(1)
@@ -72,8 +72,8 @@ describe('suspect about another', () => {
   })
 })
 
-describe('the time of a suspicion', () => {
-  it('is the longest without a confirmation', () => {
+describe('the timeout of a suspicion', () => {
+  it('is the maximum without a confirmation', () => {
     const bench = among(4)
     bench.me.hear([suspect('a', 5, 'b')])
     expect(timeToFailure(bench)).toBe(LONGEST_MS)
@@ -81,14 +81,14 @@ describe('the time of a suspicion', () => {
     expect(bench.me.core.counters.degradedTimeouts).toBe(1)
   })
 
-  it('is the shortest with all confirmations', () => {
+  it('is the minimum with all expected confirmations', () => {
     const bench = among(4)
     bench.me.hear([suspect('a', 5, 'b'), suspect('a', 5, 'c'), suspect('a', 5, 'd')])
     expect(timeToFailure(bench)).toBe(SHORTEST_MS)
     expect(bench.me.core.counters.degradedTimeouts).toBe(0)
   })
 
-  it('is in between with one of two confirmations, less the time that has passed', () => {
+  it("lies in between with one of two confirmations, counted from the suspicion's start", () => {
     const bench = among(4)
     bench.me.hear([suspect('a', 5, 'b')])
     bench.world.run(100_000)
@@ -97,7 +97,7 @@ describe('the time of a suspicion', () => {
     expect(timeToFailure(bench)).toBe(Math.ceil((whole - 100_000) / 1_000) * 1_000)
   })
 
-  it('ends at once when the confirmation comes after the shorter time', () => {
+  it('expires at once if a confirmation shortens it to less than the elapsed time', () => {
     const bench = among(4)
     bench.me.hear([suspect('a', 5, 'b'), suspect('a', 5, 'c')])
     bench.world.run(SHORTEST_MS + 5_000)
@@ -106,20 +106,20 @@ describe('the time of a suspicion', () => {
     expect(bench.me.state('a')).toBe('dead')
   })
 
-  it('is the shortest from the start where there are too few others to confirm', () => {
+  it('is the minimum from the start if too few members exist to confirm', () => {
     const bench = among(2)
     bench.me.hear([suspect('a', 5, 'b')])
     expect(timeToFailure(bench)).toBe(SHORTEST_MS)
   })
 
-  it('waits for as many confirmations as the multiplier less two', () => {
+  it('expects the multiplier minus two confirmations', () => {
     const bench = solo({ settings: { suspicionMultiplier: 5 } })
     for (const name of others(6)) bench.me.hear([alive(name, { incarnation: 5 })])
     bench.me.hear([suspect('a', 5, 'b')])
     expect(bench.me.core.suspicions.get(bench.me.slot('a'))?.expected).toBe(3)
   })
 
-  it('waits for two also with a smaller multiplier, so that one accuser is no judge', () => {
+  it('expects two confirmations even with a smaller multiplier, so one accuser is not enough', () => {
     const bench = solo({ settings: { suspicionMultiplier: 1 } })
     for (const name of others(6)) bench.me.hear([alive(name, { incarnation: 5 })])
     bench.me.hear([suspect('a', 5, 'b')])
@@ -127,7 +127,7 @@ describe('the time of a suspicion', () => {
     expect(timeToFailure(bench)).toBe(6 * 60_000)
   })
 
-  it("waits for none with a multiplier of two or less by Go's rules", () => {
+  it("expects no confirmation with a small multiplier under Go's rules", () => {
     const bench = solo({ rules: goRules, settings: { suspicionMultiplier: 1 } })
     for (const name of others(6)) bench.me.hear([alive(name, { incarnation: 5 })])
     bench.me.hear([suspect('a', 5, 'b')])
@@ -135,7 +135,7 @@ describe('the time of a suspicion', () => {
     expect(timeToFailure(bench)).toBe(60_000)
   })
 
-  it('grows with the members that are there', () => {
+  it('grows with the number of members', () => {
     const bench = among(20)
     bench.me.hear([suspect('a', 5, 'b'), suspect('a', 5, 'c'), suspect('a', 5, 'd')])
     // log10(21), cut to three decimals
@@ -145,14 +145,14 @@ describe('the time of a suspicion', () => {
   it.each([
     ['left', (name: string) => dead(name, 5, name)],
     ['failed', (name: string) => dead(name, 5, 'b')],
-  ])('does not wait for confirmations of members that just %s', (_how, gone) => {
+  ])('expects no confirmations from members that have just %s', (_how, gone) => {
     const bench = among(20)
     for (const name of others(20).slice(2)) bench.me.hear([gone(name)])
     bench.me.hear([suspect('a', 5, 'b')])
     expect(timeToFailure(bench)).toBe(SHORTEST_MS)
   })
 
-  it("waits for members that are gone by Go's rules", () => {
+  it("still expects confirmations from departed members under Go's rules", () => {
     const bench = solo({ rules: goRules })
     for (const name of others(4)) bench.me.hear([alive(name, { incarnation: 5 })])
     for (const name of ['c', 'd']) bench.me.hear([dead(name, 5, name)])
@@ -161,11 +161,11 @@ describe('the time of a suspicion', () => {
   })
 })
 
-describe('a confirmation', () => {
+describe('a confirmation of a suspicion', () => {
   const confirmed = (me: WorldNode): number =>
     me.core.suspicions.get(me.slot('a'))?.confirmations ?? -1
 
-  it('is passed on, and tells nothing by itself', () => {
+  it('is gossiped on, and emits no event', () => {
     const { me } = among(4)
     me.hear([suspect('a', 5, 'b')])
     me.told()
@@ -175,7 +175,7 @@ describe('a confirmation', () => {
     expect(confirmed(me)).toBe(1)
   })
 
-  it('does not come from the first accuser, nor twice from the same, and is not passed on then', () => {
+  it('is neither counted nor gossiped if its sender has already accused the member', () => {
     const { me } = among(5)
     me.hear([suspect('a', 5, 'b'), suspect('a', 5, 'c')])
     me.core.membership.clear()
@@ -184,20 +184,20 @@ describe('a confirmation', () => {
     expect(me.queued()).toEqual([])
   })
 
-  it('is not counted beyond those that are waited for', () => {
+  it('is not counted beyond the expected number', () => {
     const { me } = among(6)
     me.hear(['b', 'c', 'd', 'e'].map((from) => suspect('a', 5, from)))
     expect(confirmed(me)).toBe(2)
     expect(me.queued()).toMatchObject([{ from: 'd' }])
   })
 
-  it('may be our own, when we did not answer for the first accusation', () => {
+  it('can come from us if another member was the first accuser', () => {
     const { me } = among(4)
     me.hear([suspect('a', 5, 'b'), suspect('a', 5, 'me')])
     expect(confirmed(me)).toBe(1)
   })
 
-  it('is a fresh accusation when its incarnation is newer: the former must have been refuted', () => {
+  it('starts a new suspicion if its incarnation is newer, since the old one was refuted', () => {
     const bench = among(4)
     bench.me.hear([suspect('a', 5, 'b'), suspect('a', 5, 'c')])
     bench.world.run(10_000)
@@ -209,7 +209,7 @@ describe('a confirmation', () => {
     expect(timeToFailure(bench)).toBe(LONGEST_MS)
   })
 
-  it('does nothing once the suspicion ended with an alive', () => {
+  it('has no effect once an alive message has ended the suspicion', () => {
     const bench = among(4)
     bench.me.hear([suspect('a', 5, 'b'), alive('a', { incarnation: 6 })])
     bench.me.told()

@@ -19,15 +19,15 @@ function begin({ expected = 2, from = 'a', now = 100 } = {}): Suspicion {
 }
 
 describe('Suspicion', () => {
-  it('ends after its longest time when nobody confirms it', () => {
+  it('has the maximum timeout if no member confirms it', () => {
     expect(begin().deadline).toBe(24_100)
   })
 
-  it('ends after its shortest time when no confirmation is waited for', () => {
+  it('has the minimum timeout if no confirmation is expected', () => {
     expect(begin({ expected: 0 }).deadline).toBe(4_100)
   })
 
-  it('gets shorter with each confirmation, and is shortest with all that are waited for', () => {
+  it('gets shorter with each confirmation, down to the minimum with all expected ones', () => {
     const suspicion = begin()
     expect(suspicion.confirm(span('b'))).toBe(true)
     expect(suspicion.deadline).toBe(100 + 11_381)
@@ -35,7 +35,7 @@ describe('Suspicion', () => {
     expect(suspicion.deadline).toBe(100 + 4_000)
   })
 
-  it('counts each accuser once, and the first of them never', () => {
+  it('counts each accuser once, and does not count the first as a confirmation', () => {
     const suspicion = begin()
     expect(suspicion.confirm(span('a'))).toBe(false)
     expect(suspicion.confirm(span('b'))).toBe(true)
@@ -43,14 +43,14 @@ describe('Suspicion', () => {
     expect(suspicion.confirmations).toBe(1)
   })
 
-  it('takes no more confirmations than it waits for, which bounds what it keeps', () => {
+  it('stores no more confirmations than it expects', () => {
     const suspicion = begin()
     for (let accuser = 0; accuser < 1_000; accuser++) suspicion.confirm(span(`b${accuser}`))
     expect(suspicion.confirmations).toBe(2)
     expect(suspicion.from.map((name) => Buffer.from(name).toString())).toEqual(['a', 'b0', 'b1'])
   })
 
-  it('keeps its own copy of the accusers, not the packet that they came in', () => {
+  it("copies the accusers' names out of the packet", () => {
     const packet = Buffer.from('ab')
     const from = new Span()
     from.set(packet, 0, 1)

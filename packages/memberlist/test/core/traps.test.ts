@@ -9,8 +9,8 @@ import { LONGEST_MS, SHORTEST_MS, solo } from './solo.ts'
 import { World } from './world.ts'
 import type { WorldNode } from './world-node.ts'
 
-describe('a stale alive of a member that was dead and is forgotten', () => {
-  it('brings nobody back: its address is asked first, and does not answer', () => {
+describe('a stale alive message about a dead member', () => {
+  it('does not bring back a forgotten member, because its address does not answer a ping', () => {
     const world = new World(1)
     const nodes = world.cluster(['a', 'b', 'c', 'd', 'e'])
     const stale = alive('e', { host: nodes[4].host, incarnation: nodes[4].incarnation() })
@@ -26,7 +26,7 @@ describe('a stale alive of a member that was dead and is forgotten', () => {
     expect(nodes[0].rejectedFor('unanswered')).toBe(1)
   })
 
-  it('cannot undo a death that is still remembered', () => {
+  it('does not revive a member that is still listed as dead', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 }), dead('a', 5, 'b')])
     me.hear([alive('a', { incarnation: 5 }), alive('a', { incarnation: 4 })])
@@ -35,11 +35,11 @@ describe('a stale alive of a member that was dead and is forgotten', () => {
   })
 })
 
-describe('two names that differ only in bytes that are no UTF-8', () => {
+describe('two names that differ only in invalid UTF-8 bytes', () => {
   const one = Buffer.from([0x61, 0xff])
   const other = Buffer.from([0x61, 0xfe])
 
-  it('are two members, and each is passed on with its own bytes', () => {
+  it('are two members, and each is gossiped with its own bytes', () => {
     const { me } = solo()
     me.hear([alive(one), alive(other, { host: '10.0.0.8' })])
     expect(me.core.members.size).toBe(3)
@@ -51,14 +51,14 @@ describe('two names that differ only in bytes that are no UTF-8', () => {
     ])
   })
 
-  it('are accused each by itself', () => {
+  it('are suspected independently', () => {
     const { me } = solo()
     me.hear([alive(one), alive(other, { host: '10.0.0.8' })])
     me.hear([suspect('a\udcff', 1, 'b')])
     expect([me.state('a\udcff'), me.state('a\udcfe')]).toEqual(['suspect', 'alive'])
   })
 
-  it('go round by push/pull, too', () => {
+  it('stay distinct in a push/pull', () => {
     const { me } = solo()
     const { me: peer } = solo({ host: '10.0.0.77' })
     me.hear([alive(one), alive(other, { host: '10.0.0.8' })])
@@ -67,15 +67,15 @@ describe('two names that differ only in bytes that are no UTF-8', () => {
     expect([peer.state('a\udcff'), peer.state('a\udcfe')]).toEqual(['alive', 'alive'])
   })
 
-  it('do not collide with their replacement character', () => {
+  it('do not collide with a name that has the replacement character', () => {
     const { me } = solo()
     me.hear([alive(one), alive('a\ufffd', { host: '10.0.0.8' })])
     expect(me.core.members.size).toBe(3)
   })
 })
 
-describe('an old left', () => {
-  it('does not block a new life at another address, which all believe', () => {
+describe('an old leave message', () => {
+  it('does not prevent the member from rejoining at another address', () => {
     const world = new World(2)
     const nodes = world.cluster(['a', 'b', 'c'])
     nodes[2].engine.leave(world.now, () => undefined)
@@ -86,7 +86,7 @@ describe('an old left', () => {
     world.runUntil(() => world.agrees(), 5_000)
   })
 
-  it('that comes late does not end the new life', () => {
+  it('that arrives late does not remove the restarted member', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 }), dead('a', 5, 'a')])
     me.hear([alive('a', { host: '10.0.0.3', incarnation: 200 })])
@@ -96,8 +96,8 @@ describe('an old left', () => {
   })
 })
 
-describe('events', () => {
-  it('are told when the table has already changed, and can be read in the call', () => {
+describe('membership events', () => {
+  it('are emitted after the table has changed, so a listener reads the new state', () => {
     const { me } = solo()
     const seen: string[] = []
     const emit = me.emit.bind(me)
@@ -122,7 +122,7 @@ describe('events', () => {
     ])
   })
 
-  it('of forgetting are told while the member can still be read', () => {
+  it("include forget, which still carries the member's record", () => {
     const { me, advance } = bench({ names: ['a', 'b'], settings: { gossipToTheDeadMs: 1_000 } })
     me.hear([dead('a', 5, 'x')])
     advance(10_000)
@@ -130,10 +130,10 @@ describe('events', () => {
   })
 })
 
-describe('a name of the longest length', () => {
+describe('the maximum name length', () => {
   const long = 'n'.repeat(limits.nameBytes)
 
-  it('fits into every message that carries it', () => {
+  it('lets every message with such a name fit into a packet', () => {
     const world = new World(3)
     const one = world.node(`${long.slice(1)}1`, { recording: true, meta: 'm'.repeat(512) })
     const other = world.node(`${long.slice(1)}2`, { recording: true, meta: 'm'.repeat(512) })
@@ -149,7 +149,7 @@ describe('a name of the longest length', () => {
     expect([...types].sort()).toEqual(['ack', 'alive', 'dead', 'ping', 'suspect'])
   })
 
-  it('is not exceeded by a member that peers tell of', () => {
+  it('is enforced for members that arrive by gossip or by push/pull', () => {
     const { me } = solo()
     me.hear([alive(`${long}n`)])
     me.merge([{ name: `${long}n` }])
@@ -157,7 +157,7 @@ describe('a name of the longest length', () => {
   })
 })
 
-describe('a timer of a member that was forgotten', () => {
+describe('the suspicion timer of a forgotten member', () => {
   const forget = (me: WorldNode, name: string): void => {
     const slot = me.slot(name)
     me.core.members.forget(
@@ -166,7 +166,7 @@ describe('a timer of a member that was forgotten', () => {
     )
   }
 
-  it('says nothing of the one that has its slot now', () => {
+  it('does not affect the member that reuses its slot', () => {
     const { me, world } = solo()
     me.hear([alive('a', { incarnation: 5 }), suspect('a', 5, 'x'), dead('a', 5, 'x')])
     const slot = me.slot('a')
@@ -177,7 +177,7 @@ describe('a timer of a member that was forgotten', () => {
     expect(me.state('b')).toBe('alive')
   })
 
-  it('does not shorten a suspicion of the one that was learnt anew in its slot', () => {
+  it('does not shorten a new suspicion in the same slot', () => {
     const { me, world } = solo()
     me.hear([alive('a', { incarnation: 5 }), suspect('a', 5, 'x'), dead('a', 5, 'x')])
     forget(me, 'a')
@@ -189,7 +189,7 @@ describe('a timer of a member that was forgotten', () => {
     expect(me.state('a')).toBe('dead')
   })
 
-  it('leaves nothing behind: timers do not pile up however often a member is accused', {
+  it('does not pile up with others, however often a member is accused', {
     tags: 'slow',
   }, () => {
     const { me, world } = solo()
@@ -207,8 +207,8 @@ describe('a timer of a member that was forgotten', () => {
   })
 })
 
-describe('the number of members', () => {
-  it('may jump when the dead are forgotten: a running suspicion keeps its times', () => {
+describe('when forgetting dead members shrinks the table', () => {
+  it('a running suspicion keeps its timeout', () => {
     const { me, world } = solo()
     for (let index = 0; index < 99; index++) me.hear([alive(`m${index}`)])
     me.hear(['m1', 'm2', 'm3'].map((from) => suspect('m0', 1, from)))
@@ -225,7 +225,7 @@ describe('the number of members', () => {
     expect(me.state('m0')).toBe('dead')
   })
 
-  it('may jump when the dead are forgotten: a message that was sent often enough then is done', () => {
+  it('a broadcast that has reached the new, lower retransmit limit completes', () => {
     const { me, world } = solo()
     for (let index = 0; index < 99; index++) me.hear([alive(`m${index}`)])
     me.core.membership.clear()
@@ -244,8 +244,8 @@ describe('the number of members', () => {
   })
 })
 
-describe('packets that come twice or out of order', () => {
-  it('lead to the same as in order', () => {
+describe('duplicated or reordered packets', () => {
+  it('lead to the same state as packets in order', () => {
     const messages = [
       alive('a', { incarnation: 5 }),
       suspect('a', 5, 'b'),

@@ -19,39 +19,39 @@ function overlap(...entries: readonly { state?: number; versions: readonly numbe
 }
 
 describe('VersionOverlap', () => {
-  it('holds for members that understand what each of them speaks', () => {
+  it('is compatible if every member understands each version in use', () => {
     expect(overlap()).toBe(true)
     expect(overlap({ versions: [1, 5, 5, 0, 0, 0] }, { versions: [2, 4, 3, 0, 0, 0] })).toBe(false)
     expect(overlap({ versions: [1, 5, 4, 0, 0, 0] }, { versions: [2, 4, 3, 0, 0, 0] })).toBe(true)
   })
 
-  it('fails when we speak what one of the others does not understand', () => {
+  it('is incompatible if another member does not understand our version', () => {
     expect(overlap({ versions: [3, 5, 3, 0, 0, 0] })).toBe(false)
     expect(overlap({ versions: [1, 1, 1, 0, 0, 0] })).toBe(false)
   })
 
-  it('fails when one of the others speaks what we do not understand', () => {
+  it("is incompatible if we do not understand another member's version", () => {
     expect(overlap({ versions: [1, 9, 6, 0, 0, 0] })).toBe(false)
   })
 
-  it('asks of members that are not alive what they speak, but not what they understand', () => {
+  it('checks the current version of members that are not alive, but not their range', () => {
     expect(overlap({ state: DEAD, versions: [5, 5, 2, 0, 0, 0] })).toBe(true)
     expect(overlap({ state: SUSPECT, versions: [5, 5, 2, 0, 0, 0] })).toBe(true)
     expect(overlap({ state: DEAD, versions: [1, 5, 6, 0, 0, 0] })).toBe(false)
   })
 
-  it('holds for delegate versions by the same rule', () => {
+  it('applies the same rule to delegate versions', () => {
     expect(overlap({ versions: [1, 5, 2, 0, 3, 0] })).toBe(true)
     expect(overlap({ versions: [1, 5, 2, 1, 3, 1] })).toBe(false)
     expect(overlap({ versions: [1, 5, 2, 0, 3, 2] })).toBe(false)
   })
 
-  it('takes a member without version information for one that speaks version 0', () => {
+  it('treats a member without version information as using version 0', () => {
     expect(overlap({ versions: [] })).toBe(false)
     expect(overlap({ versions: [1, 5, 2, 0, 0] })).toBe(false)
   })
 
-  it('says what all understand and what is spoken', () => {
+  it('describes the versions that all members understand, and those in use', () => {
     const versions = new VersionOverlap()
     versions.add(ALIVE, span([3, 9, 7, 0, 2, 1]))
     versions.addKnown(ALIVE, us)

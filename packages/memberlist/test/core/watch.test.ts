@@ -70,8 +70,8 @@ class Ring {
 const failures = (nodes: readonly WorldNode[]) =>
   nodes.flatMap(({ events }) => events.filter(({ event }) => event.type === 'fail'))
 
-describe('a member watches', () => {
-  it('four others and the next by name, so that each has four watchers after some come and go', () => {
+describe('the crash watch', () => {
+  it('covers four members by hash and one by name, also after members come and go', () => {
     const ring = new Ring()
     const [a, b] = ring.start('abcdefghijk')
     ring.kill(b)
@@ -86,7 +86,7 @@ describe('a member watches', () => {
     }
   })
 
-  it("never a member with Go's incarnations, and one that declines only once", {
+  it('skips Go members, and does not redial a member that declines', {
     tags: 'slow',
   }, () => {
     const ring = new Ring()
@@ -103,13 +103,13 @@ describe('a member watches', () => {
     { settings: { probeIntervalMs: 0 } },
     { rules: goRules },
     { hooks: { disableTcpPingsFor: () => true } },
-  ])('nobody with %j', (options) => {
+  ])('is off with %j', (options) => {
     const ring = new Ring()
     ring.start('abc', () => options)
     expect(ring.dials).toEqual([])
   })
 
-  it('anew every three minutes, and soon after a host has come back without a word', () => {
+  it('reconnects every three minutes, and soon after a host restarts without closing it', () => {
     const ring = new Ring()
     const [a, b] = ring.start('ab')
     ring.world.run(600_000)
@@ -120,7 +120,7 @@ describe('a member watches', () => {
     expect(ring.dials.filter((each) => each === 'a>b')).toHaveLength(5)
   })
 
-  it('less and less often behind a proxy that accepts and hangs up', () => {
+  it('backs off behind a proxy that accepts and hangs up', () => {
     const ring = new Ring()
     ring.answers.set('b', 'failed')
     ring.start('ab')
@@ -131,7 +131,7 @@ describe('a member watches', () => {
 
 describe('a crash', () => {
   it.each(['ab', 'abc', 'abcde', 'abcdefghijklmnopqrst'])(
-    'is known to all of %s in 0.2 s, as a provisional verdict',
+    'is known to all members of %s within 0.2 s, as a provisional failure',
     (names) => {
       const ring = new Ring()
       const [victim, ...others] = ring.start(names)
@@ -153,7 +153,7 @@ describe('a crash', () => {
     expect(failures(others)).toHaveLength(7 * 13)
   })
 
-  it('of a host is found by probes, and the verdict is final for whoever gives it', () => {
+  it('of a whole host is detected by probes, and that failure is final', () => {
     const ring = new Ring()
     const [a, b] = ring.start('ab')
     b.crash()
@@ -162,7 +162,7 @@ describe('a crash', () => {
     expect(failures([a]).map(({ event }) => event.provisionalMs)).toEqual([0])
   })
 
-  it('of both neighbours leaves no helper, so the probes decide', () => {
+  it('of both other members leaves no helper, so it is left to the probes', () => {
     const ring = new Ring()
     const [a, b, c] = ring.start('abc')
     for (const each of [b, c]) ring.kill(each)
@@ -171,7 +171,7 @@ describe('a crash', () => {
     ring.world.runUntil(() => a.present().length === 1, 20_000)
   })
 
-  it('gets no early verdict while a voter of an earlier release is present, or has only failed', () => {
+  it('is not declared early while a toolkit member before 0.5 is listed, even as failed', () => {
     const ring = new Ring()
     const [a, b, c, d, old] = ring.start('abcde')
     const meta = joinMeta(new Uint8Array(), {
@@ -192,18 +192,18 @@ describe('a crash', () => {
   })
 })
 
-describe('there is no verdict', () => {
+describe('the crash watch declares no failure', () => {
   it.each<[string, (ring: Ring, nodes: WorldNode[]) => void]>([
     ['while packets get through', (ring, [a]) => ring.closePort(a)],
     [
-      'while they get through by a helper',
+      'while packets get through via a helper',
       (ring, [a, , c, d]) => {
         ring.world.partition([a], [c, d])
         ring.closePort(a)
       },
     ],
     [
-      'on a paused member whose kernel accepts',
+      'of a paused member whose kernel still accepts connections',
       (ring, [a]) => {
         a.pause(3_000)
         ring.answers.set('a', 'failed')
@@ -211,21 +211,21 @@ describe('there is no verdict', () => {
       },
     ],
     [
-      'while the silent stream lasts',
+      'while the idle connection stays open',
       (ring, [a, ...others]) => {
         ring.answers.set('a', 'refused')
         ring.world.partition([a], others)
       },
     ],
     [
-      'by a member that is cut off itself',
+      'if the watching member is itself cut off',
       (ring, [a, b, c, d]) => {
         ring.world.partition([d], [a, b, c])
         ring.closePort(a)
       },
     ],
     [
-      'on a member whose packets travel on streams',
+      'of a member whose packets are tunnelled over TCP',
       (ring, [a, ...others]) => {
         ring.tunnelled.add('a')
         ring.world.partition([a], others)
@@ -233,7 +233,7 @@ describe('there is no verdict', () => {
       },
     ],
     [
-      'on a member that has left, although nobody has heard it',
+      'of a member that has left, even if its leave message was lost',
       (ring, [a]) => {
         a.engine.leave(ring.world.now, () => undefined)
         ring.kill(a)
@@ -247,7 +247,7 @@ describe('there is no verdict', () => {
     expect(failures(nodes)).toEqual([])
   })
 
-  it('on a member that a firewall rejects while its neighbours crash', () => {
+  it('of a member that a firewall rejects while its neighbours crash', () => {
     const ring = new Ring()
     const [walled, ...others] = ring.start('abcdefghijkl')
     ring.answers.set('a', 'refused')
@@ -258,7 +258,7 @@ describe('there is no verdict', () => {
     expect(new Set(failed)).toEqual(new Set('ijkl'))
   })
 
-  it('while an ack is on its way over a slow network', () => {
+  it('while an ack is in flight on a slow network', () => {
     const ring = new Ring()
     ring.world.network.change({ delayMs: [150, 160] })
     const nodes = ring.start('ab')
@@ -268,9 +268,9 @@ describe('there is no verdict', () => {
   })
 })
 
-describe('after a false verdict', () => {
+describe('after the crash watch has wrongly declared a member dead', () => {
   it.each(['ab', 'abc', 'abcdefghijklmnopqrst'])(
-    'all of %s have the member back within a second, even without gossip',
+    'all members of %s list it as alive again within a second, even without gossip',
     (names) => {
       const ring = new Ring()
       const [victim, ...others] = ring.start(names)

@@ -30,8 +30,8 @@ function read(frame) {
   return decodeFrame(frame.subarray(4))
 }
 
-describe('a frame of version 3', () => {
-  it('has the runs that were written, and any selection of them', () => {
+describe('a batch frame of link version 3', () => {
+  it('decodes to the runs that were encoded, and so does any selection of them', () => {
     fc.assert(
       fc.property(runs, fc.nat(), (messages, mask) => {
         const encoded = runsFrame(messages)
@@ -57,7 +57,7 @@ describe('a frame of version 3', () => {
   it.each([
     ['requests', requests, encodeRequests],
     ['responses', responses, encodeResponses],
-  ])('has the %s that were written, and is refused when its JSON is cut', (type, items, encode) => {
+  ])('decodes to the %s that were encoded, and is rejected if its JSON is truncated', (type, items, encode) => {
     fc.assert(
       fc.property(items, fc.nat(), (written, cut) => {
         const frame = encode(written)
@@ -75,7 +75,7 @@ describe('a frame of version 3', () => {
     )
   })
 
-  it('is read without an exception however it is damaged', () => {
+  it('is decoded without an exception however it is corrupted', () => {
     expect(fuzzTarget(batchTarget, 1, 3_000)).toBeUndefined()
   })
 })
@@ -99,8 +99,8 @@ function linked(version = 3, limits = {}) {
   return { network, a, b, c, framesAt }
 }
 
-describe('what is sent in one turn', () => {
-  it('is one frame across topics, with only the topics of each peer', () => {
+describe('batching within one turn of the event loop', () => {
+  it('sends each peer one frame with all the topics that it subscribes to', () => {
     const { network, a, b, c, framesAt } = linked()
     for (const topic of 'xy') b.subscribe(topic)
     for (const topic of 'yz') c.subscribe(topic)
@@ -118,7 +118,7 @@ describe('what is sent in one turn', () => {
     expect(a.settled.slice(1).map(({ receivers }) => receivers)).toEqual([1, 2, 1, 0, 1])
   })
 
-  it('is one frame of requests and one of responses, which a slow handler does not hold up', () => {
+  it('sends one frame of requests and one of responses, without waiting for a slow handler', () => {
     const { network, a, b, framesAt } = linked()
     const frames = [framesAt(a), framesAt(b)]
     for (const each of ['r1', 'keep waiting', 'r2']) a.ask('b', each)
@@ -129,7 +129,7 @@ describe('what is sent in one turn', () => {
     expect(b.requests.map(textOf)).toEqual(['r1', 'keep waiting', 'r2', 'm1'])
   })
 
-  it('leaves out a request that is cancelled before its frame is written', () => {
+  it('omits a request that is cancelled before its frame is written', () => {
     const { network, a, b } = linked()
     a.ask('b', 'r1')
     expect(a.ask('b', 'r2')()).toBe(true)
@@ -137,7 +137,7 @@ describe('what is sent in one turn', () => {
     expect(b.requests.map(textOf)).toEqual(['r1'])
   })
 
-  it('goes out once on the next link if this one breaks first', () => {
+  it('sends a request once on the next link if the current one breaks before the write', () => {
     const { network, a, b } = linked()
     a.ask('b', 'r1')
     for (const end of [...a.ends, ...b.ends]) end.reset()
@@ -145,7 +145,7 @@ describe('what is sent in one turn', () => {
     expect([a.answers, b.requests.length]).toEqual([['r1, says b'], 1])
   })
 
-  it('goes out before the goodbye', () => {
+  it('sends a one-way message before the goodbye', () => {
     const { network, a, b } = linked()
     a.send('b', 'm1')
     a.exit()
@@ -157,7 +157,7 @@ describe('what is sent in one turn', () => {
     [1, undefined],
     [2, undefined],
     [3, 'trace'],
-  ])('reaches a peer of version %i, with the headers %s', (version, expected) => {
+  ])('works with a peer of version %i, which receives the headers as %s', (version, expected) => {
     const { network, a, b } = linked(version)
     b.subscribe('t')
     const sent = { headers: 'trace', settle: () => undefined }
@@ -171,7 +171,7 @@ describe('what is sent in one turn', () => {
   })
 })
 
-it('a one-way message waits a second for a link, and no longer', () => {
+it('a one-way message is dropped if no link opens within a second', () => {
   const network = new Network()
   const [a, b, c] = network.meet('a', 'b', 'c')
   network.setCut('a', 'c', true)
@@ -182,7 +182,7 @@ it('a one-way message waits a second for a link, and no longer', () => {
   expect([b.requests.length, c.requests.length]).toEqual([1, 0])
 })
 
-describe("the log's memory", () => {
+describe("the memory of the publisher's log", () => {
   it('is reused', () => {
     const ring = new Ring(16_000)
     const frames = []
@@ -196,7 +196,7 @@ describe("the log's memory", () => {
     expect(buffers.size).toBeLessThan(20)
   })
 
-  it.each([false, true])('is not overwritten while a socket holds it (closed: %s)', (isClosed) => {
+  it.each([false, true])('is not overwritten while a socket still needs it (closed: %s)', (isClosed) => {
     const { network, a, b } = linked(3, { logBytes: 4_000, waitingBytes: 1_000 })
     b.subscribe('t')
     const publish = (from) => {

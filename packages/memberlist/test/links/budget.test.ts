@@ -4,7 +4,7 @@ import { Network } from './network.ts'
 
 const contentsOf = (process, topic) => process.heard.get(topic).map(({ text, gap }) => text ?? gap)
 
-describe('a publisher that has been gone for half a minute', () => {
+describe('a publisher that has been gone for over half a minute', () => {
   function separated(absentMs) {
     const network = new Network()
     const [a, b] = network.meet('a', 'b')
@@ -19,7 +19,7 @@ describe('a publisher that has been gone for half a minute', () => {
     return { network, a, b }
   }
 
-  it('takes no memory, while one that has just gone is remembered', () => {
+  it('is forgotten by its subscribers, although it is still remembered at 25 s', () => {
     const kept = ({ a }) => [a.links.connector.peers.size, a.links.topics.subscriber.bytes > 0]
     expect(kept(separated(25_000))).toEqual([1, true])
     expect(kept(separated(32_000))).toEqual([0, false])
@@ -37,7 +37,7 @@ describe('a publisher that has been gone for half a minute', () => {
   })
 })
 
-it('a publisher without room for a subscription delivers its messages late, but in order', () => {
+it('a publisher without memory for a subscription delivers its messages late, but in order', () => {
   const network = new Network()
   let used = () => 0
   const subscriptions = {

@@ -27,14 +27,14 @@ async function isWrittenAtOnce(turnsMs, { isOlder = false } = {}) {
   return write.mock.calls.length > 0
 }
 
-it('a process whose every turn was long during the handshake writes at once', async () => {
+it('a pipe writes at once if every event loop turn during its handshake was long', async () => {
   expect(await isWrittenAtOnce([2_000, 2_000, 2_000])).toBe(true)
 })
 
-it("an older connection still reads before it writes, whatever another's handshake saw", async () => {
+it("an older pipe still reads before it writes, even if another's handshake saw long turns", async () => {
   expect(await isWrittenAtOnce([2_000, 2_000, 2_000], { isOlder: true })).toBe(false)
 })
 
-it('a process that was blocked once reads the socket before it writes', async () => {
+it('a pipe reads its socket before it writes if the process was blocked only once', async () => {
   expect(await isWrittenAtOnce([2_000, 0, 0])).toBe(false)
 })

@@ -12,31 +12,31 @@ const secret = linkSecret(Buffer.alloc(32, 1), Buffer.from('shop'))
 const { cert, key } = secret.credentials.certificate()
 const certificate = new X509Certificate(cert)
 
-it('the certificate is signed by its own key, and certifies no others', () => {
+it('the link certificate is self-signed, and is not a certificate authority', () => {
   expect(certificate.verify(certificate.publicKey)).toBe(true)
   expect(certificate.checkPrivateKey(createPrivateKey(key))).toBe(true)
   expect(certificate.ca).toBe(false)
 })
 
-it('it is valid whatever a clock says', () => {
+it('the link certificate is valid from 1970 to 9999, so the clock does not matter', () => {
   expect(Date.parse(certificate.validFrom)).toBe(0)
   expect(new Date(certificate.validTo).getUTCFullYear()).toBe(9999)
 })
 
-it('its bytes never change, since members of all releases compare them', () => {
+it("the link certificate's bytes never change, since members of all releases compare them", () => {
   expect(certificate.fingerprint256.replaceAll(':', '')).toMatchInlineSnapshot(
     `"0CBD6F6719B7BBC98F7012CAA038BA5D2C2601237AE91D6143DFE4E915C42A52"`,
   )
 })
 
-it('only a pair with Bun or Deno uses it', () => {
+it('the certificate handshake is used only if one side runs on Bun or Deno', () => {
   const [node, bun] = [1, 2].map((lowest) => ({ lowest, highest: 2 }))
   const peers = [FIRST_HANDSHAKES, node, bun]
   expect(peers.map((each) => commonHandshake(node, each))).toEqual([1, 1, 2])
   expect(peers.map((each) => commonHandshake(bun, each))).toEqual([undefined, 2, 2])
 })
 
-it('nobody on the way can change the handshake that a preamble names', () => {
+it('a preamble is rejected if its handshake byte was changed in transit', () => {
   const preamble = writePreamble(secret, 1)
   expect(readPreamble(preamble, [secret])).toEqual({ secret, handshake: 1 })
   preamble[3] = 2
@@ -49,6 +49,6 @@ it.each([
   [{ bun: '1.4.4' }, undefined],
   [{ deno: '2.10.0+abc' }, undefined],
   [{ node: '20.19.0' }, undefined],
-])('a runtime is named if it is too old for it: %j', (versions, text) => {
+])('outdatedRuntime reports only runtimes that are too old for encrypted links: %j', (versions, text) => {
   expect(outdatedRuntime(versions)).toEqual(text && expect.stringContaining(text))
 })

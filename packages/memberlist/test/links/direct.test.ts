@@ -17,7 +17,7 @@ function linked(version?: number) {
 }
 
 describe('a direct frame', () => {
-  it('names the instance at the other end of its link, and keeps its order with requests', () => {
+  it("is delivered with the sender's instance id, in order with requests", () => {
     const { network, a, b, send } = linked()
     a.send('b', 'before')
     expect(send('frame')).toBe(true)
@@ -27,7 +27,7 @@ describe('a direct frame', () => {
     expect(b.requests).toHaveLength(3)
   })
 
-  it('is not sent to a peer of version 3, to another instance, or without a link', () => {
+  it('is not sent to a peer of version 3, to another instance id, or without a link', () => {
     expect(linked(3).send('frame')).toBe(false)
     const { network, b, send } = linked()
     expect(send('frame', idOf(2))).toBe(false)

@@ -74,8 +74,8 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
 const plain = (each: Frame | 'unknown' | undefined): unknown =>
   typeof each === 'object' && 'data' in each ? { ...each, data: [...each.data] } : each
 
-describe('a frame', () => {
-  it('is read as it was written, behind its length', () => {
+describe('a link frame', () => {
+  it('is encoded with its length prefix, and decodes to the same values', () => {
     fc.assert(
       fc.property(frame, (written) => {
         const bytes = encodeFrame(written)
@@ -85,7 +85,7 @@ describe('a frame', () => {
     )
   })
 
-  it('may have more at its end than we know', () => {
+  it('is still decoded if it ends with unknown extra bytes', () => {
     fc.assert(
       fc.property(frame, fc.uint8Array({ minLength: 1, maxLength: 9 }), (written, more) => {
         fc.pre(!('data' in written))
@@ -101,7 +101,7 @@ describe('a frame', () => {
     ['a goodbye at an exit', '0e0001', { type: 'bye', reason: 'leaving', isExiting: true }],
     ['a goodbye with a reason of a later release', '0e63', { type: 'bye', reason: 'protocol' }],
     [
-      'where a topic is',
+      'a topic position',
       '06 05 07 8001 00'.replaceAll(' ', ''),
       {
         type: 'position',
@@ -111,17 +111,17 @@ describe('a frame', () => {
         ageMs: undefined,
       },
     ],
-    ['a type of a later release that may be passed over', '80ffff', 'unknown'],
-    ['a type that may not', '7f', undefined],
-    ['nothing', '', undefined],
+    ['an unknown optional type', '80ffff', 'unknown'],
+    ['an unknown mandatory type', '7f', undefined],
+    ['empty', '', undefined],
     ['a number in a longer form than it needs', '058000', undefined],
     ['more announcements than there are bytes', '03ff7f', undefined],
     ['a topic that is not UTF-8', `04 02 c328 01 00 00`.replaceAll(' ', ''), undefined],
-  ])('is %s', (_what, hex, expected) => {
+  ])('is decoded as expected if its bytes are %s', (_what, hex, expected) => {
     expect(decodeFrame(Buffer.from(hex, 'hex'))).toEqual(expected)
   })
 
-  it('is refused when it is cut off, and never throws', () => {
+  it('is rejected if it is truncated, and never makes the decoder throw', () => {
     fc.assert(
       fc.property(frame, fc.nat(), (written, cut) => {
         const whole = encodeFrame(written).subarray(4)
@@ -141,7 +141,7 @@ describe('a frame', () => {
   })
 })
 
-it('frames stay whole however the socket cuts them', () => {
+it('FrameSplitter restores the frames however the socket splits their bytes', () => {
   fc.assert(
     fc.property(
       fc.array(frame),

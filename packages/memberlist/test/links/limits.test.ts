@@ -14,7 +14,7 @@ function linked(limits, version = 3) {
   return { network, a, b }
 }
 
-it('no call makes a frame that the peer refuses', { tags: 'slow' }, () => {
+it('no call with any arguments produces a frame that the peer rejects', { tags: 'slow' }, () => {
   const unit = fc.constantFrom('a', 'é', '€', '😀', '\0', '\ud800')
   const name = fc
     .tuple(unit, fc.constantFrom(0, 1, 63, 64, 85, 86, 127, 128, 255, 256, 70_000))
@@ -68,8 +68,8 @@ it('no call makes a frame that the peer refuses', { tags: 'slow' }, () => {
   )
 })
 
-describe('many subscriptions', () => {
-  it('go out bit by bit behind a request, and miss nothing that is published meanwhile', () => {
+describe('a large number of subscriptions', () => {
+  it('is announced in batches that let a request through, and misses no message meanwhile', () => {
     const { network, a, b } = linked({ subscriptionsAtOnce: 10 })
     for (const name of names(500)) b.subscribe(name)
     for (const name of names(500)) a.publish(name, name)
@@ -81,7 +81,7 @@ describe('many subscriptions', () => {
   })
 
   it.each([1, 2, 3])(
-    'get the message or a gap when a publisher of version %i leaves meanwhile',
+    'gets each message or a gap if a publisher of version %i leaves during the announcement',
     { tags: 'slow' },
     (version) => {
       for (let delayMs = 0; delayMs < 200; delayMs += 10) {
@@ -96,7 +96,7 @@ describe('many subscriptions', () => {
     },
   )
 
-  it('all get their gap when the publisher fails, but not in one turn', { tags: 'slow' }, () => {
+  it('gets its gaps over several event loop turns when the publisher fails', { tags: 'slow' }, () => {
     const { network, a, b } = linked({ waitingBytes: 1e6 })
     for (const name of names(2_500)) b.subscribe(name)
     for (const name of names(2_500)) a.publish(name, '')
@@ -111,7 +111,7 @@ describe('many subscriptions', () => {
     expect(gaps).toBe(2_500)
   })
 
-  it('beyond the limit are refused at the call, and the others go on', () => {
+  it('is refused at the call beyond the limit, and the existing subscriptions keep working', () => {
     const { network, a, b } = linked({ subscriptions: 2 })
     for (const name of names(2)) b.subscribe(name)
     expect(() => b.subscribe('more')).toThrow('may subscribe to 2 topics')
@@ -120,7 +120,7 @@ describe('many subscriptions', () => {
     expect(b.log('t1')).toEqual(['one'])
   })
 
-  it('beyond what version 1 takes cause a warning, move up, or end in a gap', () => {
+  it('causes a warning with a version 1 peer, and the excess gets a free place or a gap', () => {
     const { network, a, b } = linked({ firstVersionSubscriptions: 2 }, 1)
     for (const name of names(4)) b.subscribe(name)
     for (const name of names(4)) a.publish(name, name)
@@ -135,7 +135,7 @@ describe('many subscriptions', () => {
   })
 })
 
-it('version 1 gets a run message by message, each once, wherever the connection breaks', () => {
+it('a version 1 peer gets each message of a run exactly once, wherever the connection breaks', () => {
   const letters = [...'abcdefghijklmnop']
   const unbatch = ({ data }) => [...data].map((byte) => ({ form: 1, data: Uint8Array.of(byte) }))
   const run = { count: 16, form: 3, data: Buffer.from(letters.join('')), unbatch }

@@ -77,7 +77,7 @@ async function linked() {
 }
 
 describe('links on real sockets', () => {
-  it('bring every message to every subscriber in order, from all at once', async () => {
+  it('deliver every message to every subscriber in order, while all members publish', async () => {
     const members = await cluster('a', 'b', 'c')
     for (const { node } of members) node.subscribe('t')
     for (let number = 0; number < 500; number++) {
@@ -94,7 +94,7 @@ describe('links on real sockets', () => {
     }
   })
 
-  it('bring what was published just before leaving, and no gap', async () => {
+  it('deliver the messages published just before leaving, without a gap', async () => {
     const [a, b] = await linked()
     a.publish('t', 'x'.repeat(900_000))
     a.publish('t', 'last')
@@ -108,13 +108,13 @@ describe('links on real sockets', () => {
     expect(b.heard).toHaveLength(3)
   })
 
-  it('count a large message as waiting until its last part has gone', async () => {
+  it('count a large message as waiting until its last part is sent', async () => {
     const [a] = await linked()
     a.publish('t', 'x'.repeat(900_000))
     expect(a.node.states[0].waitingBytes).toBeGreaterThan(900_000)
   })
 
-  it('bring messages while questions keep the socket full', async () => {
+  it('deliver messages while requests keep the socket full', async () => {
     const [a, b] = await linked()
     const data = new Uint8Array(60_000)
     const question = {
@@ -133,7 +133,7 @@ describe('links on real sockets', () => {
     expect(b.heard).toEqual(['t a first', 't a second'])
   })
 
-  it('close when their key is removed, come back with the next one, and lose nothing', async () => {
+  it('reconnect with the next key when theirs is removed, and lose no message', async () => {
     const [a, b] = await linked()
     a.publish('t', 'x'.repeat(900_000))
     for (const { keyring } of [a, b]) {
@@ -152,7 +152,7 @@ describe('links on real sockets', () => {
   })
 })
 
-it('a taken link port falls back to one of the next hundred', async () => {
+it('a link port that is in use falls back to one of the next hundred ports', async () => {
   const ports = []
   for (let count = 0; count < 12; count++) {
     ports.push((await start('a', linkPorts(undefined, 20_000))).node.port)

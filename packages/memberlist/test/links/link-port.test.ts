@@ -102,7 +102,7 @@ function closes(socket: Socket): Promise<void> {
   })
 }
 
-describe('a link between two that have the same key', () => {
+describe('a link between two members with the same key', () => {
   it.each([
     ['AES-128', [one]],
     ['AES-256', [two]],
@@ -121,13 +121,13 @@ describe('a link between two that have the same key', () => {
   })
 })
 
-describe('two on the same machine', () => {
+describe('two members on the same machine', () => {
   beforeEach(() => needs('abstract sockets'))
 
   it.each([
     ['with a key', [one]],
-    ['without one', []],
-  ])('%s need no TCP', async (_what, keys) => {
+    ['without a key', []],
+  ])('connect over a Unix socket instead of TCP, %s', async (_what, keys) => {
     const [a, b] = [await side(keys), await side(keys)]
     const nobodys = 1
     b.port.listenNear(HOST, nobodys)
@@ -137,7 +137,7 @@ describe('two on the same machine', () => {
     expect(await heard).toEqual(['near'])
   })
 
-  it('meet by TCP when a stranger has taken the name of one', async () => {
+  it("fall back to TCP if a process with another key holds the Unix socket's name", async () => {
     const [a, b, stranger] = [await side([one]), await side([one]), await side([two])]
     stranger.port.listenNear(HOST, b.number)
     const link = await dial(a, b)
@@ -148,7 +148,7 @@ describe('two on the same machine', () => {
   })
 })
 
-it('a link closes once, also when its socket has failed just before', () => {
+it('a pipe closes only once, even if its socket has just failed', () => {
   const socket = new Socket()
   socket.on('error', () => undefined)
   vi.spyOn(socket, '_write').mockImplementation((_bytes, _encoding, done) =>
@@ -161,7 +161,7 @@ it('a link closes once, also when its socket has failed just before', () => {
   expect(socket.listenerCount('close') - listeners).toBe(1)
 })
 
-it('frames with an await between them share their writes', async () => {
+it('frames that are written with an await between them still share socket writes', async () => {
   const socket = new Socket()
   const write = vi.spyOn(socket, '_write').mockImplementation((_bytes, _encoding, done) => done())
   const pipe = new SocketPipe(socket, '')
@@ -174,7 +174,7 @@ it('frames with an await between them share their writes', async () => {
   expect(write.mock.calls.length).toBeLessThan(20)
 })
 
-describe('the rest of an encrypted connection', () => {
+describe('the tail of an encrypted connection, which an exiting process sends separately', () => {
   /** Frames "two" and "three" stay behind. */
   async function ending() {
     const [a, b] = [await side([one]), await side([one])]
@@ -189,7 +189,7 @@ describe('the rest of an encrypted connection', () => {
     return { theirs, rest }
   }
 
-  it('is read once and in its place, also when it arrives first', async () => {
+  it('is read once and in order, even if it arrives before the earlier bytes', async () => {
     const { theirs, rest } = await ending()
     const heard = frames(theirs, 9)
     theirs.append(rest)
@@ -197,7 +197,7 @@ describe('the rest of an encrypted connection', () => {
     expect(await heard).toEqual(['one', 'two', 'three'])
   })
 
-  it('is not read when something before it is missing', async () => {
+  it('is not read if earlier bytes are missing', async () => {
     const { theirs, rest } = await ending()
     theirs.append({ ...rest, offset: rest.offset + 1 })
     expect(await frames(theirs, 9)).toEqual(['one'])
@@ -209,7 +209,7 @@ describe('the rest of an encrypted connection', () => {
     expect(await frames(theirs, 9)).toEqual(['one'])
   })
 
-  it('arrives as it was written, and other bytes never throw', () => {
+  it('decodes to what was encoded, and arbitrary bytes never make the decoder throw', () => {
     const bytes = fc.uint8Array().map((each) => Buffer.from(each))
     fc.assert(
       fc.property(
@@ -223,7 +223,7 @@ describe('the rest of an encrypted connection', () => {
   })
 })
 
-it('a link may be quiet for longer than a preamble may take', async () => {
+it('an open link may stay idle for longer than the preamble timeout', async () => {
   const limits = { preambleMs: 700 }
   const [a, b] = [await side([one]), await side([one], { limits })]
   const ours = await dial(a, b)
@@ -234,8 +234,8 @@ it('a link may be quiet for longer than a preamble may take', async () => {
   expect(await heard).toEqual(['still here'])
 })
 
-describe('a peer', () => {
-  it('with another key is turned away before any handshake', async () => {
+describe('a connecting peer', () => {
+  it('with another key is rejected before the TLS handshake', async () => {
     const [a, b] = [await side([one]), await side([two])]
     expect(await dial(a, b)).toBeUndefined()
     expect(b.port.counters.strangers).toBe(1)
@@ -243,8 +243,8 @@ describe('a peer', () => {
 
   it.each([
     ['with a key', one],
-    ['without one', undefined],
-  ])('that ends amid its preamble is turned away, %s', async (_what, key) => {
+    ['without a key', undefined],
+  ])('that disconnects in the middle of its preamble is rejected, %s', async (_what, key) => {
     const b = await side(key ? [key] : [])
     const socket = connect({ host: HOST, port: b.number })
     socket.end(writePreamble(linkSecret(key, new Uint8Array(0))).subarray(0, 20))
@@ -252,7 +252,7 @@ describe('a peer', () => {
     expect(b.port.counters.strangers).toBe(1)
   })
 
-  it('of another label is turned away, with a key and without one', async () => {
+  it('with another label is rejected, with or without a key', async () => {
     for (const keys of [[one], []]) {
       const [a, b] = [await side(keys, { label: 'a' }), await side(keys, { label: 'b' })]
       const pipe = await dial(a, b)
@@ -261,7 +261,7 @@ describe('a peer', () => {
     }
   })
 
-  it('without a key is turned away by who has one, unless it takes plaintext', async () => {
+  it('without a key is rejected by a member that has one, unless that accepts plaintext', async () => {
     const clear = await side([])
     const strict = await side([one])
     const pipe = await dial(clear, strict)
@@ -274,13 +274,13 @@ describe('a peer', () => {
     expect(await heard).toEqual(['hello'])
   })
 
-  it('that does not have our primary key yet is reached by the next one', async () => {
+  it('succeeds with its second key if the listener does not have its primary key yet', async () => {
     const [a, b] = [await side([two, one]), await side([one])]
     expect(await dial(a, b, 0)).toBeUndefined()
     expect(await dial(a, b, 1)).toBeDefined()
   })
 
-  it('whose key was removed does not come back', async () => {
+  it('is rejected after its key was removed', async () => {
     const [a, b] = [await side([one]), await side([one, two])]
     expect(await dial(a, b)).toBeDefined()
     b.keyring.use(two)
@@ -289,8 +289,8 @@ describe('a peer', () => {
   })
 })
 
-describe('an outsider', () => {
-  it('that says nothing is closed, and does not keep others out', async () => {
+describe('a client without the gossip key', () => {
+  it('that sends nothing is closed to make room, and does not block real members', async () => {
     const limits = { unproven: 3, preambleMs: 60_000 }
     const [a, b] = [await side([one]), await side([one], { limits })]
     const silent = Array.from({ length: 5 }, () => connect(b.number, HOST))
@@ -300,7 +300,7 @@ describe('an outsider', () => {
     for (const socket of silent) socket.destroy()
   })
 
-  it('with a certificate that this machine trusts is no member', async () => {
+  it('gets no link by presenting a certificate that this machine trusts', async () => {
     const path = (name: string): string => fileURLToPath(new URL(name, import.meta.url))
     const { stdout } = await promisify(execFile)(
       process.execPath,
@@ -314,7 +314,7 @@ describe('an outsider', () => {
     expect(stdout).toBe('an ordinary client: trusted\nwe: no link\n')
   })
 
-  it('does not come back with a ticket from the time when it had a key', async () => {
+  it('cannot reconnect with a session ticket from when it had the key', async () => {
     const b = await side([one])
     const { psk, identity } = linkSecret(one, new Uint8Array(0)).credentials
     const enter = (options: tls.ConnectionOptions): tls.TLSSocket => {
@@ -346,7 +346,7 @@ describe('an outsider', () => {
     expect(outcome).toBe('refused')
   })
 
-  it('that repeats a preamble it heard gets no further', async () => {
+  it('gets no link by replaying a recorded preamble', async () => {
     const b = await side([one])
     const preamble = writePreamble(linkSecret(one, new Uint8Array(0)))
     const socket = connect(b.number, HOST)

@@ -15,7 +15,7 @@ function linked(seed) {
 }
 
 describe('a link', () => {
-  it('that a firewall has forgotten is replaced within 3 s, and no message is lost', () => {
+  it('that a firewall silently drops is replaced within 3 s, and no message is lost', () => {
     for (const seed of seeds) {
       const { network, a, b } = linked(seed)
       for (const end of [...a.ends, ...b.ends]) end.abandon(true)
@@ -28,7 +28,7 @@ describe('a link', () => {
     }
   })
 
-  it('stays while a handler takes a minute', () => {
+  it('stays open while a handler takes a minute', () => {
     const { network, a, b, state } = linked(1)
     a.ask('b', 'keep waiting')
     for (let step = 0; step < 600; step++) {
@@ -39,7 +39,7 @@ describe('a link', () => {
   })
 
   it.each([1, 2])(
-    'of version %i stays while a slow network carries what its buffers hold',
+    'of version %i stays open while a slow network drains its buffers',
     (version) => {
       const network = new Network()
       network.versions.set('b', version)
@@ -61,7 +61,7 @@ describe('a link', () => {
     },
   )
 
-  it.each(['a', 'b'])('stays, with its requests, while the thread of %s is blocked', (name) => {
+  it.each(['a', 'b'])('stays open, and keeps its requests, while the thread of %s is blocked', (name) => {
     for (const seed of seeds) {
       const { network, a, b, state } = linked(seed)
       a.ask('b', 'keep waiting')
@@ -73,7 +73,7 @@ describe('a link', () => {
 })
 
 describe('a peer whose packets are dropped', () => {
-  it('is unreachable within 2.5 s, lost within 4.5, reported within 10, and comes back', {
+  it('counts as unreachable within 2.5 s, is lost within 4.5 s, is reported within 10 s, and recovers', {
     tags: 'slow',
   }, () => {
     for (const seed of seeds) {
@@ -93,7 +93,7 @@ describe('a peer whose packets are dropped', () => {
     }
   })
 
-  it('from the start is noticed too, and is dialled on after the request has ended', () => {
+  it('from the start is also detected, and is redialled after the request has ended', () => {
     const network = new Network()
     network.walled.add('b')
     const [a] = network.meet('a', 'b')

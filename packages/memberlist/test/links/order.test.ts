@@ -22,7 +22,7 @@ function linked(limits = {}, version = undefined) {
   return { network, a, b, confirm }
 }
 
-describe('what is published while a subscription is on its way', () => {
+describe('a message that is published while its subscription is still in flight', () => {
   function overtaken({ network, a, b }) {
     a.publish('new', '1')
     a.publish('old', '2')
@@ -31,7 +31,7 @@ describe('what is published while a subscription is on its way', () => {
     return [textsOf(b), b.log('new')]
   }
 
-  it('gives way to a gap if a later message has overtaken it', () => {
+  it('is replaced by a gap if a later message on another topic has overtaken it', () => {
     const pair = linked()
     pair.b.subscribe('new')
     expect(overtaken(pair)).toEqual([
@@ -40,20 +40,20 @@ describe('what is published while a subscription is on its way', () => {
     ])
   })
 
-  it('causes no gap for a subscriber that waits for the confirmation', () => {
+  it('causes no gap if the subscriber is waiting for the confirmation', () => {
     const pair = linked()
     pair.b.subscribe('new')
     pair.confirm('new')
     expect(overtaken(pair)).toEqual([['2', '3'], ['3']])
   })
 
-  it('still comes late to an earlier release', () => {
+  it('is still delivered late to a peer of an earlier release', () => {
     const pair = linked({}, 4)
     pair.b.subscribe('new')
     expect(overtaken(pair)[0]).toEqual(['2', '1', '3'])
   })
 
-  it('is not overtaken by a message of an independent topic', () => {
+  it('is still delivered if only a message of an independent topic has overtaken it', () => {
     const { network, a, b } = linked()
     b.subscribe('new')
     a.publish('new', '1')
@@ -72,7 +72,7 @@ describe('what is published while a subscription is on its way', () => {
   })
 })
 
-it('messages are resent in order after a break, however long the list of subscriptions is', () => {
+it('messages are resent in order after a reconnect, however many subscriptions there are', () => {
   const { network, a, b } = linked({ subscriptionsAtOnce: 2 })
   for (const topic of range(9)) b.subscribe(`t${topic}`)
   network.run(1_000)
@@ -83,7 +83,7 @@ it('messages are resent in order after a break, however long the list of subscri
 })
 
 describe('a subscription is confirmed', () => {
-  it.each([1, 2, 3, 4, 5])('once a peer of version %i counts it', (version) => {
+  it.each([1, 2, 3, 4, 5])('once a peer of version %i has registered it', (version) => {
     const { network, a, b } = linked({ subscriptionsAtOnce: 2 }, version)
     for (const topic of range(9)) b.subscribe(`t${topic}`)
     b.links.confirm(network.now, 't8', () => a.publish('t8', 'later'))
@@ -95,7 +95,7 @@ describe('a subscription is confirmed', () => {
   it.each([
     [1_500, 1_500],
     [10_000, 2_000],
-  ])('with a peer that is blocked for %i ms, after %i ms', (blockedMs, expectedMs) => {
+  ])('despite a peer that is blocked for %i ms, after %i ms', (blockedMs, expectedMs) => {
     const { network, a, b, confirm } = linked()
     a.block(blockedMs)
     b.subscribe('new')
@@ -104,7 +104,7 @@ describe('a subscription is confirmed', () => {
     expect(tookMs()).toBeCloseTo(expectedMs, -2)
   })
 
-  it('at once when the link closes, and when a later subscription has ended unannounced', () => {
+  it('promptly if the link closes, or if a later subscription has already ended', () => {
     const { network, a, b, confirm } = linked()
     b.subscribe('new')
     b.subscribe('brief')
@@ -119,10 +119,10 @@ describe('a subscription is confirmed', () => {
   })
 })
 
-describe('the log', () => {
+describe("the publisher's log", () => {
   const texts = range(100).map((number) => `${number}`.padEnd(100, '.'))
 
-  it('keeps what a linked peer has not taken, and drops it afterwards', () => {
+  it('keeps the entries that a linked peer still needs, and drops them once they are sent', () => {
     const { network, a, b } = linked({ logBytes: 600, logMs: 50, waitingBytes: 100 })
     for (const text of texts) a.publish('old', text)
     network.run(10_000)
@@ -131,7 +131,7 @@ describe('the log', () => {
     expect(a.links.topics.publisher.log.hasOldEntries).toBe(false)
   })
 
-  it('keeps only its limit for a peer without a link', () => {
+  it('does not grow beyond its limit for a peer without a link', () => {
     const { network, a, b } = linked({ logBytes: 600 })
     for (const end of [...a.ends, ...b.ends]) end.reset()
     network.run(1)

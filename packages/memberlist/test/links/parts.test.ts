@@ -38,8 +38,8 @@ const part = (left: number, bytes: number, lane = 1): Frame => ({
   data: new Uint8Array(bytes),
 })
 
-describe('a large question', () => {
-  it('arrives whole, and lets small ones pass', () => {
+describe('a large request', () => {
+  it('arrives intact, and lets small requests overtake it', () => {
     const { network, a, b } = meet()
     a.ask('b', LARGE)
     a.ask('b', 'small')
@@ -48,7 +48,7 @@ describe('a large question', () => {
     expect(b.requests.at(-1)?.value).toHaveLength(LARGE.length)
   })
 
-  it('goes out anew on the next connection, since it cannot have run', () => {
+  it('is resent on the next link if it was only partly sent, since it cannot have run', () => {
     const { network, a, b } = meet()
     a.ask('b', LARGE)
     for (const end of [...a.ends]) end.reset()
@@ -56,7 +56,7 @@ describe('a large question', () => {
     expect([answered(a), b.requests.length]).toEqual([['large'], 2])
   })
 
-  it('that is given up on its way is not run, and the next one is', () => {
+  it('does not run if it is cancelled in transit, and the next request still does', () => {
     const { network, a, b } = meet()
     const giveUps = [1, 2, 3, 4].map(() => a.ask('b', LARGE))
     for (const giveUp of giveUps) giveUp()
@@ -65,7 +65,7 @@ describe('a large question', () => {
     expect([answered(a), b.requests.length]).toEqual([['next'], 2])
   })
 
-  it('is refused when more than enough is under way', () => {
+  it('is refused if too many bytes are already in flight', () => {
     const network = new Network(1, { inFlightBytes: 5_000 })
     const [a] = network.meet('a', 'b')
     a.ask('b', LARGE)
@@ -82,8 +82,8 @@ describe('a large question', () => {
   })
 })
 
-describe('a process that gets large frames from several peers at once', () => {
-  it('has room for some, and lets the others wait until these are whole', () => {
+describe('a process that receives large frames from several peers at once', () => {
+  it('reassembles as many as fit into memory, and makes the other peers wait', () => {
     const { network, a, b, c } = meet()
     b.ask('a', LARGE)
     c.ask('a', LARGE)
@@ -94,7 +94,7 @@ describe('a process that gets large frames from several peers at once', () => {
     expect(a.requests).toHaveLength(2)
   })
 
-  it('closes the link of one that does not go on, so that the others can', () => {
+  it('closes the link of a peer that stalls in mid-frame, so that the others can continue', () => {
     const { network, a, b, c } = meet()
     write(b, part(3_900, 100))
     network.run(100)
@@ -109,15 +109,15 @@ describe('a process that gets large frames from several peers at once', () => {
 
 describe('a link closes when the peer', () => {
   const frames: [string, Frame[]][] = [
-    ['takes more than it was sent', [{ type: 'taken', lane: 1, bytes: 1 }]],
-    ['takes from a lane that there is not', [{ type: 'taken', lane: 99, bytes: 0 }]],
-    ['sends a part in a lane that there is not', [part(10, 10, 99)]],
+    ['acknowledges more bytes than it was sent', [{ type: 'taken', lane: 1, bytes: 1 }]],
+    ['acknowledges bytes in a lane that does not exist', [{ type: 'taken', lane: 99, bytes: 0 }]],
+    ['sends a part in a lane that does not exist', [part(10, 10, 99)]],
     ['begins a frame that is too large', [part(4_100 + linkLimits.headersBytes, 1)]],
-    ['does not count as it should', [part(100, 10), part(100, 10)]],
-    ['sends parts without end that have nothing in them', [part(100, 10), part(100, 0)]],
-    ['sends on without room', [part(3_000, 100), part(3_000, 100, 2), part(2_500, 500, 2)]],
+    ['sends a part with the wrong remaining length', [part(100, 10), part(100, 10)]],
+    ['sends an empty part in the middle of a frame', [part(100, 10), part(100, 0)]],
+    ['sends more than the window allows', [part(3_000, 100), part(3_000, 100, 2), part(2_500, 500, 2)]],
     [
-      'puts parts into parts',
+      'nests a part inside a part',
       [{ ...part(0, 0), data: encodeFrame(part(0, 1)).subarray(4) } as Frame],
     ],
   ]
@@ -128,7 +128,7 @@ describe('a link closes when the peer', () => {
     expect(network.refusals).toBe(1)
   })
 
-  it('asks on and takes no answers', () => {
+  it('keeps sending requests but does not read the responses', () => {
     const { network, a, b } = meet({ inFlightBytes: 5_000 })
     // As if the others never said that they took something.
     write(a)

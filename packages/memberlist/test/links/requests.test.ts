@@ -10,7 +10,7 @@ function pair() {
 }
 
 describe('a request', () => {
-  it('opens a link, and is answered by the member that it is for', () => {
+  it('opens a link, and is answered by the member to which it is addressed', () => {
     const { network, a, b } = pair()
     a.ask('b', 'one')
     a.ask('b', 'two')
@@ -19,13 +19,13 @@ describe('a request', () => {
     expect([a.answers, b.answers]).toEqual([['one, says b', 'two, says b'], ['three, says a']])
   })
 
-  it('is not sent when nobody of that name is there', () => {
+  it('ends as unsent if no member has that name', () => {
     const { a } = pair()
     a.ask('c', 'one')
     expect(a.answers).toEqual(['(unsent)'])
   })
 
-  it('is lost with its connection, and never runs twice', () => {
+  it('ends as lost if its connection breaks, and never runs twice', () => {
     const { network, a, b } = pair()
     a.ask('b', 'keep waiting')
     network.run(1_000)
@@ -44,7 +44,7 @@ describe('a request', () => {
     expect(a.answers).toEqual(['one, says b'])
   })
 
-  it('ends as soon as the member is gone, and says whether it was sent', () => {
+  it('ends as soon as the member is gone, and reports whether it was sent', () => {
     const { network, a, b } = pair()
     a.ask('b', 'keep waiting')
     network.run(1_000)
@@ -57,7 +57,7 @@ describe('a request', () => {
     expect(a.answers).toEqual(['(lost)', '(unsent)'])
   })
 
-  it('ends when its member fails without a word, unless gossip takes that back at once', () => {
+  it('ends when gossip reports its member as failed, unless that is retracted at once', () => {
     const { network, a, b } = pair()
     a.ask('b', 'keep waiting')
     network.run(1_000)
@@ -73,7 +73,7 @@ describe('a request', () => {
     expect(a.links.isIdle).toBe(true)
   })
 
-  it('gets an answer that the news of a leave has overtaken', () => {
+  it("still gets its response if gossip reports the member's leave first", () => {
     const { network, a, b } = pair()
     a.ask('b', 'one')
     network.run(1_000)
@@ -84,7 +84,7 @@ describe('a request', () => {
     expect(a.answers).toEqual(['one, says b', 'two, says b'])
   })
 
-  it('that is given up is cancelled there, and an answer that still comes is passed over', () => {
+  it('that is cancelled is cancelled at the peer, and a late response is ignored', () => {
     const { network, a, b } = pair()
     const giveUp = a.ask('b', 'keep waiting')
     network.run(1_000)
@@ -101,7 +101,7 @@ describe('a request', () => {
     expect(a.answers).toEqual([])
   })
 
-  it('that nobody answers in time ends, and says whether it was sent', () => {
+  it('times out without a response, and reports whether it was sent', () => {
     const { network, a, b } = pair()
     a.ask('b', 'keep waiting', a.answers, 3_000)
     network.run(2_999)
@@ -117,7 +117,7 @@ describe('a request', () => {
     expect([a.answers, b.requests.length]).toEqual([['(late)', '(late, unsent)'], 1])
   })
 
-  it('that was not sent when its process leaves is not sent any more', () => {
+  it('ends as unsent if its process leaves before sending it', () => {
     const { network, a } = pair()
     network.setCut('a', 'b', true)
     a.ask('b', 'one')
@@ -127,7 +127,7 @@ describe('a request', () => {
     expect(a.answers).toEqual(['(unsent)', '(unsent)'])
   })
 
-  it('is cancelled there when the one that asked is gone', () => {
+  it("is cancelled at the peer when the caller's process is gone", () => {
     const { network, a, b } = pair()
     a.ask('b', 'keep waiting')
     network.run(1_000)
@@ -136,7 +136,7 @@ describe('a request', () => {
     expect(b.cancelled).toEqual(['keep waiting'])
   })
 
-  it('runs once when it is asked at the news that its member has restarted', () => {
+  it("runs only once if it is sent from the gap listener for its member's restart", () => {
     const { network, a, b } = pair()
     a.subscribe('t')
     b.publish('t', 'one')
@@ -150,7 +150,7 @@ describe('a request', () => {
     expect([a.answers, again.requests.length]).toEqual([['reload, says b'], 1])
   })
 
-  it('gets its own answer, however many before it still wait', () => {
+  it('gets its own response, however many earlier requests are still waiting', () => {
     const { network, a } = pair()
     const texts = Array.from({ length: 200 }, (_, number) => `${number}`)
     const answers = texts.map((text, number) => {
@@ -164,7 +164,7 @@ describe('a request', () => {
     expect([answers, a.answers]).toEqual([texts.map((text) => [`${text}, says b`]), []])
   })
 
-  it('with a short time-out causes no look at all peers', () => {
+  it('with a short timeout does not trigger the periodic check of all peers', () => {
     const { network, a } = pair()
     a.ask('b', 'one')
     network.run(10_500)
@@ -177,7 +177,7 @@ describe('a request', () => {
     expect(looks).toHaveBeenCalledTimes(2)
   })
 
-  it('is refused when too many wait already', () => {
+  it('is refused if too many requests are already in flight', () => {
     const { a } = pair()
     for (let count = 0; count < linkLimits.inFlightRequests; count++) a.ask('b', 'keep waiting')
     const question = { handler: 'h', key: undefined, timeoutMs: 1, form: 0, data: new Uint8Array() }

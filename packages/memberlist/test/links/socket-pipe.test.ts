@@ -31,7 +31,7 @@ async function flooded(thousands: number) {
 }
 
 describe('a flood of small frames', () => {
-  it('is handled in order over many turns, and pauses the socket meanwhile', async () => {
+  it('is handled in order over many event loop turns, with the socket paused meanwhile', async () => {
     const { socket, count } = await flooded(300)
     expect([count(), socket.isPaused()]).toEqual([4_000, true])
     for (let expected = 8_000; expected <= 300_000; expected += 4_000) {
@@ -42,8 +42,8 @@ describe('a flood of small frames', () => {
   })
 
   it.each([
-    ['whole if the peer ends the connection', ({ socket }) => socket.end(), 20_000],
-    ['whole if the socket fails', ({ socket }) => socket.destroy(new Error('EPIPE')), 20_000],
+    ['completely if the peer ends the connection', ({ socket }) => socket.end(), 20_000],
+    ['completely if the socket fails', ({ socket }) => socket.destroy(new Error('EPIPE')), 20_000],
     ['no further once we close the pipe', ({ pipe }) => pipe.close(), 4_000],
     ['no further once we destroy the socket', ({ socket }) => socket.destroy(), 4_000],
   ])('is handled %s', async (_how, end, expected) => {

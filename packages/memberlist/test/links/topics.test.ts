@@ -17,7 +17,7 @@ function publishAll(process: Process, ...texts: readonly string[]): void {
 }
 
 describe('a subscriber', () => {
-  it('gets what every publisher sends, in its order', () => {
+  it("receives each publisher's messages in the order of publishing", () => {
     const network = new Network()
     const [a, b, c] = network.meet('a', 'b', 'c')
     c.subscribe('t')
@@ -34,7 +34,7 @@ describe('a subscriber', () => {
     ])
   })
 
-  it('gets nothing from before it subscribed, and no gap for it', () => {
+  it('gets neither messages nor a gap for the time before it subscribed', () => {
     const { network, a, b } = pair()
     b.subscribe('new')
     a.publish('new', 'after')
@@ -47,7 +47,7 @@ describe('a subscriber', () => {
     expect([b.log('new'), c.log('t')]).toEqual([['after'], []])
   })
 
-  it('misses nothing when its connection breaks', () => {
+  it('misses no message when its connection breaks', () => {
     const { network, a, b } = pair()
     for (const end of [...a.ends]) end.reset()
     publishAll(a, 'while it is broken')
@@ -55,7 +55,7 @@ describe('a subscriber', () => {
     expect(b.log('t')).toEqual(['first', 'while it is broken'])
   })
 
-  it('is told when more was published meanwhile than the publisher keeps', () => {
+  it("gets a gap if more was published during an outage than the publisher's log keeps", () => {
     const { network, a, b } = pair({ logBytes: 1 })
     network.setCut('a', 'b', true)
     for (const end of [...a.ends, ...b.ends]) end.reset()
@@ -66,7 +66,7 @@ describe('a subscriber', () => {
     expect(b.log('t')).toEqual(['first', '(gap a: missed)', 'kept'])
   })
 
-  it('is told once that a publisher is silent, and nothing more if it missed nothing', () => {
+  it('gets one gap when a publisher is silent, and no second one if it missed nothing', () => {
     const { network, b } = pair()
     network.setCut('a', 'b', true)
     network.run(14_000)
@@ -77,7 +77,7 @@ describe('a subscriber', () => {
     expect(b.log('t')).toEqual(['first', '(gap a: silent)'])
   })
 
-  it('is told when a publisher failed, but not when it left', () => {
+  it('gets a gap when a publisher fails, but not when it leaves', () => {
     const crashed = pair()
     crashed.a.crash()
     crashed.b.misses('a')
@@ -95,8 +95,8 @@ describe('a subscriber', () => {
   })
 })
 
-describe('a process that ends at once', () => {
-  it('has told its last message or leaves a gap, at whatever moment of a reconnect', {
+describe('a publisher that exits abruptly', () => {
+  it('delivers its last message or causes a gap, at any moment of a reconnect', {
     tags: 'slow',
   }, () => {
     for (let delayMs = 0; delayMs < 400; delayMs += 5) {
@@ -114,7 +114,7 @@ describe('a process that ends at once', () => {
 })
 
 describe('a member', () => {
-  it('closes the link of a peer that listens to more topics than it may', () => {
+  it('closes the link of a peer that exceeds the limit of subscriptions', () => {
     const { network, a, b } = pair({ subscriptions: 2 })
     b.subscribe('second')
     network.run(100)
@@ -125,7 +125,7 @@ describe('a member', () => {
     expect(network.refusals).toBe(1)
   })
 
-  it('has no connection while nobody has anything to say', () => {
+  it('opens no connection until a message is published', () => {
     const network = new Network()
     const [a, b, c] = network.meet('a', 'b', 'c')
     for (const each of [a, b, c]) each.subscribe('t')
@@ -136,7 +136,7 @@ describe('a member', () => {
     expect([a, b, c].map(({ ends }) => ends.size)).toEqual([2, 1, 1])
   })
 
-  it('with more peers than links says so once and takes turns: each gets everything within 10 s', () => {
+  it('with more peers than links warns once, and rotates them so each gets every message in 10 s', () => {
     const network = new Network(1, { links: 2 })
     const [a, ...others] = network.meet('a', 'b', 'c', 'd', 'e')
     for (const each of others) each.subscribe('t')
@@ -157,7 +157,7 @@ describe('a member', () => {
     expect([a, ...others].flatMap(({ unreachable }) => unreachable)).toEqual([])
   })
 
-  it('is reached by the connection that it opens itself when its firewall lets nobody in', () => {
+  it('whose firewall blocks incoming connections is reached over the one that it opens', () => {
     const network = new Network()
     network.walled.add('b')
     const [a, b] = network.meet('a', 'b')
@@ -167,7 +167,7 @@ describe('a member', () => {
     expect([a.log('t'), b.log('t')]).toEqual([['b'], ['a']])
   })
 
-  it('says once that another one is there but cannot be reached, and again after it could', () => {
+  it('reports an unreachable member once per outage', () => {
     const { network, a, b } = pair()
     const cutFor = (ms: number): void => {
       network.setCut('a', 'b', true)
@@ -184,7 +184,7 @@ describe('a member', () => {
     expect(a.unreachable).toEqual([b.name, b.name])
   })
 
-  it('takes its time, and says so, when every link breaks as soon as it is open', () => {
+  it('backs off and reports the peer if every link breaks as soon as it opens', () => {
     const { network, a, b } = pair()
     let opened = 0
     for (const end = network.now + 60_000; network.now < end; network.run(10)) {
@@ -196,7 +196,7 @@ describe('a member', () => {
     expect([...a.unreachable, ...b.unreachable]).not.toEqual([])
   })
 
-  it('has one connection with each other one when all begin to speak at once', () => {
+  it('ends up with one connection per peer when all members publish at once', () => {
     const network = new Network()
     const all = network.meet('a', 'b', 'c', 'd')
     for (const each of all) each.subscribe('t')
@@ -208,7 +208,7 @@ describe('a member', () => {
 })
 
 describe('a publisher', () => {
-  it('is told how many listen once every connection took its message', () => {
+  it('learns the number of subscribers once its message is written to every link', () => {
     const network = new Network()
     const [a, b] = network.meet('a', 'b', 'c')
     b.subscribe('t')
@@ -220,13 +220,13 @@ describe('a publisher', () => {
     expect(a.settled).toMatchObject([{}, { afterMs: 0, receivers: 1 }])
   })
 
-  it('is told at once when there is nobody else', () => {
+  it('gets its result at once if it has no peers', () => {
     const alone = new Network().start('a')
     alone.publish('t', 'to nobody')
     expect(alone.settled).toEqual([{ afterMs: 0, receivers: 0 }])
   })
 
-  it('waits a second for a peer that it cannot reach, and not again until that kept up', () => {
+  it('waits one second for an unreachable peer, but only for the first message', () => {
     const { network, a } = pair()
     a.sees('nobody')
     network.run(2_000)
@@ -242,7 +242,7 @@ describe('a publisher', () => {
   })
 })
 
-it('a message that left the log before it was sent counts no receiver', () => {
+it('a message that left the log before it was sent is reported with zero receivers', () => {
   const network = new Network(1, { logBytes: 600, waitingBytes: 100 })
   network.logShareBytes = 3_000
   const [a, b] = network.meet('a', 'b')

@@ -13,12 +13,12 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-describe('a subscriber, while processes crash, leave, restart and stand still, and connections break', () => {
-  it('gets every message in order, or is told in time that it missed some', () => {
+describe('a subscriber, while processes crash, leave, restart or block, and connections break', () => {
+  it('receives every message in order, or gets a gap in time', () => {
     for (const seed of seeds(18)) expect([seed, trial(seed).violations]).toEqual([seed, []])
   })
 
-  it('misses next to nothing while all is well', () => {
+  it('gets almost no gaps if there are no faults', () => {
     const outcomes = seeds(10).map((seed) => trial(seed, false))
     expect(outcomes.flatMap(({ violations }) => violations)).toEqual([])
     const sum = (what: 'gaps' | 'delivered') =>
@@ -33,13 +33,13 @@ function isNoticed(): boolean {
   return seeds(40).some((seed) => trial(seed).violations.length > 0)
 }
 
-describe('these trials turn red when', () => {
-  it('nobody is told that a publisher was lost', () => {
+describe('the randomized link trials detect the bug if', () => {
+  it('no gap is reported for a lost publisher', () => {
     vi.spyOn(Subscriber.prototype, 'lost').mockReturnValue()
     expect(isNoticed()).toBe(true)
   })
 
-  it('the log is not used for those who come back or are late', () => {
+  it('the log is not replayed for late or reconnecting subscribers', () => {
     const begin = LinkTopic.prototype.begin
     vi.spyOn(LinkTopic.prototype, 'begin').mockImplementation(function (this: LinkTopic, isNeeded) {
       return { ...begin.call(this, isNeeded), offset: Number.POSITIVE_INFINITY }
@@ -47,19 +47,19 @@ describe('these trials turn red when', () => {
     expect(isNoticed()).toBe(true)
   })
 
-  it('what is said of a topic overtakes a large message', () => {
+  it("a topic's small frames overtake its large ones", () => {
     vi.spyOn(Lanes.prototype, 'writeInOrder').mockImplementation(function (this: Lanes, frame) {
       this.write(frame)
     })
     expect(isNoticed()).toBe(true)
   })
 
-  it('a new subscription gets messages that others have overtaken', () => {
+  it('a new subscription gets messages that later ones have overtaken', () => {
     vi.spyOn(Link.prototype, 'keepsOrder', 'get').mockReturnValue(false)
     expect(isNoticed()).toBe(true)
   })
 
-  it('messages come once more after a reconnect', () => {
+  it('messages are delivered again after a reconnect', () => {
     const subscribe = Publisher.prototype.subscribe
     vi.spyOn(Publisher.prototype, 'subscribe').mockImplementation(function (
       this: Publisher,

@@ -9,7 +9,7 @@ const piece = fc.record({
   bytes: fc.uint8Array({ maxLength: 300, size: 'max' }),
 })
 
-it('pieces of one writer are read as they were written, whatever it wrote after them', {
+it('each piece taken from a ByteWriter decodes correctly, whatever is written after it', {
   tags: 'slow',
 }, () => {
   fc.assert(
@@ -32,13 +32,13 @@ it('pieces of one writer are read as they were written, whatever it wrote after 
   )
 })
 
-it('a small piece does not keep the memory of a large one before it', () => {
+it("a ByteWriter's small piece does not keep the memory of an earlier large one alive", () => {
   const writer = new ByteWriter(64)
   writer.raw(new Uint8Array(10_000)).byte(1).take()
   expect(writer.byte(2).take().buffer.byteLength).toBe(64)
 })
 
-it('small pieces before and after a large one share their memory, and stay as they were', () => {
+it("a ByteWriter's small pieces share one buffer across a large piece, and stay intact", () => {
   const writer = new ByteWriter(64)
   const before = writer.byte(1).take()
   const large = writer.byte(2).utf8('é'.repeat(5_000)).take()

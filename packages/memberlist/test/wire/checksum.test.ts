@@ -3,13 +3,13 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { crc32 } from '../../src/wire/checksum.ts'
 
-describe('the checksum', () => {
-  it('of the usual digits is the usual one', () => {
+describe('crc32', () => {
+  it('returns the standard check value for "123456789", and 0 for no bytes', () => {
     expect(crc32(Buffer.from('123456789')).toString(16)).toBe('cbf43926')
     expect(crc32(new Uint8Array(0))).toBe(0)
   })
 
-  it("is zlib's at every length and place, short and long", () => {
+  it('agrees with zlib for any range of bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400, size: 'max' }), fc.nat(20), (bytes, start) => {
         const from = Math.min(start, bytes.length)

@@ -20,8 +20,8 @@ function partsOf(bytes: Uint8Array, start = 0, end = bytes.length) {
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const anyParts = fc.array(fc.uint8Array({ maxLength: 20 }), { maxLength: 255 })
 
-describe('a compound', () => {
-  it('gives its parts in order, empty ones too, wherever it stands', () => {
+describe('CompoundCursor', () => {
+  it('yields the parts in order, including empty ones, at any offset in a buffer', () => {
     fc.assert(
       fc.property(anyParts, fc.nat(5), fc.nat(5), (parts, before, after) => {
         const bytes = concat(new Uint8Array(before), compound(parts), new Uint8Array(after))
@@ -34,7 +34,7 @@ describe('a compound', () => {
     )
   })
 
-  it('that is cut off gives the whole parts before, or is refused where its lengths are cut', () => {
+  it('yields the complete parts of a truncated compound, and none if its lengths are truncated', () => {
     fc.assert(
       fc.property(anyParts, (parts) => {
         const bytes = compound(parts)
@@ -56,11 +56,11 @@ describe('a compound', () => {
     )
   })
 
-  it('of no parts is none', () => {
+  it('yields nothing for a compound with zero parts', () => {
     expect(partsOf(Uint8Array.of(0))).toEqual({ whole: true, parts: [], failure: undefined })
   })
 
-  it('knows how many parts are left', () => {
+  it('counts the remaining parts', () => {
     const cursor = new CompoundCursor()
     cursor.reset(compound([Uint8Array.of(1), Uint8Array.of(2)]), 0, 7)
     expect(cursor.left).toBe(2)
@@ -68,7 +68,7 @@ describe('a compound', () => {
     expect(cursor.left).toBe(1)
   })
 
-  it('has nothing left after a part that is cut off', () => {
+  it('has no parts left after a truncated part', () => {
     const cursor = new CompoundCursor()
     cursor.reset(Uint8Array.of(2, 0, 9, 0, 1, 7), 0, 6)
     expect(cursor.next()).toBe(false)
@@ -77,7 +77,7 @@ describe('a compound', () => {
     expect(cursor.failure).toBe('truncated')
   })
 
-  it('is forgotten when the next one is refused', () => {
+  it('yields no parts of the previous compound after a failed reset', () => {
     const cursor = new CompoundCursor()
     cursor.reset(compound([Uint8Array.of(1)]), 0, 4)
     expect(cursor.reset(new Uint8Array(0), 0, 0)).toBe(false)

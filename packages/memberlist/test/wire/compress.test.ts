@@ -7,7 +7,7 @@ import { type SampleName, samples } from './samples.ts'
 const fromHex = (hex: string) => new Uint8Array(Buffer.from(hex, 'hex'))
 
 describe('a compress message', () => {
-  it('is the one that Go writes', () => {
+  it("has the same bytes as Go's", () => {
     const message = compress(fromHex('f4030a61626306'))
     expect(Buffer.from(message).toString('hex')).toBe(
       '0982a4416c676f00a3427566ab00e90d501046cc18030101',
@@ -18,7 +18,7 @@ describe('a compress message', () => {
     ['letters', 20, 'b9'],
     ['letters', 4_095, 'da08e9'],
     ['noise', 65_536, 'db00015dfb'],
-  ])('has the old raw header for %s of %i bytes', { tags: 'slow' }, (name, length, rawHeader) => {
+  ])('uses the old msgpack raw header for %s of %i bytes', { tags: 'slow' }, (name, length, rawHeader) => {
     const message = compress(samples[name](length))
     expect(Buffer.from(message.subarray(12, 12 + rawHeader.length / 2)).toString('hex')).toBe(
       rawHeader,
@@ -32,7 +32,7 @@ describe('a compress message', () => {
     expect(plain).toEqual(samples[name](length))
   })
 
-  it('may have its keys in any order and others between them', () => {
+  it('is decoded with its keys in any order, and with unknown keys between them', () => {
     const reader = new Reader()
     const view = new CompressView()
     reader.reset(fromHex('83a3427566a2beefa15893c0c301a4416c676f07'))
@@ -46,7 +46,7 @@ describe('a compress message', () => {
     ['82a4416c676f00a3427566a5beef', 'truncated'],
     ['82a4416c676fcd0100a3427566a0', 'out-of-range'],
     ['82a4416c676f00a342756607', 'malformed'],
-  ])('is refused when it is %s', (hex, reason) => {
+  ])('is rejected if its bytes are "%s"', (hex, reason) => {
     const reader = new Reader()
     reader.reset(fromHex(hex))
     expect(decodeCompress(reader, new CompressView())).toBe(false)

@@ -31,7 +31,7 @@ describe('encryption', () => {
     expect(encryptedLength(0, 16)).toBe(61)
   })
 
-  it('comes back with any key of the ring, in both versions, with and without additional data', () => {
+  it('round-trips with any key in the keyring, in both versions, with any additional data', () => {
     fc.assert(
       fc.property(
         fc.constantFrom(0 as const, 1 as const),
@@ -51,7 +51,7 @@ describe('encryption', () => {
     )
   })
 
-  it('is undone only by the key, the additional data and the bytes that it was made with', () => {
+  it('cannot be decrypted with another key, other additional data, or a changed byte', () => {
     const keyring = new Keyring([key(1)])
     const sealed = encrypt(keyring, 1, key(7, 40), key(8, 3))
     expect(decrypt(new Keyring([key(2)]), sealed, key(8, 3))).toBe('undecryptable')
@@ -73,7 +73,7 @@ describe('encryption', () => {
     expect(nonces.size).toBe(2_000)
   })
 
-  it('is the AES-GCM of others: NIST test case 4 cut to its text, key and nonce', () => {
+  it("matches NIST's AES-GCM test case 4", () => {
     // The nonce cannot be chosen, so that the check goes by decryption.
     const opened = decrypt(
       new Keyring([Buffer.from('feffe9928665731c6d6a8f9467308308', 'hex')]),
@@ -90,7 +90,7 @@ describe('encryption', () => {
     )
   })
 
-  it('is written into a place without touching what is beside it', () => {
+  it('writes into a buffer without touching the surrounding bytes', () => {
     const target = new Uint8Array(100).fill(0xee)
     const end = encryptInto(new Keyring([key(1)]), 0, key(7, 5), none, target, 10)
     expect(end).toBe(55)
@@ -100,15 +100,15 @@ describe('encryption', () => {
     expect(typeof opened === 'string' ? opened : hex(opened)).toBe(hex(key(7, 5)))
   })
 
-  it('is not asked for without a key', () => {
+  it('throws if the keyring is empty', () => {
     expect(() => encrypt(new Keyring(), 1, none, none)).toThrow('empty keyring')
   })
 })
 
-describe('what is refused', () => {
+describe('decryption', () => {
   const keyring = new Keyring([key(1)])
 
-  it('is named before a key is tried', () => {
+  it('rejects empty, truncated or wrongly versioned input with a specific reason', () => {
     expect(decrypt(keyring, none, none)).toBe('empty')
     expect(decrypt(keyring, key(2, 60), none)).toBe('encryption-version')
     expect(decrypt(keyring, key(244, 60), none)).toBe('encryption-version')
@@ -122,18 +122,18 @@ describe('what is refused', () => {
   it.each([
     ['of 0', [...key(1, 15), 0]],
     ['of more than a block', [...key(17, 32)]],
-    ['of more than there is', [...key(16, 15)].concat(200)],
-    ['that is not the same throughout', [...key(9, 13), 2, 3, 3]],
-  ])('padding %s, which ends a Go process or is not noticed', (_, text) => {
+    ['that is longer than the plaintext', [...key(16, 15)].concat(200)],
+    ['whose bytes differ', [...key(9, 13), 2, 3, 3]],
+  ])('rejects padding %s, which Go crashes on or overlooks', (_, text) => {
     expect(decrypt(keyring, seal(0, Uint8Array.from(text)), none)).toBe('padding')
   })
 
-  it('is no padding of a whole block', () => {
+  it('accepts a whole block of padding', () => {
     const opened = decrypt(keyring, seal(0, key(16, 16)), none)
     expect(typeof opened === 'string' ? opened : opened.length).toBe(0)
   })
 
-  it('is no empty text in version 1', () => {
+  it('accepts an empty plaintext in version 1', () => {
     const opened = decrypt(keyring, seal(1, none), none)
     expect(typeof opened === 'string' ? opened : opened.length).toBe(0)
   })

@@ -6,8 +6,8 @@ import { fuzzSamples } from './fuzz-samples.ts'
 const SEED = 20_261_122
 const ROUNDS = 4_000
 
-describe('whatever comes', () => {
-  it('is read or refused with a reason, within bounds, and the same in pieces as whole', {
+describe('a randomly corrupted packet or stream', () => {
+  it('is decoded or rejected with a reason, within bounds, and the same way in chunks as whole', {
     tags: 'slow',
   }, () => {
     const fuzzer = new Fuzzer(SEED, fuzzSamples())

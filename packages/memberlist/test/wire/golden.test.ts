@@ -197,12 +197,12 @@ function hasLongInteger({ type, fields }: Reading): boolean {
   return (Nodes as unknown[]).length > 127 || String(UserState).length / 2 > 127
 }
 
-describe.each(VERSIONS)('what memberlist %s writes', (version) => {
+describe.each(VERSIONS)('traffic captured from Go memberlist %s', (version) => {
   const captures = readGolden<Capture>(version)
   const packets = captures.filter(({ channel }) => channel === 'packet')
   const streams = captures.filter(({ channel }) => channel !== 'packet')
 
-  test('in packets, encodes back to the same bytes from what was decoded', { tags: 'slow' }, () => {
+  test('has packets that decode and encode back to the same bytes', { tags: 'slow' }, () => {
     expect(packets.length).toBeGreaterThan(500)
     for (const capture of packets) {
       const { label } = securityOf(capture)
@@ -212,7 +212,7 @@ describe.each(VERSIONS)('what memberlist %s writes', (version) => {
     }
   })
 
-  test('in packets, comes from the builder when it is given the same messages', {
+  test('has packets that our builder reproduces from the same messages', {
     tags: 'slow',
   }, () => {
     for (const capture of packets) {
@@ -231,7 +231,7 @@ describe.each(VERSIONS)('what memberlist %s writes', (version) => {
     }
   })
 
-  test('on streams, encodes back to the same bytes from what was decoded', { tags: 'slow' }, () => {
+  test('has streams that decode and encode back to the same bytes', { tags: 'slow' }, () => {
     const signed = version >= 'v0.5.4'
     const kinds = new Set<string>()
     expect(streams.length).toBeGreaterThan(200)
@@ -255,14 +255,14 @@ describe.each(VERSIONS)('what memberlist %s writes', (version) => {
   })
 })
 
-describe('a message of memberlist v0.7.0 of known values', () => {
+describe('the test vectors from Go memberlist v0.7.0', () => {
   const vectors = readGolden<CodecVector>('codecs-v0.7.0').map(({ message, ...rest }) => ({
     message: message === 'user' ? 'userPacket' : message,
     ...rest,
   }))
   const plain = ['ping', 'indirectPing', 'ackResp', 'nackResp', 'suspect', 'dead', 'alive', 'err']
 
-  test.each(plain)('%s decodes to them and encodes to the same bytes', (name) => {
+  test.each(plain)('for %s decode to the known values and encode to the same bytes', (name) => {
     const some = vectors.filter(({ message }) => message === name)
     expect(some.length).toBeGreaterThan(1)
     for (const { fields, hex } of some) {
@@ -273,7 +273,7 @@ describe('a message of memberlist v0.7.0 of known values', () => {
     }
   })
 
-  test('pushPull decodes to them and encodes to the same bytes', () => {
+  test('for pushPull decode to the known values and encode to the same bytes', () => {
     const some = vectors.filter(({ message }) => message === 'pushPull')
     expect(some.length).toBeGreaterThan(1)
     for (const { fields, hex } of some) {
@@ -286,7 +286,7 @@ describe('a message of memberlist v0.7.0 of known values', () => {
     }
   })
 
-  test.each(['userPacket', 'userStream'])('%s decodes and encodes to the same bytes', (name) => {
+  test.each(['userPacket', 'userStream'])('for %s decode and encode to the same bytes', (name) => {
     const some = vectors.filter(({ message }) => message === name)
     expect(some.length).toBeGreaterThan(1)
     for (const { fields, hex } of some) {
@@ -300,7 +300,7 @@ describe('a message of memberlist v0.7.0 of known values', () => {
     }
   })
 
-  test('compress decodes to a user message and encodes to the same bytes', () => {
+  test('for compress decode to a user message and encode to the same bytes', () => {
     const some = vectors.filter(({ message }) => message === 'compress')
     expect(some.length).toBeGreaterThan(1)
     for (const { fields, hex } of some) {
@@ -315,7 +315,7 @@ describe('a message of memberlist v0.7.0 of known values', () => {
     }
   })
 
-  test('refusal is told in the same words, and where Go is silent so are we', () => {
+  test("for refusals get Go's error text from us, or no reply where Go sends none", () => {
     const some = vectors.filter(({ message }) => message === 'refusal')
     expect(some.length).toBeGreaterThan(1)
     for (const { fields, hex } of some) {

@@ -15,7 +15,7 @@ function codeOf(action: () => void): string | undefined {
 }
 
 describe('a keyring', () => {
-  it('has its first key as the primary unless told otherwise', () => {
+  it('uses its first key as the primary unless another is given', () => {
     expect(fills(new Keyring([key(1), key(2), key(3)]))).toEqual([1, 2, 3])
     expect(fills(new Keyring([key(1), key(2), key(3)], key(3)))).toEqual([3, 1, 2])
     expect(fills(new Keyring([key(1)], key(9)))).toEqual([9, 1])
@@ -24,7 +24,7 @@ describe('a keyring', () => {
     expect(new Keyring().primary).toBe(undefined)
   })
 
-  it('takes keys of 16, 24 and 32 bytes for the three sizes of AES', () => {
+  it('accepts keys of 16, 24 and 32 bytes for the three sizes of AES', () => {
     const keyring = new Keyring([key(1, 16), key(2, 24), key(3, 32)])
     expect(keyring.prepared.map((each) => each.cipher)).toEqual([
       'aes-128-gcm',
@@ -38,7 +38,7 @@ describe('a keyring', () => {
     expect(codeOf(() => new Keyring().add(key(1, length)))).toBe('ERR_KEY')
   })
 
-  it('adds a key once, behind the primary', () => {
+  it('adds a key only once, after the primary', () => {
     const keyring = new Keyring([key(1)])
     keyring.add(key(2))
     keyring.add(key(2))
@@ -47,13 +47,13 @@ describe('a keyring', () => {
     expect(keyring.size).toBe(2)
   })
 
-  it('makes the first key of an empty one its primary', () => {
+  it('makes the first key that is added the primary if it was empty', () => {
     const keyring = new Keyring()
     keyring.add(key(4))
     expect(keyring.primary).toEqual(key(4))
   })
 
-  it('changes its primary only to a key that it has', () => {
+  it('changes its primary only to a key that it contains', () => {
     const keyring = new Keyring([key(1), key(2), key(3)])
     keyring.use(key(3))
     expect(fills(keyring)).toEqual([3, 1, 2])
@@ -70,7 +70,7 @@ describe('a keyring', () => {
     expect(keyring.has(key(2))).toBe(false)
   })
 
-  it('is not changed by changing the bytes that went in or came out', () => {
+  it('is not affected by changes to the arrays that were passed in or returned', () => {
     const given = [key(1), Buffer.alloc(16, 2)]
     const keyring = new Keyring(given)
     for (const each of given) each.fill(7)
@@ -79,7 +79,7 @@ describe('a keyring', () => {
     expect(fills(keyring)).toEqual([1, 2])
   })
 
-  it('never has a key in what it says when it refuses', () => {
+  it('never includes a key in its error messages', () => {
     const secret = Buffer.from('0123456789abcdef')
     for (const action of [
       () => new Keyring([secret]).remove(secret),

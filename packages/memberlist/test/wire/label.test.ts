@@ -8,7 +8,7 @@ const check = (packet: string, label: string, skipInboundLabelCheck = false): nu
 }
 
 describe('a label', () => {
-  it('is written as f4, its length, itself', () => {
+  it('is written as the byte f4, its length and its bytes', () => {
     const target = new Uint8Array(8)
     expect(writeLabel(bytes('abc'), target, 1)).toBe(6)
     expect(Buffer.from(target).toString('hex')).toBe('00f4036162630000')
@@ -16,17 +16,17 @@ describe('a label', () => {
     expect(labelOverhead(bytes(''))).toBe(0)
   })
 
-  it("of more than 255 bytes is the caller's bug", () => {
+  it('of more than 255 bytes makes writeLabel throw', () => {
     expect(() => writeLabel(new Uint8Array(256), new Uint8Array(300), 0)).toThrow(RangeError)
   })
 
-  it('comes off when it is ours', () => {
+  it('is accepted if it matches ours, and its header length is returned', () => {
     expect(check('\xf4\x03abcrest', 'abc')).toBe(5)
     expect(check('\xf4\x03abc', 'abc')).toBe(5)
     expect(check('\x00rest', '')).toBe(0)
   })
 
-  it('may have 255 bytes, and be any bytes', () => {
+  it('may consist of up to 255 arbitrary bytes', () => {
     const label = '\xff'.repeat(255)
     expect(check(`\xf4\xff${label}x`, label)).toBe(257)
   })
@@ -44,11 +44,11 @@ describe('a label', () => {
     ['\xf4\x03ab', '', 'truncated'],
     ['', 'abc', 'empty'],
     ['', '', 'empty'],
-  ])('is refused: %j where %j is expected', (packet, label, reason) => {
+  ])('is rejected in %j if we expect %j', (packet, label, reason) => {
     expect(check(packet, label)).toBe(reason)
   })
 
-  it('is implied, and may not be there, where somebody in front takes it off', () => {
+  it('must be absent if a proxy in front of us removes labels', () => {
     expect(check('\x00rest', 'abc', true)).toBe(0)
     expect(check('\x00rest', '', true)).toBe(0)
     expect(check('\xf4\x03abcrest', 'abc', true)).toBe('label-unexpected')

@@ -81,17 +81,17 @@ const input = fc
     })
   })
 
-describe('the LZW writer', () => {
-  it.each(shortGoldens)('writes what Go writes for %s', (plain, compressed) => {
+describe('the LZW encoder', () => {
+  it.each(shortGoldens)('matches Go\'s output for the bytes "%s"', (plain, compressed) => {
     expect(Buffer.from(lzwCompress(fromHex(plain))).toString('hex')).toBe(compressed)
   })
 
-  it.each(longGoldens)('writes what Go writes for %s of %i bytes', (name, length, size, hash) => {
+  it.each(longGoldens)("matches Go's output for %s of %i bytes", (name, length, size, hash) => {
     const compressed = lzwCompress(samples[name](length))
     expect([compressed.length, digest(compressed)]).toEqual([size, hash])
   })
 
-  it('gives the same bytes wherever its input is cut', () => {
+  it('gives the same output however its input is split', () => {
     const cuts = fc.array(fc.integer({ min: 1, max: 7_000 }), { minLength: 1, maxLength: 20 })
     const encoder = new LzwEncoder()
     fc.assert(
@@ -108,7 +108,7 @@ describe('the LZW writer', () => {
     )
   })
 
-  it('takes a part of a buffer', () => {
+  it('encodes a range within a buffer', () => {
     const bytes = samples.words(500)
     const encoder = new LzwEncoder()
     encoder.write(bytes, 100, 400)
@@ -116,8 +116,8 @@ describe('the LZW writer', () => {
   })
 })
 
-describe('the LZW reader', () => {
-  it('gives back whatever was written', () => {
+describe('the LZW decoder', () => {
+  it('restores any input that the encoder compressed', () => {
     fc.assert(
       fc.property(input, (bytes) => {
         const back = lzwDecompress(lzwCompress(bytes), LIMIT)
@@ -127,7 +127,7 @@ describe('the LZW reader', () => {
     )
   })
 
-  it('gives the same bytes wherever its input is cut and its output is paused', () => {
+  it('gives the same output however its input is split and its work is sliced', () => {
     const cuts = fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1, maxLength: 20 })
     fc.assert(
       fc.property(input, cuts, fc.integer({ min: 1, max: 5_000 }), (bytes, sizes, outputBytes) => {
@@ -148,7 +148,7 @@ describe('the LZW reader', () => {
     )
   })
 
-  it('needs no clear at the start', () => {
+  it('needs no clear code at the start', () => {
     expect(
       lzwDecompress(
         pack([
@@ -161,12 +161,12 @@ describe('the LZW reader', () => {
     ).toEqual(fromHex('616161'))
   })
 
-  it('ignores what follows the end code', () => {
+  it('ignores the bytes after the end code', () => {
     const bytes = Buffer.concat([lzwCompress(fromHex('010203')), Buffer.from('ffffff', 'hex')])
     expect(lzwDecompress(bytes, LIMIT)).toEqual(fromHex('010203'))
   })
 
-  it('adds no phrase to a full table until a clear', () => {
+  it('adds no phrase to a full table until a clear code', () => {
     const codes: [number, number][] = []
     for (let index = 0; index < 4_500; index++) codes.push([index & 255, widthAfter(index)])
     // 3,838 codes make 3,837 phrases and the byte of one more; phrase 4,095 is the last there is.
@@ -178,7 +178,7 @@ describe('the LZW reader', () => {
     expect(lzwDecompress(pack(codes), LIMIT)).toEqual(Uint8Array.from(expected))
   })
 
-  it('refuses a code that nothing has defined yet', () => {
+  it('rejects a code that is not defined yet', () => {
     const streams: [number, number][][] = [
       [[258, 9]],
       [
@@ -203,7 +203,7 @@ describe('the LZW reader', () => {
     for (const codes of streams) expect(lzwDecompress(pack(codes), LIMIT)).toBe('compression')
   })
 
-  it('refuses a stream that stops before its end code, at every byte', () => {
+  it('rejects input that is truncated anywhere before its end code', () => {
     const compressed = lzwCompress(samples.words(300))
     for (let length = 0; length < compressed.length - 1; length++) {
       expect(lzwDecompress(compressed.subarray(0, length), LIMIT)).toBe('compression')
@@ -216,7 +216,7 @@ describe('the LZW reader', () => {
     expect(lzwDecompress(compressed, 99_999)).toBe('too-large')
   })
 
-  it('makes room for twice what came out and a phrase, and never for more than its limit', () => {
+  it('allocates at most twice its output plus a phrase, and never more than its limit', () => {
     const bomb = lzwCompress(samples.zeros(3_000_000))
     const decoder = new LzwDecoder(2_000_000)
     expect(decoder.capacity).toBeLessThanOrEqual(4_096)
@@ -228,7 +228,7 @@ describe('the LZW reader', () => {
     expect(decoder.capacity).toBeLessThanOrEqual(2_000_000)
   })
 
-  it('answers any bytes with output or a reason', () => {
+  it('returns output or a rejection reason for any input', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         const output = lzwDecompress(bytes, 10_000)

@@ -23,24 +23,24 @@ function walk(bytes: Uint8Array, cursor = new MessageCursor()): string[] {
   return seen
 }
 
-describe('the messages of a packet', () => {
-  it('are one where there is no compound', () => {
+describe('MessageCursor', () => {
+  it('yields a single message if the packet has no compound', () => {
     expect(walk(user(1, 2))).toEqual(['8:0102'])
     expect(walk(user())).toEqual(['8:'])
   })
 
-  it('are the parts of a compound, each standing alone', () => {
+  it('yields each part of a compound, and rejects an empty part on its own', () => {
     expect(walk(compound(user(1), new Uint8Array(0), user(2)))).toEqual(['8:01', 'empty', '8:02'])
     expect(walk(compound())).toEqual([])
   })
 
-  it('are those that are whole of a compound that is cut off', () => {
+  it('yields the complete parts of a truncated compound', () => {
     const bytes = compound(user(1), user(2))
     expect(walk(bytes.subarray(0, bytes.length - 1))).toEqual(['8:01', 'truncated'])
     expect(walk(bytes.subarray(0, 5))).toEqual(['truncated'])
   })
 
-  it('are also those of a compound, or of a compression, within one', () => {
+  it('yields the messages in nested compounds and compress messages', () => {
     expect(walk(compound(user(1), compound(user(2), user(3)), user(4)))).toEqual([
       '8:01',
       '8:02',
@@ -56,7 +56,7 @@ describe('the messages of a packet', () => {
     expect(walk(compress(compress(user(1))))).toEqual(['8:01'])
   })
 
-  it('are not affected by a broken part beside them', () => {
+  it('still yields the parts next to a corrupt part', () => {
     const broken = compound(user(9), user(9)).subarray(0, 7)
     const unreadable = Uint8Array.of(9, 0x81)
     expect(walk(compound(user(1), broken, unreadable, user(4)))).toEqual([
@@ -67,7 +67,7 @@ describe('the messages of a packet', () => {
     ])
   })
 
-  it('are looked for through so many layers and no more', () => {
+  it('rejects messages that are nested deeper than the limit', () => {
     let compounds = user(1)
     let compressions = user(1)
     let mixed = user(1)
@@ -84,14 +84,14 @@ describe('the messages of a packet', () => {
     expect(walk(compress(mixed))).toEqual(['nested'])
   })
 
-  it('are what was decompressed up to a limit for all parts together', () => {
+  it('limits the total decompressed size of all parts together', () => {
     const half = compress(new Uint8Array(PACKET_DECOMPRESSED_BYTES / 2).fill(8))
     expect(
       walk(compound(half, half, compress(user(1)), user(2))).map((each) => each.slice(0, 9)),
     ).toEqual(['8:0808080', '8:0808080', 'too-large', '8:02'])
   })
 
-  it('are not read from a compression that is unknown, broken or empty', () => {
+  it('rejects a compress message that is corrupt, empty or has the wrong algorithm', () => {
     const algorithm = compress(user(1))
     algorithm[7] = 1
     expect(walk(compound(algorithm, user(2)))).toEqual(['compression', '8:02'])
@@ -102,7 +102,7 @@ describe('the messages of a packet', () => {
     expect(walk(compress(new Uint8Array(0)))).toEqual(['empty'])
   })
 
-  it('are those of the last reset, wherever the walk before stopped', () => {
+  it('starts afresh after a reset, wherever the previous packet was abandoned', () => {
     const cursor = new MessageCursor()
     const nested = compound(compound(user(1), user(2)), user(3))
     cursor.reset(nested, 0, nested.length)
@@ -111,7 +111,7 @@ describe('the messages of a packet', () => {
     expect(cursor.next()).toBe(false)
   })
 
-  it('are none of nothing', () => {
+  it('rejects an empty packet', () => {
     expect(walk(new Uint8Array(0))).toEqual(['empty'])
   })
 })

@@ -164,13 +164,13 @@ const table: readonly [codec: string, values: Values, digits: string][] = [
   ],
 ]
 
-describe('a message is written as Go writes it', () => {
-  it.each(table)('%s %#', (name, values, digits) => {
+describe("a message in Go's format", () => {
+  it.each(table)('is encoded byte for byte: %s %#', (name, values, digits) => {
     const codec = codecNamed(name)
     expect(hex(write(codec, values))).toBe(hex(fromHex(digits)))
   })
 
-  it.each(table)('and read back: %s %#', (name, values, digits) => {
+  it.each(table)('is decoded to the expected values: %s %#', (name, values, digits) => {
     const codec = codecNamed(name)
     const expected: Values = {}
     for (const [field, kind] of Object.entries(codec.fields)) {
@@ -181,10 +181,10 @@ describe('a message is written as Go writes it', () => {
   })
 })
 
-describe.each(codecs.map((codec) => [codec.name, codec] as const))('%s', (_, codec) => {
+describe.each(codecs.map((codec) => [codec.name, codec] as const))('the %s codec', (_, codec) => {
   const runs = { numRuns: 100 }
 
-  it('comes back as it was written', () => {
+  it('decodes the values that it encoded', () => {
     fc.assert(
       fc.property(anyValues(codec), (values) => {
         const struct = structOf(codec, write(codec, values))
@@ -195,7 +195,7 @@ describe.each(codecs.map((codec) => [codec.name, codec] as const))('%s', (_, cod
     )
   })
 
-  it('is read in any order and form, past unknown keys, the last of a key counting', {
+  it('accepts any key order and encoding, skips unknown keys, and keeps the last duplicate', {
     tags: 'slow',
   }, () => {
     fc.assert(
@@ -207,7 +207,7 @@ describe.each(codecs.map((codec) => [codec.name, codec] as const))('%s', (_, cod
     )
   })
 
-  it('is the zero value where it is nil or has no keys, also after another message', () => {
+  it('decodes nil or an empty map as zero values, even after another message', () => {
     fc.assert(
       fc.property(anyValues(codec), (values) => {
         decode(codec, structOf(codec, write(codec, values)))
@@ -219,7 +219,7 @@ describe.each(codecs.map((codec) => [codec.name, codec] as const))('%s', (_, cod
     )
   })
 
-  it('is read wherever it stands in a buffer, and no further', () => {
+  it('decodes a message at any offset in a buffer, and stops at its end', () => {
     fc.assert(
       fc.property(
         anyValues(codec),
@@ -237,7 +237,7 @@ describe.each(codecs.map((codec) => [codec.name, codec] as const))('%s', (_, cod
     )
   })
 
-  it('is truncated, and nothing else, wherever it is cut off', { tags: 'slow' }, () => {
+  it('reports "truncated" wherever the message is cut off', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(anySpelling(codec), ({ bytes }) => {
         // Every place in what is short, and some three hundred in what is long.
@@ -253,7 +253,7 @@ describe.each(codecs.map((codec) => [codec.name, codec] as const))('%s', (_, cod
     )
   })
 
-  it('is refused with a reason, or read, but never throws, for any bytes', () => {
+  it('decodes any bytes or rejects them with a reason, but never throws', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         reader.reset(bytes)
@@ -275,7 +275,7 @@ describe.each(codecs.map((codec) => [codec.name, codec] as const))('%s', (_, cod
       return reader.failure
     }
 
-    it(`takes no other type for ${field}`, () => {
+    it(`rejects a value of the wrong type for ${field}`, () => {
       const container = [Uint8Array.of(0x80), Uint8Array.of(0x90), Uint8Array.of(0xdc, 0, 0)]
       const others = [...container, Uint8Array.of(0xc1), concat([0xca], new Uint8Array(4))]
       if (kind !== 'bool') others.push(Uint8Array.of(0xc3))
@@ -286,7 +286,7 @@ describe.each(codecs.map((codec) => [codec.name, codec] as const))('%s', (_, cod
     })
 
     if (kind === 'u16' || kind === 'u32' || kind === 'int') {
-      it(`takes no number for ${field} that it cannot hold`, () => {
+      it(`rejects a number that is out of range for ${field}`, () => {
         const top = kind === 'u16' ? 0xffff : 0xffffffff
         const holds = codec.limits[field] ?? top
         for (const form of valueForms(holds)) expect(failureOf(form)).toBe(undefined)

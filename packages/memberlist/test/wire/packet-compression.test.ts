@@ -5,8 +5,8 @@ import { smallestCompressed } from '../../src/wire/packet-compression.ts'
 import { writePing } from '../../src/wire/ping.ts'
 import { Writer } from '../../src/wire/writer.ts'
 
-describe('the lower bound of a compressed size', () => {
-  it('is never above what compression gives', { tags: 'slow' }, () => {
+describe('the lower bound for the compressed size', () => {
+  it('never exceeds the real compressed size', { tags: 'slow' }, () => {
     const noise = fc.uint8Array({ minLength: 1, maxLength: 600, size: 'max' })
     const letters = fc.array(fc.constantFrom(65, 66, 67), {
       minLength: 1,
@@ -36,7 +36,7 @@ describe('the lower bound of a compressed size', () => {
     )
   })
 
-  it('holds for the longest texts too, past the clear codes', () => {
+  it('also holds for long inputs, which contain clear codes', () => {
     for (const length of [4_000, 10_000, 65_000]) {
       const noise = Uint8Array.from(
         { length },
@@ -46,7 +46,7 @@ describe('the lower bound of a compressed size', () => {
     }
   })
 
-  it('settles a ping without an attempt, also where names are much alike', () => {
+  it('rules out compressing a ping, even if its two names are similar', () => {
     for (const [node, source] of [
       ['bellatrix-', 'orion-7'],
       ['member-0932', 'member-0931'],

@@ -83,7 +83,7 @@ const anyMessage = fc
   .map(([words, times]) => concat([8], ...Array.from({ length: times + 1 }, () => words)))
 
 describe('a packet', () => {
-  it('comes back through every combination of layers', () => {
+  it('round-trips through every combination of layers', () => {
     fc.assert(
       fc.property(
         anySecurity,
@@ -98,7 +98,7 @@ describe('a packet', () => {
     )
   })
 
-  it('has label, encryption, checksum, compression and compound in this order', () => {
+  it('is layered as label, encryption, checksum, compression and compound, in this order', () => {
     const keyring = new Keyring([key(1)])
     const words = Array.from({ length: 4 }, () => user(...key(7, 40)))
     const content = concat([7, 4], [0, 41, 0, 41, 0, 41, 0, 41], ...words)
@@ -114,12 +114,12 @@ describe('a packet', () => {
     expect(clear.length + 29 + 6).toBe(packet.length)
   })
 
-  it('of a single message has no compound', () => {
+  it('with a single message has no compound header', () => {
     expect(hex(build(security(), [user(1, 2)]))).toBe('080102')
     expect(hex(build(security(), [user(1), user(2)]))).toBe('07020002000208010802')
   })
 
-  it('is compressed only where that makes it smaller', () => {
+  it('is compressed only if that makes it smaller', () => {
     const settings = security({ compression: true })
     const noise = user(...Array.from({ length: 60 }, (_, index) => (index * 73 + 11) & 0xff))
     expect(build(settings, [noise])).toEqual(noise)
@@ -127,7 +127,7 @@ describe('a packet', () => {
     expect(build(settings, [same])).toEqual(compress(same))
   })
 
-  it('is kept by whom it is given to: the next one is somewhere else', () => {
+  it('is not overwritten by later packets', () => {
     const builder = new PacketBuilder(security())
     const packets: Uint8Array[] = []
     for (let count = 0; count < 300; count++) {
@@ -141,7 +141,7 @@ describe('a packet', () => {
     }
   })
 
-  it('has a copy of what was added', () => {
+  it('contains a copy of each added message', () => {
     const builder = new PacketBuilder(security())
     builder.begin(100)
     const buffer = Uint8Array.of(2, 3)
@@ -150,7 +150,7 @@ describe('a packet', () => {
     expect(hex(builder.finish(false))).toBe('0203')
   })
 
-  it('is the same where a message is written in its place', () => {
+  it('is the same whether its messages are added as bytes or written in place', () => {
     const written = new PacketBuilder(security())
     written.begin(100)
     for (const message of [user(1), user(2, 3)]) {
@@ -162,7 +162,7 @@ describe('a packet', () => {
     )
   })
 
-  it('is begun and finished before another one is', () => {
+  it('cannot be finished after another builder has begun one', () => {
     const first = new PacketBuilder(security())
     first.begin(100)
     first.add(user(1))
@@ -170,7 +170,7 @@ describe('a packet', () => {
     expect(() => first.finish(false)).toThrow('after another was begun')
   })
 
-  it('takes back what was written and does not fit', () => {
+  it('discards a written message that does not fit', () => {
     const builder = new PacketBuilder(security())
     builder.begin(10)
     expect(builder.addWritten()).toBe(false)
@@ -182,8 +182,8 @@ describe('a packet', () => {
   })
 })
 
-describe('the packet budget', () => {
-  it('is kept to the byte, whatever the layers', () => {
+describe('the packet size limit', () => {
+  it('is never exceeded, whatever the layers', () => {
     fc.assert(
       fc.property(
         anySecurity,
@@ -211,7 +211,7 @@ describe('the packet budget', () => {
     )
   })
 
-  it('is used up: what fills the room fills the packet', () => {
+  it('is fully used if the messages fill the available room', () => {
     for (const [settings, slack] of [
       [security(), 0],
       [security({ label }), 0],
@@ -232,7 +232,7 @@ describe('the packet budget', () => {
     }
   })
 
-  it('leaves room for the checksum that Go forgets', () => {
+  it('leaves room for the checksum, which Go does not', () => {
     expect(messageBudget(security(), 1400)).toBe(1395)
     expect(messageBudget(security({ label }), 1400)).toBe(1389)
     const keyring = new Keyring([key(1)])
@@ -243,7 +243,7 @@ describe('the packet budget', () => {
     expect(messageBudget(security({ keyring }), 10)).toBe(0)
   })
 
-  it('is never more than 127 messages, which the oldest releases can read', () => {
+  it('allows at most 127 messages, the most that the oldest Go releases can read', () => {
     const builder = new PacketBuilder(security())
     builder.begin(65_000)
     let count = 0
@@ -253,7 +253,7 @@ describe('the packet budget', () => {
     expect(builder.finish(false)[1]).toBe(127)
   })
 
-  it('keeps a message that the length field cannot hold out of compounds', () => {
+  it('keeps a message that is too long for the length field out of compounds', () => {
     const builder = new PacketBuilder(security())
     builder.begin(200_000)
     expect(builder.add(new Uint8Array(65_536))).toBe(true)
@@ -268,7 +268,7 @@ describe('the packet budget', () => {
     expect(open(security(), packet)).toEqual(['08', '00'.repeat(65_535), '00'.repeat(65_535)])
   })
 
-  it('starts anew with each packet', () => {
+  it('starts afresh with each packet', () => {
     const builder = new PacketBuilder(security())
     builder.begin(100)
     builder.add(user(1))
@@ -279,32 +279,32 @@ describe('the packet budget', () => {
   })
 })
 
-describe('a packet is refused', () => {
+describe('PacketOpener rejects', () => {
   const keyring = new Keyring([key(1)])
   const plain = user(1, 2, 3)
   const sealed = sealedUnlikePing(keyring, plain)
   const ping = Buffer.from('0082a44e6f6465a162a55365714e6f01', 'hex')
 
   it.each<[string, Partial<PacketSecurity>, Uint8Array, string]>([
-    ['nothing', {}, new Uint8Array(0), 'empty'],
-    ['nothing under its label', { label }, concat([0xf4, 4], label), 'empty'],
+    ['an empty packet', {}, new Uint8Array(0), 'empty'],
+    ['a label without content', { label }, concat([0xf4, 4], label), 'empty'],
     ['a label cut short', { label }, concat([0xf4, 4], label.subarray(1)), 'label-malformed'],
     ['no label', { label }, plain, 'label-missing'],
-    ['a label of others', { label }, concat([0xf4, 1, 0x61], plain), 'label-mismatch'],
-    ['a label, having none', {}, concat([0xf4, 1, 0x61], plain), 'label-unexpected'],
+    ['another label', { label }, concat([0xf4, 1, 0x61], plain), 'label-mismatch'],
+    ['a label when we have none', {}, concat([0xf4, 1, 0x61], plain), 'label-unexpected'],
     ['a wrong checksum', {}, concat([12, 1, 2, 3, 4], plain), 'checksum'],
-    ['nothing under its checksum', {}, withChecksum(new Uint8Array(0)), 'empty'],
-    ['another compression', {}, Buffer.from('0982a4416c676f01a3427566a0', 'hex'), 'compression'],
-    ['a compression cut short', {}, compress(plain).subarray(0, 9), 'truncated'],
-    ['a compression of nothing', {}, compress(new Uint8Array(0)), 'empty'],
-    ['a compression over the limit', {}, compress(new Uint8Array(2 ** 20 + 1)), 'too-large'],
-    ['encrypted, having no key', {}, concat([1, 0x22], sealed.subarray(2)), 'no-key'],
+    ['a checksum without content', {}, withChecksum(new Uint8Array(0)), 'empty'],
+    ['the wrong compression algorithm', {}, Buffer.from('0982a4416c676f01a3427566a0', 'hex'), 'compression'],
+    ['truncated compressed data', {}, compress(plain).subarray(0, 9), 'truncated'],
+    ['compressed empty content', {}, compress(new Uint8Array(0)), 'empty'],
+    ['too much decompressed data', {}, compress(new Uint8Array(2 ** 20 + 1)), 'too-large'],
+    ['encrypted when we have no key', {}, concat([1, 0x22], sealed.subarray(2)), 'no-key'],
     // The nonce begins as an empty map does, as nothing, and as a map without a text in it.
-    ['encrypted as a ping is not', {}, concat([0, 0x80, 0xa4], sealed.subarray(3)), 'no-key'],
-    ['encrypted as nothing is not', {}, concat([1, 0xc0, 0xa4], sealed.subarray(3)), 'no-key'],
-    ['encrypted as no key begins', {}, concat([1, 0x82, 0x44], sealed.subarray(3)), 'no-key'],
+    ['encrypted, with a nonce like an empty map', {}, concat([0, 0x80, 0xa4], sealed.subarray(3)), 'no-key'],
+    ['encrypted, with a nonce like nil', {}, concat([1, 0xc0, 0xa4], sealed.subarray(3)), 'no-key'],
+    ['encrypted, with a nonce like a map', {}, concat([1, 0x82, 0x44], sealed.subarray(3)), 'no-key'],
     [
-      'encrypted, having an empty ring',
+      'encrypted when our keyring is empty',
       { keyring: new Keyring() },
       concat([1, 0x22], sealed.subarray(2)),
       'no-key',
@@ -322,23 +322,23 @@ describe('a packet is refused', () => {
       concat([0x20], sealed.subarray(1)),
       'unknown-type',
     ],
-    ['plain, having a key', { keyring }, plain, 'plaintext'],
-    ['plain with a checksum, having a key', { keyring }, withChecksum(plain), 'plaintext'],
-    ['a plain ping, having a key', { keyring }, ping, 'plaintext'],
+    ['plaintext when we have a key', { keyring }, plain, 'plaintext'],
+    ['a checksum when we have a key', { keyring }, withChecksum(plain), 'plaintext'],
+    ['a plaintext ping when we have a key', { keyring }, ping, 'plaintext'],
     [
-      'encrypted nothing',
+      'encrypted empty content',
       { keyring },
       encrypt(keyring, 1, new Uint8Array(0), new Uint8Array(0)),
       'empty',
     ],
     ['too short to be encrypted', { keyring }, sealed.subarray(0, 20), 'truncated'],
-  ])('that is %s', (_, settings, packet, reason) => {
+  ])('the input "%s"', (_, settings, packet, reason) => {
     const opener = new PacketOpener()
     expect(opener.open(packet, security(settings))).toBe(false)
     expect(opener.failure).toBe(reason)
   })
 
-  it('wherever it is cut off or a bit of it is turned, when it is encrypted', () => {
+  it('an encrypted packet that is truncated or has a flipped bit at any position', () => {
     const settings = security({ keyring, label })
     const opener = new PacketOpener()
     const packet = build(settings, [user(1, 2, 3)], { checksum: true })
@@ -353,23 +353,23 @@ describe('a packet is refused', () => {
   })
 })
 
-describe('a member that does not insist on encryption', () => {
+describe('a member that does not require encryption', () => {
   const settings = security({ keyring: new Keyring([key(1)]), verifyIncoming: false })
 
-  it('reads plaintext and what is encrypted', () => {
+  it('accepts both plaintext and encrypted packets', () => {
     expect(open(settings, user(1))).toEqual(['0801'])
     const ping = Buffer.from('0082a44e6f6465a162a55365714e6f01', 'hex')
     expect(open(settings, ping)).toEqual([hex(ping)])
     expect(open(settings, build(settings, [user(1)]))).toEqual(['0801'])
   })
 
-  it('still says so when the key is another', () => {
+  it('still reports a packet with an unknown key as undecryptable', () => {
     const sealed = encrypt(new Keyring([key(2)]), 1, user(1, 2), new Uint8Array(0))
     sealed[1] = 0x22
     expect(open(settings, sealed)).toBe('undecryptable')
   })
 
-  it('takes nothing for plaintext that one of its keys decrypts', () => {
+  it('does not fall back to plaintext if a key decrypts the packet but its padding is invalid', () => {
     // A nonce that begins as a ping's map does, and a text whose padding is impossible.
     const nonce = Uint8Array.of(0x82, 0xa4, 0x4e, 0, 0, 0, 0, 0, 0, 0, 0, 0)
     const cipher = createCipheriv('aes-128-gcm', key(1), nonce)
@@ -378,13 +378,13 @@ describe('a member that does not insist on encryption', () => {
     expect(open(settings, packet)).toBe('padding')
   })
 
-  it('sends in the clear when outgoing verification is off', () => {
+  it('sends plaintext if verifyOutgoing is off', () => {
     expect(hex(build({ ...settings, verifyOutgoing: false }, [user(5)]))).toBe('0805')
   })
 })
 
-describe('settings', () => {
-  it('count from the next packet on', () => {
+describe('changed security settings', () => {
+  it('take effect with the next packet', () => {
     const settings = security()
     const builder = new PacketBuilder(settings)
     const opener = new PacketOpener()

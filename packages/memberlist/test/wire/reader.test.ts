@@ -10,9 +10,9 @@ function reading(...bytes: readonly number[]): Reader {
   return reader
 }
 
-describe('an integer', () => {
+describe('a msgpack integer', () => {
   it.each([0, 1, 127, 128, 255, 256, 65_535, 65_536, 2 ** 32, Number.MAX_SAFE_INTEGER])(
-    'of %d is read in every form that holds it',
+    'of %d is read from every encoding that can hold it',
     (value) => {
       const reader = new Reader()
       for (const form of integerForms(value)) {
@@ -24,7 +24,7 @@ describe('an integer', () => {
     },
   )
 
-  it('is out of range above the field, also where rounding could hide it', () => {
+  it("above the field's maximum is rejected, even where rounding could hide that", () => {
     for (const over of [2n ** 53n, 2n ** 63n, 2n ** 64n - 1n]) {
       const reader = reading(0xcf, ...bigEndian(over, 8))
       reader.readUnsigned(Number.MAX_SAFE_INTEGER)
@@ -34,8 +34,8 @@ describe('an integer', () => {
   })
 })
 
-describe('a failure', () => {
-  it('is the first one, stays, and makes every later read fail without moving', () => {
+describe("a msgpack reader's failure", () => {
+  it('keeps the first reason and offset, and makes every later read fail', () => {
     const reader = reading(0x01, 0xc1, 0x02, 0x03)
     expect(reader.readUnsigned(0xff)).toBe(1)
     expect(reader.readUnsigned(0xff)).toBe(0)
@@ -55,7 +55,7 @@ describe('a failure', () => {
     expect(reader.position).toBe(reader.end)
   })
 
-  it('is gone after a reset', () => {
+  it('is cleared by a reset', () => {
     const reader = reading(0xc1)
     reader.skip()
     reader.reset(Uint8Array.of(5))
@@ -64,8 +64,8 @@ describe('a failure', () => {
   })
 })
 
-describe('a value of no interest', () => {
-  it('is passed over, whatever it is', () => {
+describe('skipping a msgpack value', () => {
+  it('works for any valid value', () => {
     fc.assert(
       fc.property(anyValue, fc.uint8Array({ maxLength: 4 }), (value, after) => {
         const reader = new Reader()
@@ -78,7 +78,7 @@ describe('a value of no interest', () => {
     )
   })
 
-  it('is truncated wherever it is cut off', () => {
+  it('reports "truncated" wherever the value is cut off', () => {
     fc.assert(
       fc.property(anyValue, (value) => {
         const reader = new Reader()
@@ -92,7 +92,7 @@ describe('a value of no interest', () => {
     )
   })
 
-  it('may nest as deep as in Go, and no deeper', () => {
+  it('allows the same nesting depth as Go, and no more', () => {
     const nested = (levels: number) => concat(new Uint8Array(levels).fill(0x91), [0xc0])
     const reader = new Reader()
     reader.reset(nested(MAX_SKIP_DEPTH))
@@ -104,7 +104,7 @@ describe('a value of no interest', () => {
     expect(reader.failureOffset).toBe(MAX_SKIP_DEPTH)
   })
 
-  it('that promises four billion entries ends with the bytes that are there', () => {
+  it('stops at the end of the input if a container announces four billion entries', () => {
     for (const lead of [0xdd, 0xdf]) {
       const reader = reading(lead, 0xff, 0xff, 0xff, 0xff, 1, 2, 3)
       reader.skip()
@@ -112,18 +112,18 @@ describe('a value of no interest', () => {
     }
   })
 
-  it('has no form 0xc1', () => {
+  it('rejects the unused lead byte 0xc1', () => {
     const reader = reading(0xc1, 0)
     reader.skip()
     expect(reader.failure).toBe('malformed')
   })
 })
 
-describe('a key', () => {
+describe('a struct key', () => {
   const fields = new Fields('Node', 'Nodes', 'SeqNo')
   const key = (name: string) => [0xa0 | name.length, ...Buffer.from(name)]
 
-  it('is found from any place in the order', () => {
+  it('is found whichever field was expected next', () => {
     for (const [index, name] of ['Node', 'Nodes', 'SeqNo'].entries()) {
       for (const expected of [0, 1, 2, 3, 4]) {
         expect(reading(...key(name)).readField(fields, expected)).toBe(index)
@@ -131,7 +131,7 @@ describe('a key', () => {
     }
   })
 
-  it('is unknown when it is only the beginning of one, or begins with one, or differs in case', () => {
+  it('is unknown if it only shares a prefix with a field name, or differs in case', () => {
     for (const name of ['', 'Nod', 'NodesX', 'node', 'X']) {
       const reader = reading(...key(name), 0x07)
       expect(reader.readField(fields, 0)).toBe(UNKNOWN_FIELD)
@@ -140,27 +140,27 @@ describe('a key', () => {
     }
   })
 
-  it('is not looked for beyond the end that was given', () => {
+  it("is not read beyond the reader's end", () => {
     const reader = new Reader()
     reader.reset(Uint8Array.from(key('Node')), 0, 3)
     expect(reader.readField(fields, 0)).toBe(UNKNOWN_FIELD)
     expect(reader.failure).toBe('truncated')
   })
 
-  it('is malformed when it is no text', () => {
+  it('is malformed if it is not a string', () => {
     const reader = reading(0x05)
     expect(reader.readField(fields, 0)).toBe(UNKNOWN_FIELD)
     expect(reader.failure).toBe('malformed')
   })
 
-  it('must fit the short form to be declared', () => {
+  it('must have 1 to 31 characters to be declared in Fields', () => {
     expect(() => new Fields('')).toThrow(RangeError)
     expect(() => new Fields('N'.repeat(32))).toThrow(RangeError)
   })
 })
 
-describe('nil, empty and absent bytes', () => {
-  it('are told apart', () => {
+describe('reading a byte array', () => {
+  it('distinguishes nil from empty', () => {
     const span = new Span()
     const reader = reading(0xc0, 0xa0)
     reader.readSpan(span)
@@ -172,8 +172,8 @@ describe('nil, empty and absent bytes', () => {
   })
 })
 
-describe('the range of a reader', () => {
-  it('lies within its bytes, or the caller has a bug', () => {
+describe('resetting a reader', () => {
+  it('throws if the range lies outside the buffer', () => {
     const reader = new Reader()
     const bytes = new Uint8Array(4)
     for (const [start, end] of [

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { SnappyDecoder, snappyDecompress } from '../../src/wire/snappy.ts'
 
-test('snappy gives what its literals and copies describe, in slices of any size', () => {
+test('snappy decodes any sequence of literals and copies, in slices of any size', () => {
   const literal = fc.array(fc.nat(255), { minLength: 1, maxLength: 200, size: 'max' })
   const elements = fc.array(fc.tuple(literal, fc.nat(2), fc.nat(2_046), fc.nat(63)))
   fc.assert(
@@ -35,13 +35,13 @@ test('snappy gives what its literals and copies describe, in slices of any size'
 })
 
 test.each([
-  ['nothing', '', 'compression'],
+  ['an empty block', '', 'compression'],
   ['a length that the block cannot fill', 'ffffffff0f0061', 'compression'],
   ['a length over the limit', '410061fe0100', 'too-large'],
   ['a copy from before the start', '0500610102', 'compression'],
   ['a copy without a distance', '0500610100', 'compression'],
-  ['more than its length', '01046162', 'compression'],
-  ['less than its length', '020061', 'compression'],
+  ['more output than its stated length', '01046162', 'compression'],
+  ['less output than its stated length', '020061', 'compression'],
 ])('snappy refuses %s', (_what, hex, reason) => {
   expect(snappyDecompress(Buffer.from(hex, 'hex'), 64)).toBe(reason)
 })

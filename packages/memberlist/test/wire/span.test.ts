@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { copyBytes, Span } from '../../src/wire/span.ts'
 
 describe('a span', () => {
-  it('gives a view of the bytes that it lies in, and a copy that is none, also of a Buffer', () => {
+  it('returns a view that shares memory and a copy that does not, even for a Buffer', () => {
     for (const bytes of [Uint8Array.of(1, 2, 3), Buffer.from([1, 2, 3])]) {
       const span = new Span()
       span.set(bytes, 1, 3)
@@ -16,7 +16,7 @@ describe('a span', () => {
     }
   })
 
-  it('equals the same bytes elsewhere, and no shorter or longer ones', () => {
+  it('equals only an array with the same bytes and length', () => {
     const span = new Span()
     span.set(Uint8Array.of(0, 1, 2, 0), 1, 3)
     expect(span.length).toBe(2)

@@ -5,8 +5,8 @@ import { joinMeta, splitMeta, takesFailureAsProof } from '../../src/wire/speaks.
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'hex')
 
-describe('the record behind the metadata', () => {
-  it('has flags, versions and port of links, its length and a mark', () => {
+describe('the Speaks record at the end of the metadata', () => {
+  it('contains flags, link versions, the link port, its length and a marker', () => {
     expect(hex(joinMeta(bytes('61'), { map: true, links: undefined }))).toBe(
       '61020000' + '0004f5686c',
     )
@@ -14,13 +14,13 @@ describe('the record behind the metadata', () => {
     expect(hex(joinMeta(bytes('61'), { map: false, links }))).toBe('61051222f2' + '04f5686c')
   })
 
-  it('has the use of a store, and its tag if there is room', () => {
+  it("contains the lease store's code, and its tag if there is room", () => {
     const links = { port: 8946, lowest: 1, highest: 2, storeUse: 3, storeTag: 0xabcd }
     expect(hex(joinMeta(bytes('61'), { map: false, links }, 11))).toBe('61abcd3c1222f206f5686c')
     expect(hex(joinMeta(bytes('61'), { map: false, links }, 10))).toBe('61341222f204f5686c')
   })
 
-  it('tells members with links of earlier releases from all others', () => {
+  it('distinguishes toolkit members before 0.5 from all other members', () => {
     const links = { port: 8946, lowest: 1, highest: 2, isStuck: false }
     expect(takesFailureAsProof(bytes('61021222f2' + '04f5686c'))).toBe(true)
     expect(takesFailureAsProof(joinMeta(bytes('61'), { map: true, links }))).toBe(false)
@@ -28,17 +28,17 @@ describe('the record behind the metadata', () => {
     expect(takesFailureAsProof(bytes(''))).toBe(false)
   })
 
-  it('begins as Serf writes no tags where the application set nothing', () => {
+  it("starts with Serf's empty tag list if the application set no metadata", () => {
     expect(hex(joinMeta(bytes(''), { map: true, links: undefined }))).toBe(
       'ff80' + '0200000006f5686c',
     )
   })
 
-  it('is not there where there is nothing to say', () => {
+  it('is omitted if the member has no extra protocols', () => {
     expect(hex(joinMeta(bytes('6162'), undefined))).toBe('6162')
   })
 
-  it('comes off again, whatever the application set', () => {
+  it("is split off again correctly, whatever the application's metadata is", () => {
     const version = fc.integer({ min: 0, max: 15 })
     const links = fc.record({
       port: fc.integer({ min: 1, max: 65_535 }),
@@ -61,7 +61,7 @@ describe('the record behind the metadata', () => {
     )
   })
 
-  it('may have more fields one day, in front of those known now', () => {
+  it('may have unknown fields in front of the known ones', () => {
     const { meta, speaks } = splitMeta(bytes('61' + 'aabbcc' + '03211f0a' + '07f5686c'))
     expect([hex(meta), speaks]).toEqual([
       '61',
@@ -70,13 +70,13 @@ describe('the record behind the metadata', () => {
   })
 
   it.each([
-    ['nothing', ''],
+    ['no bytes', ''],
     ['a mark alone', 'f5686c'],
     ['a length without fields', '04f5686c'],
     ['a length beyond the beginning', '6102000000' + '06f5686c'],
     ['too few fields', '6102000000' + '03f5686c'],
     ['no mark', '610200000004f5686d'],
-  ])('is not seen in %s', (_what, given) => {
+  ])('is not detected in metadata that has %s', (_what, given) => {
     expect(splitMeta(bytes(given))).toEqual({ meta: bytes(given), speaks: undefined })
   })
 })

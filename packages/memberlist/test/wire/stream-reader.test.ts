@@ -78,15 +78,15 @@ const refused: Case[] = [
     'encryption is configured but remote state is not encrypted',
   ],
   [
-    'longer than 20 MiB by its own account',
+    'longer than 20 MiB according to its header',
     frame('01400001', new Uint8Array(0)),
     keyed,
     'too-large',
     'remote node state is larger than limit (20971521)',
   ],
-  ['encrypted nothing', frame('00000000', ping), keyed, 'empty', 'cannot decrypt empty payload'],
+  ['an empty ciphertext', frame('00000000', ping), keyed, 'empty', 'cannot decrypt empty payload'],
   [
-    'of an encryption version that there is not',
+    'of an unknown encryption version',
     frame('00000005', fromHex('0202030405')),
     keyed,
     'encryption-version',
@@ -121,20 +121,20 @@ const refused: Case[] = [
     'no installed keys could decrypt the message',
   ],
   [
-    'compressed with an algorithm that there is not',
+    'compressed with an unknown algorithm',
     compressStruct(3, lzwCompress(ping)),
     plain,
     'compression',
     'cannot decompress unknown algorithm 3',
   ],
   [
-    'encrypted, and compressed with an algorithm that there is not',
+    'encrypted, and compressed with an unknown algorithm',
     sealRaw(compressStruct(3, lzwCompress(ping))),
     keyed,
     'compression',
     'cannot decompress unknown algorithm 3',
   ],
-  ['no LZW', compressStruct(0, fromHex('ffffffff')), plain, 'compression', 'lzw: invalid code'],
+  ['invalid LZW', compressStruct(0, fromHex('ffffffff')), plain, 'compression', 'lzw: invalid code'],
   [
     'LZW without an end code',
     compressStruct(0, lzwCompress(ping).subarray(0, 10)),
@@ -143,7 +143,7 @@ const refused: Case[] = [
     'unexpected EOF',
   ],
   [
-    'compressed nothing',
+    'empty after decompression',
     compress(new Uint8Array(0)),
     plain,
     'empty',
@@ -157,16 +157,16 @@ const refused: Case[] = [
     'decompressed message is larger than limit (41943040)',
   ],
   [
-    'a compress message that is no map',
+    'a compress message that is not a map',
     fromHex('0905'),
     plain,
     'malformed',
     'msgpack decode error [pos 1]: malformed',
   ],
-  ['nothing at all', new Uint8Array(0), plain, 'empty'],
+  ['empty', new Uint8Array(0), plain, 'empty'],
   ['a frame that is cut off', fromHex('0a0000'), keyed, 'truncated'],
   ['encrypted and cut off', sealRaw(ping).subarray(0, 30), keyed, 'truncated'],
-  ['encrypted emptiness', sealRaw(new Uint8Array(0)), keyed, 'empty'],
+  ['empty after decryption', sealRaw(new Uint8Array(0)), keyed, 'empty'],
   ['a compress message that is cut off', compress(ping).subarray(0, 20), plain, 'truncated'],
   ['encryption within encryption', sealRaw(fromHex('0a00000020')), keyed, 'nested'],
   ['compression within compression', compress(compress(ping)), plain, 'nested'],
@@ -177,8 +177,8 @@ const refused: Case[] = [
   ['a label that is cut off', fromHex('f40561'), plain, 'label-malformed'],
   ['an empty label', fromHex('f40000'), labelled, 'label-malformed'],
   ['labelled twice', concat(fromHex('f4026162f4026162'), ping), labelled, 'unknown-type'],
-  ['a suspicion', fromHex('0383'), plain, 'unknown-type'],
-  ['an answer to what nobody asked', ackMessage(), plain, 'unknown-type'],
+  ['a suspect message', fromHex('0383'), plain, 'unknown-type'],
+  ['an ack in place of a request', ackMessage(), plain, 'unknown-type'],
   ['a user message that is cut off', userMessage(ping).subarray(0, 15), plain, 'truncated'],
   ['a user message of -1 bytes', fromHex('0881aa557365724d73674c656eff'), plain, 'out-of-range'],
   [
@@ -193,7 +193,7 @@ const refused: Case[] = [
     plain,
     'too-large',
   ],
-  ['a push/pull with a node that is none', fromHex('0681a54e6f64657302c005'), plain, 'malformed'],
+  ['a push/pull with an invalid node', fromHex('0681a54e6f64657302c005'), plain, 'malformed'],
   [
     'a struct of a million unknown fields',
     concat(fromHex('06df000fffff'), new Uint8Array(100_000).fill(0xa0)),
@@ -208,13 +208,13 @@ const refused: Case[] = [
   ],
 ]
 
-describe('a stream is refused when it is', () => {
-  it.each(refused)('%s', (_, bytes, security, reason, reply) => {
+describe('a stream is rejected', () => {
+  it.each(refused)('if it is %s', (_, bytes, security, reason, reply) => {
     const { failure, errReply, message } = read(bytes, security)
     expect([failure, errReply, message]).toEqual([reason, reply, undefined])
   })
 
-  it('and an answer is refused for the same, but nothing is sent back', () => {
+  it('for the same reasons if it is a reply, but no error is sent back', () => {
     const bytes = seal(ackMessage(), securityOf({ keyring: new Keyring([keyOf(200)]) }), 'reply')
     const { failure, errReply } = read(bytes, keyed, 'reply')
     expect([failure, errReply]).toEqual(['undecryptable', undefined])
@@ -222,21 +222,21 @@ describe('a stream is refused when it is', () => {
 })
 
 describe('a stream reader', () => {
-  it('takes an answer without a label where requests must have one', () => {
+  it('accepts a reply without a label although requests must have one', () => {
     const security = securityOf({ label: bytesOf('ab'), keyring: oneKey() })
     const bytes = seal(errMessage('no'), security, 'reply')
     expect(bytes[0]).toBe(10)
     expect(read(bytes, security, 'reply').message?.type).toBe(13)
   })
 
-  it('takes plain streams where incoming encryption is not demanded, and encrypted ones too', () => {
+  it('accepts both plaintext and encrypted streams if verifyIncoming is off', () => {
     const security = securityOf({ keyring: oneKey(), verifyIncoming: false })
     expect(read(ping, security).message?.type).toBe(0)
     const sealed = seal(ping, security)
     expect([sealed[0], read(sealed, security).message?.type]).toEqual([10, 0])
   })
 
-  it('implies the label where somebody in front of it takes labels off', () => {
+  it('assumes our label if a proxy in front of it removes labels', () => {
     const security = securityOf({
       label: bytesOf('ab'),
       keyring: oneKey(),
@@ -247,7 +247,7 @@ describe('a stream reader', () => {
     expect(read(bytes, security).failure).toBe('label-unexpected')
   })
 
-  it('knows at the first byte that is wrong, without the rest', () => {
+  it('rejects a stream at the first invalid bytes, without waiting for the rest', () => {
     for (const [bytes, security] of [
       [ping, keyed],
       [fromHex('0a00'), plain],
@@ -261,7 +261,7 @@ describe('a stream reader', () => {
     }
   })
 
-  it('is done at the last byte of the message, though the peer does not end', () => {
+  it("finishes at the message's last byte, without waiting for the peer to close", () => {
     for (const security of [plain, keyed, securityOf({ compression: true })]) {
       const bytes = seal(pushPullMessage(3, samples.words(100)), security)
       const reader = new StreamReader(security, 'request')
@@ -274,7 +274,7 @@ describe('a stream reader', () => {
     }
   })
 
-  it('ignores what follows the message', () => {
+  it('ignores the bytes after the message', () => {
     for (const security of [plain, keyed, securityOf({ compression: true })]) {
       const bytes = concat(seal(ping, security), fromHex('ffffffff'))
       expect(read(bytes, security).failure).toBeUndefined()
@@ -298,7 +298,7 @@ describe('a stream reader', () => {
     }
   })
 
-  it('says before each step what it may hold: little for a small message, all for a large one', {
+  it("predicts its memory needs before each step, in proportion to the message's size", {
     tags: 'slow',
   }, () => {
     const most = (message: Uint8Array, security: PacketSecurity): number => {
@@ -350,7 +350,7 @@ describe.each(['v0.1.5', 'v0.2.2', 'v0.5.4', 'v0.7.0'])(
   (version) => {
     const captures = readGolden<Capture>(version).filter(({ channel }) => channel !== 'packet')
 
-    it('are read, a byte at a time and at once', { tags: 'slow' }, () => {
+    it('are read the same way byte by byte as in one piece', { tags: 'slow' }, () => {
       for (const { channel, hex, key, label } of captures) {
         const keyring = key === undefined ? undefined : new Keyring([Buffer.from(key, 'base64')])
         // One of the settings has a key and sends in the clear.
@@ -371,7 +371,7 @@ describe.each(['v0.1.5', 'v0.2.2', 'v0.5.4', 'v0.7.0'])(
       expect(captures.length).toBeGreaterThan(100)
     })
 
-    it('are written as Go wrote them', () => {
+    it('are encoded again to the same bytes', () => {
       let count = 0
       for (const { channel, hex, key, label } of captures) {
         // With a random nonce there are no two the same.

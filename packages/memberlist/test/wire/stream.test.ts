@@ -103,7 +103,7 @@ function payloadLength(message: Uint8Array): number {
 
 describe('a stream', () => {
   it.each(messages)(
-    'carries a %s %s under every security, however it is cut',
+    'carries a %s %s with all security settings, however it is split into chunks',
     { tags: 'slow' },
     (_, role, message) => {
       fc.assert(
@@ -123,7 +123,7 @@ describe('a stream', () => {
     },
   )
 
-  it('is the same wherever the work on it is cut', () => {
+  it('is encoded to the same bytes however the work is sliced', () => {
     const message = pushPullMessage(60, samples.words(5_000))
     for (const compression of [false, true]) {
       const security = securityOf({ compression, label: bytesOf('x') })
@@ -131,7 +131,7 @@ describe('a stream', () => {
     }
   })
 
-  it('has one result whatever the bytes and wherever they are cut', { tags: 'slow' }, () => {
+  it('gives the same result in chunks as in one piece, even if it is corrupted', { tags: 'slow' }, () => {
     const mutation = fc.record({ at: fc.nat(), value: fc.integer({ min: 0, max: 255 }) })
     fc.assert(
       fc.property(
@@ -155,7 +155,7 @@ describe('a stream', () => {
     )
   })
 
-  it('never throws, whatever comes', () => {
+  it('never makes the reader throw, whatever its bytes', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 200 }),
@@ -179,7 +179,7 @@ describe('a large message, with compression on', () => {
     createCipheriv('aes-128-ctr', keyOf(1), keyOf(2)).update(new Uint8Array(length))
   const security = securityOf({ compression: true })
 
-  it('goes as it is if its user state would grow', () => {
+  it('is sent uncompressed if its user state would grow', () => {
     const message = pushPullMessage(200, noise(256 * 1024))
     expect(Buffer.compare(seal(message, security), message)).toBe(0)
   })
@@ -189,7 +189,7 @@ describe('a large message, with compression on', () => {
     expect(seal(message, security).length).toBeLessThan(message.length / 2)
   })
 
-  it('is compressed if it would not fit otherwise, whatever the samples say', {
+  it('is compressed if it would be too large otherwise, whatever the samples suggest', {
     tags: 'slow',
   }, () => {
     const payload = new Uint8Array(limits.encryptedStreamBytes)

@@ -12,11 +12,11 @@ describe('the text of a name', () => {
     ['\udcc0\udc80', [0xc0, 0x80]],
     ['\udced\udca0\udc80', [0xed, 0xa0, 0x80]],
     ['\udcf4\udc90\udc80\udc80', [0xf4, 0x90, 0x80, 0x80]],
-  ])('%j is that of its bytes', (text, bytes) => {
+  ])('is %j for the corresponding bytes', (text, bytes) => {
     expect(textFromBytes(Uint8Array.from(bytes))).toBe(text)
   })
 
-  it('gives the same bytes again, whatever they are', () => {
+  it('converts back to the same bytes, for any bytes', () => {
     const bytes = fc.uint8Array({ maxLength: 300 })
     fc.assert(
       fc.property(bytes, (name) => {

@@ -10,7 +10,7 @@ function written(write: (writer: Writer) => void): string {
   return hex(writer.take())
 }
 
-describe('an unsigned field takes the shortest unsigned form', () => {
+describe('an unsigned field uses the shortest unsigned encoding', () => {
   it.each([
     [0, '00'],
     [127, '7f'],
@@ -20,12 +20,12 @@ describe('an unsigned field takes the shortest unsigned form', () => {
     [65_535, 'cdffff'],
     [65_536, 'ce00010000'],
     [4_294_967_295, 'ceffffffff'],
-  ])('%d', (value, expected) => {
+  ])('for the value %d', (value, expected) => {
     expect(written((writer) => writer.unsigned(value))).toBe(expected)
   })
 })
 
-describe('an int field takes signed forms, though positive', () => {
+describe('a Go int field uses the signed encodings, even for positive values', () => {
   it.each([
     [0, '00'],
     [127, '7f'],
@@ -35,12 +35,12 @@ describe('an int field takes signed forms, though positive', () => {
     [2_147_483_647, 'd27fffffff'],
     [2_147_483_648, 'd30000000080000000'],
     [Number.MAX_SAFE_INTEGER, 'd3001fffffffffffff'],
-  ])('%d', (value, expected) => {
+  ])('for the value %d', (value, expected) => {
     expect(written((writer) => writer.integer(value))).toBe(expected)
   })
 })
 
-describe('strings and bytes are both raw, in the forms from before 2013', () => {
+describe("strings and byte arrays use msgpack's raw encodings from before 2013", () => {
   it.each([
     [0, 'a0'],
     [1, 'a1'],
@@ -50,20 +50,20 @@ describe('strings and bytes are both raw, in the forms from before 2013', () => 
     [32, 'da0020'],
     [65_535, 'daffff'],
     [65_536, 'db00010000'],
-  ])('%d bytes', (length, header) => {
+  ])('for a length of %d bytes', (length, header) => {
     const value = new Uint8Array(length).fill(0x61)
     expect(written((writer) => writer.string(value))).toBe(header + '61'.repeat(length))
     expect(written((writer) => writer.optional(value))).toBe(header + '61'.repeat(length))
   })
 
-  it('and nil is not empty', () => {
+  it('and distinguish nil from empty', () => {
     expect(written((writer) => writer.optional(undefined))).toBe('c0')
     expect(written((writer) => writer.optional(new Uint8Array(0)))).toBe('a0')
   })
 })
 
 describe('a writer', () => {
-  it('grows to what is written, and keeps what was', () => {
+  it('grows as needed, and keeps the earlier bytes', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 12 }), (parts) => {
         const writer = new Writer(1)
@@ -73,13 +73,13 @@ describe('a writer', () => {
     )
   })
 
-  it('writes a part of an array', () => {
+  it('writes a range of an array', () => {
     const source = Uint8Array.from({ length: 100 }, (_, index) => index)
     expect(written((writer) => writer.raw(source, 2, 5))).toBe('020304')
     expect(written((writer) => writer.raw(source, 60))).toBe(hex(source.subarray(60)))
   })
 
-  it('gives a view that the next message overwrites, or a copy that it does not', () => {
+  it('returns a view that the next message overwrites, and a copy that it does not', () => {
     const writer = new Writer()
     writer.u8(1)
     const view = writer.view()
