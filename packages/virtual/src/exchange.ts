@@ -1,7 +1,7 @@
 import type { Host, NetworkWorld } from './host.ts'
 
 /** The requester gets exactly one of these two calls, unless its process ends first. */
-export interface Ending<Answer> {
+export interface ExchangeCallbacks<Answer> {
   readonly answered: (answer: Answer) => void
   readonly failed: () => void
 }
@@ -18,7 +18,7 @@ export class Exchange<Answer> {
   private readonly from: Host
   private readonly to: Host
   private readonly deadline: number
-  private readonly ending: Ending<Answer>
+  private readonly ending: ExchangeCallbacks<Answer>
   private isOver = false
 
   constructor(
@@ -26,7 +26,7 @@ export class Exchange<Answer> {
     from: Host,
     to: Host,
     timeoutMs: number,
-    ending: Ending<Answer>,
+    ending: ExchangeCallbacks<Answer>,
   ) {
     this.world = world
     this.from = from

@@ -40,7 +40,7 @@ export type StreamRequest =
       readonly kind: 'ping'
       readonly probe: Probed
       /** The encoded ping message. */
-      readonly question: Uint8Array
+      readonly message: Uint8Array
       readonly timeoutMs: number
     }
   /** A push/pull with one member; see `Engine.beginPushPull`. */
@@ -49,7 +49,7 @@ export type StreamRequest =
    * Sends a ping that only the named member will answer, and joins the address if an ack comes. The
    * engine does not wait for the outcome.
    */
-  | { readonly kind: 'reconnect'; readonly to: Address; readonly question: Uint8Array }
+  | { readonly kind: 'reconnect'; readonly to: Address; readonly message: Uint8Array }
   /**
    * Joins these addresses again, with a fresh DNS lookup. Unless `isAlone`, addresses of live
    * members are skipped. Call `Engine.joinTried` when the attempt has ended, or is only waiting for

@@ -362,8 +362,8 @@ export class MemberlistNode implements Effects, Parts {
     }
   }
 
-  private async reconnect({ to, question }: ReconnectRequest): Promise<void> {
-    if (!(await this.exchanges.ping(to, question)) || this.isClosed) return
+  private async reconnect({ to, message }: ReconnectRequest): Promise<void> {
+    if (!(await this.exchanges.ping(to, message)) || this.isClosed) return
     await this.exchanges.pushPull(to, 'join').catch((error: unknown) => {
       const reason = error instanceof Error ? error.message : String(error)
       if (!this.isClosed) this.warnings.warn('exchange-failed', reason, to.host, to.port)

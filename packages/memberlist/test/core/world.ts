@@ -147,14 +147,14 @@ export class World implements NodeWorld, NetworkWorld {
   exchange(from: WorldNode, request: StreamRequest): void {
     switch (request.kind) {
       case 'ping': {
-        const { probe, question, timeoutMs } = request
+        const { probe, message, timeoutMs } = request
         const { host, port } = probe.record
         const answer = (ok: boolean): void => {
           from.engine.streamPingAnswered(this.now, probe, ok)
         }
         this.ask(from, `${host}:${port}`, timeoutMs, {
           serve: (to) =>
-            to.engine.answerStreamPing({ bytes: question, start: 1, end: question.length }, from),
+            to.engine.answerStreamPing({ bytes: message, start: 1, end: message.length }, from),
           answered: () => answer(true),
           failed: () => answer(false),
         })
@@ -171,11 +171,11 @@ export class World implements NodeWorld, NetworkWorld {
       case 'reconnect': {
         const {
           to: { host, port },
-          question,
+          message,
         } = request
         this.ask(from, `${host}:${port}`, from.core.settings.tcpTimeoutMs, {
           serve: (to) =>
-            to.engine.answerStreamPing({ bytes: question, start: 1, end: question.length }, from),
+            to.engine.answerStreamPing({ bytes: message, start: 1, end: message.length }, from),
           answered: () => this.pushPull(from, `${host}:${port}`, true),
           failed: () => undefined,
         })

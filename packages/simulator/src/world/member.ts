@@ -44,7 +44,7 @@ export interface MemberWorld extends WatchWorld {
     ping(
       from: SimulatedMember,
       host: string,
-      question: Uint8Array,
+      message: Uint8Array,
       timeoutMs: number,
       ended: (ok: boolean) => void,
     ): void
@@ -275,14 +275,14 @@ export class SimulatedMember implements Effects {
     const { streams } = this.world
     switch (request.kind) {
       case 'ping': {
-        const { probe, question, timeoutMs } = request
-        streams.ping(this, probe.record.host, question, timeoutMs, (ok) => {
+        const { probe, message, timeoutMs } = request
+        streams.ping(this, probe.record.host, message, timeoutMs, (ok) => {
           this.running.streamPingAnswered(this.now, probe, ok)
         })
         return
       }
       case 'reconnect':
-        streams.ping(this, request.to.host, request.question, this.settings.tcpTimeoutMs, (ok) => {
+        streams.ping(this, request.to.host, request.message, this.settings.tcpTimeoutMs, (ok) => {
           if (ok) streams.pushPull(this, request.to.host, true, undefined)
         })
         return

@@ -1,7 +1,7 @@
 import type { PushPull, StateEncoder, StateMerge } from '@hearsay/memberlist/engine'
 import { linkLimits } from '@hearsay/memberlist/links'
 import { EMPTY, Writer, writeUserStreamHeader } from '@hearsay/memberlist/wire'
-import { type Ending, Exchange, type NetworkWorld } from '@hearsay/virtual'
+import { Exchange, type ExchangeCallbacks, type NetworkWorld } from '@hearsay/virtual'
 import type { SimulatedMember } from './member.ts'
 import { PlainContent, StateMessage, type StreamContent } from './state-message.ts'
 import { type Received, type Sealing, StreamLayers } from './stream-layers.ts'
@@ -22,7 +22,7 @@ interface Asked {
   readonly question: StreamContent
   /** At the one that was asked; undefined where there is no answer. */
   readonly serve: (to: SimulatedMember, question: StreamContent) => Answer | undefined
-  readonly ending: Ending<Answer>
+  readonly ending: ExchangeCallbacks<Answer>
 }
 
 /** What streams need from their world. */
@@ -235,8 +235,8 @@ export class SimulatedStreams {
     from: SimulatedMember,
     to: SimulatedMember,
     kind: StreamKind,
-    { answered, failed }: Ending<Answer>,
-  ): Ending<Answer> {
+    { answered, failed }: ExchangeCallbacks<Answer>,
+  ): ExchangeCallbacks<Answer> {
     const { world } = this
     const { life } = from
     return {

@@ -129,9 +129,9 @@ class Probe extends AckHandler {
       !(hooks.disableTcpPingsFor?.(record.name.text) ?? false)
     if (byStream) {
       core.counters.streamPings++
-      const question = new Writer(128)
-      encodePing(core, question, this.sequence, record.name.bytes)
-      core.effects.openStream({ kind: 'ping', probe: this, question: question.take(), timeoutMs })
+      const writer = new Writer(128)
+      encodePing(core, writer, this.sequence, record.name.bytes)
+      core.effects.openStream({ kind: 'ping', probe: this, message: writer.take(), timeoutMs })
     }
     core.effects.setTimer({ kind: 'probe-end', task: this }, timeoutMs)
   }

@@ -331,10 +331,10 @@ export class Sync {
   private reconnect(to: Address, name: Uint8Array): void {
     const { members, self, effects } = this.core
     const own = members.record(self)
-    const question = new Writer(128)
+    const writer = new Writer(128)
     // The TCP connection ties the ack to the ping, so any sequence number will do.
-    writePing(question, 0, name, own.address, own.port, own.name.bytes)
-    effects.openStream({ kind: 'reconnect', to, question: question.take() })
+    writePing(writer, 0, name, own.address, own.port, own.name.bytes)
+    effects.openStream({ kind: 'reconnect', to, message: writer.take() })
   }
 
   private arm(): void {

@@ -148,9 +148,9 @@ export class Exchanges {
   }
 
   /** Whether the member that the ping names answers at this address. Never rejects. */
-  ping(to: Endpoint, question: Uint8Array, timeoutMs?: number): Promise<boolean> {
+  ping(to: Endpoint, message: Uint8Array, timeoutMs?: number): Promise<boolean> {
     const talk = async (limited: LimitedStream): Promise<boolean> => {
-      checkReply(await this.ask(limited, question), ACK, endpointText(to.host, to.port))
+      checkReply(await this.ask(limited, message), ACK, endpointText(to.host, to.port))
       return true
     }
     const asked = this.traced('ping', to, () => this.overStream(to, undefined, talk, timeoutMs))
@@ -158,9 +158,9 @@ export class Exchanges {
   }
 
   /** The stream ping of a probe. Passes the outcome to the engine and never rejects. */
-  async fallbackPing({ probe, question, timeoutMs }: PingRequest): Promise<void> {
+  async fallbackPing({ probe, message, timeoutMs }: PingRequest): Promise<void> {
     const { record } = probe
-    const answered = await this.ping(record, question, timeoutMs)
+    const answered = await this.ping(record, message, timeoutMs)
     if (this.parts.isClosed) return
     this.parts.engine.streamPingAnswered(this.parts.clock.now(), probe, answered)
     if (!answered) return
