@@ -146,6 +146,32 @@ describe('a burst of messages by stream', () => {
     expect(sent).toBe(60)
   })
 
+  it('may keep its streams open for longer than tcpTimeoutMs while the peer reads earlier ones', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 100 })
+    await using slow = await barePort(cluster)
+    const sent = Promise.allSettled(times(30, () => a.sendReliable(slow.local, ONE)))
+    for (let round = 0; round < 30; round++) {
+      await cluster.elapse(80)
+      void slow.accepted.shift()?.close()
+    }
+    expect((await sent).filter(({ status }) => status === 'rejected')).toEqual([])
+  })
+
+  it('times out on a stuck stream after tcpTimeoutMs, although later messages succeed', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 100 })
+    await using peer = await barePort(cluster)
+    const codes: string[] = []
+    void times(8, () => a.sendReliable(peer.local, ONE).catch(({ code }) => codes.push(code)))
+    for (let round = 0; round < 7; round++) {
+      await cluster.elapse(10)
+      void peer.accepted.pop()?.close()
+    }
+    await cluster.elapse(40)
+    expect(codes).toEqual(['ERR_TIMEOUT'])
+  })
+
   it.each([
     [80, 'the peer is distant', () => new Promise((resolve) => setTimeout(resolve, 40))],
     [12, 'this process is busy', () => void vi.advanceTimersByTime(10)],
@@ -236,6 +262,7 @@ describe('a steady flow of messages by stream', () => {
     await sender.run(30, 10)
     await sender.run(30, 0)
     expect(sender.seen).toMatchObject({ sent: 300, errors: [] })
+    expect(sender.seen.mostStreams).toBeLessThan(50)
   })
 })
 

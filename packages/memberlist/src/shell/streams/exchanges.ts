@@ -182,10 +182,13 @@ export class Exchanges {
 
   /** Resolves when the peer has closed the stream, which every member does once it has the message. */
   sendUserMessage(to: Endpoint, payload: Uint8Array, signal?: AbortSignal): Promise<void> {
-    const attempt = (message: Uint8Array, connected: () => void): Promise<void> =>
+    const attempt = (
+      message: Uint8Array,
+      connected: (stream: StreamConnection) => void,
+    ): Promise<void> =>
       this.traced('user', to, () =>
         this.overStream(to, signal, async (limited) => {
-          connected()
+          connected(limited.stream)
           const refusal = await this.tell(limited, message)
           if (refusal) checkReply(refusal, USER, endpointText(to.host, to.port))
         }),

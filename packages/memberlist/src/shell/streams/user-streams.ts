@@ -3,26 +3,38 @@ import { overloaded, tooLargeForStream } from '../../errors.ts'
 import { limits } from '../../limits.ts'
 import { endpointText } from '../../transport/address.ts'
 import { timeoutError, untilAborted } from '../../transport/errors.ts'
-import type { Endpoint } from '../../transport/transport.ts'
+import type { Endpoint, StreamConnection } from '../../transport/transport.ts'
 import { encodeUserStream } from '../../wire/user.ts'
 import type { Parts } from '../setup/parts.ts'
 import { isPeerFull } from './framing.ts'
+import { OpenStreams } from './open-streams.ts'
 import { PeerQueues } from './peer-queues.ts'
 import { SendWindow } from './send-window.ts'
 
 const pauseMs = backoff(20, 500)
 
 /** Sends one message on a new stream, and resolves when the peer has read it. */
-type Attempt = (message: Uint8Array, connected: () => void) => Promise<void>
+type Attempt = (message: Uint8Array, connected: (stream: StreamConnection) => void) => Promise<void>
 
-/** Sends the application's messages no faster than each peer reads them. Unlike Go. */
+interface Peer {
+  readonly window: SendWindow
+  readonly streams: OpenStreams
+}
+
+/**
+ * Sends the application's messages no faster than each peer reads them, unlike Go.
+ *
+ * A message times out if the peer finishes no earlier message for `tcpTimeoutMs`, whether it still
+ * waits for its turn or has an open stream. So a slow peer causes no errors while it keeps reading,
+ * and later messages cannot keep a stuck stream open.
+ */
 export class UserStreams {
   /** The unfinished messages that had to wait for their turn. */
   readonly backlog = new Set<Promise<void>>()
   private readonly parts: Parts
   private readonly queues: PeerQueues
-  /** By peer, while it has unfinished messages. */
-  private readonly windows = new Map<string, SendWindow>()
+  /** The peers that have unfinished messages, by address. */
+  private readonly peers = new Map<string, Peer>()
 
   constructor(parts: Parts) {
     this.parts = parts
@@ -37,19 +49,23 @@ export class UserStreams {
   ): Promise<void> {
     const { length } = payload
     if (length > limits.userMessageBytes) throw tooLargeForStream(length)
-    const { nameBytes, settings } = this.parts.prepared
-    const peer = endpointText(to.host, to.port)
-    const window = this.windows.get(peer) ?? new SendWindow(this.parts.clock, settings.tcpTimeoutMs)
-    const unfinished = this.queues.sizeOf(peer)
+    const { clock, prepared } = this.parts
+    const { nameBytes, settings } = prepared
+    const address = endpointText(to.host, to.port)
+    const peer = this.peers.get(address) ?? {
+      window: new SendWindow(clock, settings.tcpTimeoutMs),
+      streams: new OpenStreams(clock, settings.tcpTimeoutMs),
+    }
+    const unfinished = this.queues.sizeOf(address)
     // A peer gets no more places than stay free, so a burst leaves room for messages to others.
     const isRefused = unfinished >= 2 * limits.userStreams - this.queues.size
-    window.offered(unfinished, isRefused)
+    peer.window.offered(unfinished, isRefused)
     if (isRefused) throw overloaded(`${this.queues.size} messages by stream`)
-    this.windows.set(peer, window)
-    const queued = this.queues.add(peer, () => window.widthFor(length))
-    const sent = untilAborted(queued.turn, signal, `Sending to ${peer}`).then((isTurn) => {
+    this.peers.set(address, peer)
+    const queued = this.queues.add(address, () => peer.window.widthFor(length))
+    const sent = untilAborted(queued.turn, signal, `Sending to ${address}`).then((isTurn) => {
       if (!isTurn) throw timeoutError(to, settings.tcpTimeoutMs)
-      return this.deliver(encodeUserStream(payload, nameBytes), window, attempt, signal)
+      return this.deliver(encodeUserStream(payload, nameBytes), peer, attempt, signal)
     })
     if (queued.queue.waiting.size > 0) this.backlog.add(sent)
     let hasArrived = false
@@ -59,14 +75,14 @@ export class UserStreams {
     } finally {
       this.backlog.delete(sent)
       queued.end(hasArrived)
-      if (this.queues.sizeOf(peer) === 0) this.windows.delete(peer)
+      if (this.queues.sizeOf(address) === 0) this.peers.delete(address)
     }
   }
 
   /** Only a refusal proves that the peer has not got the message, so only that is tried again. */
   private async deliver(
     message: Uint8Array,
-    window: SendWindow,
+    { window, streams }: Peer,
     attempt: Attempt,
     signal?: AbortSignal,
   ): Promise<void> {
@@ -74,7 +90,14 @@ export class UserStreams {
     const givesUpAt = clock.now() + prepared.settings.tcpTimeoutMs
     for (let refused = 0; ; refused++) {
       try {
-        return await window.measure((connected) => attempt(message, connected))
+        return await window.measure((dialled) =>
+          streams.track((opened) =>
+            attempt(message, (stream) => {
+              dialled()
+              opened(stream)
+            }),
+          ),
+        )
       } catch (error) {
         if (!isPeerFull(error) || clock.now() >= givesUpAt) throw error
       }
