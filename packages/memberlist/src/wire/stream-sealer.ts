@@ -18,15 +18,17 @@ import { FRAME_LENGTH, type StreamRole, streamAdditional, writeFrame } from './s
 // The length counts all of `encrypted`. Its additional authenticated data is 0a, the length and the
 // label. That also applies to replies, although they do not carry the label.
 
-const SAMPLES = 8
-/**
- * The size of a sample. LZW restarts after about 4,000 codes, so such a sample is representative.
- */
-const SAMPLE_BYTES = 4_096
-/**
- * A message shorter than this is compressed without sampling, which would add too much to its cost.
- */
-const SAMPLED_FROM_BYTES = 4 * SAMPLES * SAMPLE_BYTES
+/** A shorter message is compressed without sampling, since too few samples would fit into it. */
+const SAMPLED_FROM_BYTES = 8 * 1024
+/** The samples are at most this share of a message, which bounds what they add to its cost. */
+const SAMPLED_SHARE = 1 / 8
+const MAX_SAMPLES = 8
+/** In a shorter sample, even text does not shrink. */
+const MIN_SAMPLE_BYTES = 256
+/** LZW starts afresh after some 4,000 codes, so a longer sample would show nothing new. */
+const MAX_SAMPLE_BYTES = 4_096
+/** Short samples shrink less than the whole message, so they must grow by more than this factor. */
+const CLEAR_GROWTH = 1.05
 
 /**
  * Compresses, encrypts and labels a message for a stream. It compresses in slices, so that a
@@ -104,19 +106,21 @@ export class StreamSealer {
 }
 
 /**
- * Whether samples of a large message grow when they are compressed. A user state that is already
- * compressed or encrypted grows by over a third, and costs both sides more CPU than all the rest of
- * a push/pull. Go always compresses, but also accepts uncompressed streams.
+ * Whether samples of a message grow when they are compressed. Data that is already compressed or
+ * encrypted grows by over a third, and doubles the CPU time on both sides. Go compresses it anyway,
+ * but reads both forms.
  */
 function isBetterPlain(message: Uint8Array): boolean {
   const { length } = message
   // Samples can mislead, so always compress a message that would be too large otherwise.
   const fits = encryptedLength(0, length) <= limits.encryptedStreamBytes
   if (length < SAMPLED_FROM_BYTES || !fits) return false
+  const samples = Math.min(MAX_SAMPLES, Math.floor((length * SAMPLED_SHARE) / MIN_SAMPLE_BYTES))
+  const sampleBytes = Math.min(MAX_SAMPLE_BYTES, Math.floor((length * SAMPLED_SHARE) / samples))
   let compressedBytes = 0
-  for (let index = 0; index < SAMPLES; index++) {
-    const start = Math.floor(((index + 0.5) * length) / SAMPLES)
-    compressedBytes += lzwCompress(message.subarray(start, start + SAMPLE_BYTES)).length
+  for (let index = 0; index < samples; index++) {
+    const start = Math.floor(((index + 0.5) * length) / samples)
+    compressedBytes += lzwCompress(message.subarray(start, start + sampleBytes)).length
   }
-  return compressedBytes > SAMPLES * SAMPLE_BYTES
+  return compressedBytes > CLEAR_GROWTH * samples * sampleBytes
 }

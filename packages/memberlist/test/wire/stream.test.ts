@@ -184,6 +184,19 @@ describe('a large message, with compression on', () => {
     expect(Buffer.compare(seal(message, security), message)).toBe(0)
   })
 
+  it.each([8_192, 20_000, 100_000])('is sent uncompressed if it is %i random bytes', (length) => {
+    const message = userMessage(noise(length))
+    expect(Buffer.compare(seal(message, security), message)).toBe(0)
+  })
+
+  it.each([
+    ['words', samples.words(8_192), 0.35],
+    ['hexadecimal digits', Buffer.from(noise(4_096).toString('hex')), 0.7],
+    ['half words, half random bytes', Buffer.concat([samples.words(9_000), noise(9_000)]), 0.9],
+  ])('is compressed if it is a few kilobytes of %s', (_what, payload, share) => {
+    expect(seal(userMessage(payload), security).length).toBeLessThan(share * payload.length)
+  })
+
   it('is compressed if only its beginning would grow', () => {
     const message = userMessage(Buffer.concat([noise(128 * 1024), new Uint8Array(384 * 1024)]))
     expect(seal(message, security).length).toBeLessThan(message.length / 2)
