@@ -22,7 +22,7 @@ import { Digest } from './sync/digest.ts'
 import { answerTo, PushPull } from './sync/push-pull.ts'
 import { StateEncoder } from './sync/state-encoder.ts'
 import { StateMerge } from './sync/state-merge.ts'
-import { NodeRecord } from './table/registry.ts'
+import { type Name, NodeRecord } from './table/registry.ts'
 import { ALIVE } from './table/state.ts'
 import { AliveMessages } from './verdicts/alive.ts'
 import { declareDead } from './verdicts/dead.ts'
@@ -141,6 +141,7 @@ export class Engine {
     for (const suspicion of core.suspicions.values()) {
       // The start never moves past `now`, since a suspicion that arrived just now has lost no time.
       suspicion.startedAt = Math.min(now, suspicion.startedAt + pausedMs)
+      core.members.touch(suspicion.slot)
     }
     const missedProbes = Math.ceil(pausedMs / Math.max(1, core.settings.probeIntervalMs))
     core.changeHealth(Math.max(1, missedProbes))
@@ -343,6 +344,11 @@ export class Engine {
   /** A number that changes whenever the result of `members()` does, apart from round-trip times. */
   get version(): number {
     return this.core.members.version
+  }
+
+  /** See `Members.takeChanged`. */
+  takeChanged(): ReadonlySet<Name> | undefined {
+    return this.core.members.takeChanged()
   }
 
   get hasCompany(): boolean {

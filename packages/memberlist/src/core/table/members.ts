@@ -41,6 +41,8 @@ export class Members {
    * Increases with every change to the table, so that a cached result can be checked for staleness.
    */
   version = 0
+  /** The members whose entries have changed since `takeChanged`. Undefined: all may have changed. */
+  private changed: Set<Name> | undefined
 
   constructor(registry: Registry, random: Random) {
     this.registry = registry
@@ -104,6 +106,23 @@ export class Members {
 
   setRoundTrip(slot: number, roundTripMs: number): void {
     this.roundTrips[slot] = roundTripMs
+    this.noteChanged(slot)
+  }
+
+  /** Records a change of this member that the table does not store itself, such as of its suspicion. */
+  touch(slot: number): void {
+    this.version++
+    this.noteChanged(slot)
+  }
+
+  /**
+   * Returns the names of the members that have changed since the last call, so that the one caller
+   * can update its copy of the table. Undefined means that the caller must read the whole table.
+   */
+  takeChanged(): ReadonlySet<Name> | undefined {
+    const { changed } = this
+    this.changed = new Set()
+    return changed
   }
 
   /**
@@ -148,6 +167,7 @@ export class Members {
     for (let state = 0; state < 4; state++) this.countByState[state] = other.countByState[state]
     for (const record of this.records) if (record !== undefined) this.registry.retain(record.name)
     this.shuffle()
+    this.changed = undefined
     this.version++
   }
 
@@ -172,7 +192,7 @@ export class Members {
     this.order[place] = slot
     this.urn[this.used] = slot
     this.used++
-    this.version++
+    this.touch(slot)
     return slot
   }
 
@@ -181,18 +201,18 @@ export class Members {
     this.countByState[state]++
     this.states[slot] = state
     this.changedAt[slot] = now
-    this.version++
+    this.touch(slot)
   }
 
   setIncarnation(slot: number, incarnation: number): void {
     this.incarnations[slot] = incarnation
-    this.version++
+    this.touch(slot)
   }
 
   setRecord(slot: number, record: NodeRecord): void {
     this.own()
     this.records[slot] = record
-    this.version++
+    this.touch(slot)
   }
 
   /**
@@ -255,8 +275,14 @@ export class Members {
     )
   }
 
+  private noteChanged(slot: number): void {
+    const size = this.changed?.add(this.record(slot).name).size ?? 0
+    if (size > MAX_CHANGED) this.changed = undefined
+  }
+
   private drop(slot: number): void {
     const name = this.record(slot).name
+    this.noteChanged(slot)
     this.own()
     this.countByState[this.states[slot]]--
     this.slotByName[name.id] = 0
@@ -300,6 +326,8 @@ export class Members {
 }
 
 const INITIAL = 16
+/** Beyond this many changed members, the table stops listing them until the next `takeChanged`. */
+const MAX_CHANGED = 1_024
 
 /**
  * Grows the capacity by a quarter. A join sizes the columns exactly, so doubling them for the next

@@ -45,7 +45,7 @@ function confirm(core: Core, suspicion: Suspicion, from: Span): void {
     core.counters.known++
     return
   }
-  core.members.version++
+  core.members.touch(suspicion.slot)
   announceSuspect(core, suspicion, from)
   armSuspicion(core, suspicion)
 }

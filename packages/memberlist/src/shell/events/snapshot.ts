@@ -18,6 +18,7 @@ import { splitMeta } from '../../wire/speaks.ts'
 import { bytesFromText, textFromBytes } from '../../wire/text.ts'
 import type { Member, MemberState, SuspicionSnapshot, VersionRange } from '../member.ts'
 import type { MemberlistEvent } from './events.ts'
+import { setByName, sortedByName } from './member-list.ts'
 
 /** Events of the core that have no public event of the same name. */
 type Kept = 'name' | 'ping-complete' | 'ping-done' | 'udp-blocked'
@@ -30,6 +31,8 @@ export class Snapshots {
   private readonly clock: Clock
   private present: readonly Member[] = []
   private presentVersion = -1
+  /** The same entries as `present`, in an array that is updated in place. */
+  private sorted: Member[] = []
   private kept: readonly Member[] | undefined
   /** Present members by host and port, from the table with that version. */
   private readonly places = new Map<string, NodeRecord>()
@@ -58,13 +61,21 @@ export class Snapshots {
   presentMembers(): readonly Member[] {
     const { version } = this.engine
     if (this.kept !== undefined || this.presentVersion === version) return this.present
-    this.present = this.list(this.engine.members().filter(({ state }) => !isGone(state)))
+    const changed = this.engine.takeChanged()
+    if (changed === undefined) {
+      this.sorted = this.list(this.engine.members().filter(({ state }) => !isGone(state)))
+    }
+    for (const name of changed ?? []) {
+      const known = this.engine.member(name.bytes)
+      setByName(this.sorted, name.text, known && !isGone(known.state) ? this.of(known) : undefined)
+    }
+    this.present = Object.freeze(this.sorted.slice())
     this.presentVersion = version
     return this.present
   }
 
   allMembers(): readonly Member[] {
-    return this.kept ?? this.list(this.engine.members())
+    return this.kept ?? Object.freeze(this.list(this.engine.members()))
   }
 
   hasPeerAt(host: string): boolean {
@@ -188,10 +199,8 @@ export class Snapshots {
     })
   }
 
-  private list(members: readonly KnownMember[]): readonly Member[] {
-    const list = members.map((member) => this.of(member))
-    list.sort((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0))
-    return Object.freeze(list)
+  private list(members: readonly KnownMember[]): Member[] {
+    return sortedByName(members.map((member) => this.of(member)))
   }
 
   private toEpoch(monotonicMs: number): number {
