@@ -139,7 +139,11 @@ export class Serf implements AsyncDisposable {
       hasPeers: () => this.hasPeers,
       broadcast: (bytes, finished) => this.broadcast(bytes, finished),
       send: (to, bytes) => this.send(to, bytes),
-      memberChanged: (type, member) => this.output.emit({ type, member }),
+      memberChanged: (type, member) => {
+        // As in Go, an agent that an operator has taken out must not be pulled back in.
+        if (type === 'member-leave') list.dismiss(member.name)
+        this.output.emit({ type, member })
+      },
       userEvent: (event) => this.output.emit({ ...event, type: 'user' }),
       query: (query) => this.asked(query),
       dropped: (reason, count) => this.drops.count(reason, count),

@@ -154,6 +154,11 @@ export class Engine {
     this.core.sync.remember(addresses)
   }
 
+  /** See `Sync.dismiss`. */
+  dismiss(name: string): void {
+    this.core.sync.dismiss(name)
+  }
+
   /** Reports that a join attempt has ended or stalled. If we are still alone, schedules a retry. */
   joinTried(now: number, isStalled = false): void {
     this.core.now = now

@@ -107,6 +107,14 @@ export function initialIncarnation(wallClockMs: number): number {
   return Math.min(Math.max(1, seconds), HONEST_INCARNATION - 1)
 }
 
+/**
+ * Whether a member with this incarnation runs hearsay. Go counts up from 1, and never gets near
+ * `initialIncarnation`, which has been above this number since 2023.
+ */
+export function isHearsayIncarnation(incarnation: number): boolean {
+  return incarnation >= 100_000_000
+}
+
 /** If a timer fires later than this, the sockets are read before the timer is handled. */
 const DRAIN_AFTER_MS = 50
 

@@ -285,6 +285,12 @@ export class Memberlist implements AsyncDisposable {
     return await this.joiner.reconnect(member, timeoutMs)
   }
 
+  /** @internal Stops looking for a Go member that has left for good. It may still join by itself. */
+  dismiss(name: string): void {
+    this.joiner.seeds.dismiss(name)
+    this.node.engine.dismiss(name)
+  }
+
   /** @internal Looks for proof that a join has failed because of the key or the label. Never rejects. */
   findMismatch(outcome: JoinOutcome): Promise<Mismatch | undefined> {
     return findMismatch(this.node, outcome)

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { lan, type Memberlist } from '../../src/index.ts'
 import { bytes, text } from './bytes.ts'
-import { addressOf, VirtualCluster } from './virtual-cluster.ts'
+import { addressOf, asGo, VirtualCluster } from './virtual-cluster.ts'
 
 const names = (list: Memberlist): string[] => list.members.map(({ name }) => name)
 const leave = (list: Memberlist) => list[Symbol.asyncDispose]()
@@ -120,4 +120,44 @@ it('stops looking at an endpoint that is no longer listed', async () => {
   await cluster.elapse(20_000)
   expect(a.stats().streams.opened - opened).toBeGreaterThan(4)
   expect(a.stats().streams.opened - opened).toBeLessThan(11)
+})
+
+describe('a seed that has left but keeps running', () => {
+  async function leftSeed(cluster: VirtualCluster, isGo: boolean) {
+    const start = () => cluster.start('seed', { ...rare, at: { host: '10.1.0.1', port: 7946 } })
+    const seed = await (isGo ? asGo(start) : start())
+    const a = await cluster.start('a', rare)
+    await cluster.join(a, seed)
+    await cluster.finish(seed.leave())
+    const before = seed.stats().streams.accepted
+    await cluster.elapse(20_000)
+    const calls = seed.stats().streams.accepted - before
+    await seed.shutdown()
+    return { calls, again: await start() }
+  }
+
+  it('is called less and less often if it is a Go program, and is found after a restart', async () => {
+    await using cluster = new VirtualCluster()
+    const { calls, again } = await leftSeed(cluster, true)
+    expect(calls).toBeLessThan(8)
+    await cluster.until(() => again.members.length === 2, 20_000)
+  })
+
+  it('is found within a second after a restart if it runs hearsay', async () => {
+    await using cluster = new VirtualCluster()
+    const { again } = await leftSeed(cluster, false)
+    await cluster.until(() => again.members.length === 2, 1_000)
+  })
+})
+
+it('listens for join events only while a seed is vacant', async () => {
+  await using cluster = new VirtualCluster()
+  const [seed, a] = await cluster.startAll(['seed', 'a'], rare)
+  const isListening = () => a['node'].events.wants('join')
+  expect(isListening()).toBe(false)
+  const at = placeOf(seed)
+  await cluster.finish(leave(seed))
+  expect(isListening()).toBe(true)
+  await cluster.start('seed', { ...rare, at })
+  await cluster.until(() => a.members.length === 2 && !isListening(), 3_000)
 })

@@ -99,6 +99,13 @@ export class VirtualCluster implements AsyncDisposable {
   }
 }
 
+/** Starts a member whose incarnation begins at 1, as that of a Go program does. */
+export async function asGo<Started>(start: () => Promise<Started>): Promise<Started> {
+  const now = Date.now()
+  vi.setSystemTime(0)
+  return await start().finally(() => vi.setSystemTime(now))
+}
+
 export function addressOf({ local }: Memberlist): string {
   return `${local.host}:${local.port}`
 }

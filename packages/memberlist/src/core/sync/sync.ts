@@ -5,7 +5,7 @@ import { writePing } from '../../wire/ping.ts'
 import type { Span } from '../../wire/span.ts'
 import { Writer } from '../../wire/writer.ts'
 import type { Effects, KnownMember } from '../effects.ts'
-import { pushPullIntervalMs } from '../formulas.ts'
+import { isHearsayIncarnation, pushPullIntervalMs } from '../formulas.ts'
 import { type Choosing, partnersFor } from '../gossip/partners.ts'
 import type { Address } from '../packets/source.ts'
 import type { Rules } from '../rules.ts'
@@ -29,6 +29,7 @@ interface Cluster extends Choosing<KnownMember> {
 
 interface FailedMember {
   readonly record: NodeRecord
+  readonly incarnation: number
   readonly failedAt: number
   attempts: number
   nextAt: number
@@ -186,12 +187,12 @@ export class Sync {
     this.reconnect({ host, port }, name.view())
   }
 
-  memberFailed(record: NodeRecord): void {
+  memberFailed(record: NodeRecord, incarnation: number): void {
     if (this.reconnectIntervalMs === 0) return
     const { now } = this.core
     const name = record.name.text
     this.failed.delete(name)
-    this.failed.set(name, { record, failedAt: now, attempts: 0, nextAt: now })
+    this.failed.set(name, { record, incarnation, failedAt: now, attempts: 0, nextAt: now })
     if (this.failed.size <= limits.reconnectTargets) return
     const [oldest] = this.failed.keys()
     this.failed.delete(oldest)
@@ -200,6 +201,12 @@ export class Sync {
   /** Whether the member with this name has failed and not returned, even if the table forgot it. */
   misses(name: string): boolean {
     return this.failed.has(name)
+  }
+
+  /** Stops trying to reach this failed member if it is a Go program. */
+  dismiss(name: string): void {
+    const member = this.failed.get(name)
+    if (member !== undefined && !isHearsayIncarnation(member.incarnation)) this.failed.delete(name)
   }
 
   memberIsBackOrLeft(record: NodeRecord): void {

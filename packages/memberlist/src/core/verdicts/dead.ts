@@ -56,7 +56,7 @@ export function declareDead(
     core.effects.emit({ type: 'leave', member: core.known(slot) })
     return
   }
-  core.sync.memberFailed(record)
+  core.sync.memberFailed(record, incarnation)
   core.effects.emit({
     type: 'fail',
     member: core.known(slot),

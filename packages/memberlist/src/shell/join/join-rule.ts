@@ -44,7 +44,7 @@ export class JoinRule {
 
   /** Whether `allows` would refuse only a member that is leaving, so that its exchange can be saved. */
   trusts(target: Target): boolean {
-    if (this.seeds.isOnlySaved(target)) return false
+    if (this.seeds.isOnlySaved(target) || this.seeds.isDismissed(target.resolved)) return false
     return this.trustsJoinAddresses || this.seeds.at(target.resolved)?.former === undefined
   }
 
@@ -56,7 +56,8 @@ export class JoinRule {
   /**
    * For a join address or a saved one.
    * @param joinsEnded resolves when the join addresses have had their chance
-   * @throws MemberlistError ERR_ADDRESS if another cluster is there, and as `Exchanges.pushPull`
+   * @throws MemberlistError ERR_ADDRESS if another cluster is there or the member has left for good,
+   * and as `Exchanges.pushPull`
    */
   async allows(target: Target, signal: AbortSignal, joinsEnded?: () => unknown): Promise<boolean> {
     const { seeds } = this
@@ -65,7 +66,9 @@ export class JoinRule {
     const isSaved = seeds.isOnlySaved(target)
     if (former === undefined && !isSaved) return true
     if (this.ignores(target)) return false
+    if (seeds.isDismissed(to)) throw leftForGood(to, former)
     const { entries, formerState, present, isShared } = await this.read(to, former, signal)
+    seeds.answered(to)
     if (isSaved && !isShared) await this.lookForOriginal(present, signal)
     if (this.ignores(target)) return false
     // It has left, and is not shut down yet.
@@ -151,4 +154,10 @@ export class JoinRule {
     if (known === undefined || isGone(known.state)) return false
     return known.record.host === record.host && known.record.port === record.port
   }
+}
+
+function leftForGood({ host, port }: Endpoint, former: string | undefined): MemberlistError {
+  const address = endpointText(host, port)
+  const text = `${former} at ${address} has left the Serf cluster, so it is not joined again. To bring it back, join it explicitly.`
+  return new MemberlistError('ERR_ADDRESS', text, { data: { address } })
 }

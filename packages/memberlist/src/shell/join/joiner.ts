@@ -19,14 +19,12 @@ import {
   type Target,
 } from './join.ts'
 import { type FormerMember, JoinRule } from './join-rule.ts'
-import { Seeds } from './seeds.ts'
+import { Seeds, WATCHERS } from './seeds.ts'
 import { shared } from './shared.ts'
 import { mapWidening, STALL_MS, widening } from './widening.ts'
 
 /** The least time that a join waits for silent addresses after others have answered. */
 const PATIENCE_MS = 2_000
-/** About how many members of the cluster try a seed that has gone, in each interval. */
-const WATCHERS = 3
 /** How long addresses get to answer. One at which nobody listens usually refuses at once. */
 const ANSWER_MS = 1_000
 /** How long a search waits for the join that follows an answer. */
@@ -99,6 +97,7 @@ export class Joiner {
       lookUp: (signal) => [this.resolve(addresses, signal)],
       reach: async (target, signal) => {
         const isTrusted = isAsked ? !seeds.isOnlySaved(target) : rule.trusts(target)
+        if (isAsked && isTrusted) seeds.readmit(target.resolved)
         if (!isTrusted && !(await rule.allows(target, signal, joinsEnded))) {
           if (rule.ignores(target)) return false
           throw leaving(target)

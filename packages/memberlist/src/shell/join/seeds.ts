@@ -1,4 +1,5 @@
-import { isGone } from '../../core/index.ts'
+import { backoff } from '../../backoff.ts'
+import { isGone, isHearsayIncarnation } from '../../core/index.ts'
 import { limits } from '../../limits.ts'
 import { endpointText } from '../../transport/address.ts'
 import { parseJoinAddress } from '../../transport/join-address.ts'
@@ -14,6 +15,10 @@ const INTERVAL_MS = 2_000
 /** Most restarts take less than this. Such a seed should be called in its first second. */
 const SOON_MS = 60_000
 const SOON_INTERVAL_MS = 500
+/** About how many members of the cluster try a seed that has gone, in each interval. */
+export const WATCHERS = 3
+/** The pause after a Go seed has answered without becoming a member again. */
+const answeredPauseMs = backoff(1_000, 30_000)
 
 const MAX_DEPARTED = 64
 const LONG_AGO = Number.NEGATIVE_INFINITY
@@ -39,6 +44,17 @@ interface Seed {
   listedUntil: number
   /** Whether an address other than a saved one has resolved to it. */
   isListed?: boolean
+  /** Set while the former member is a Go program. */
+  go?: GoVacancy | undefined
+}
+
+interface GoVacancy {
+  /** How often a process has answered at this endpoint since the member departed. */
+  answers: number
+  /** The seed is not awaited before this time. */
+  pausedUntil: number
+  /** Whether the member has left for good. See `Seeds.dismiss`. */
+  isDismissed: boolean
 }
 
 /**
@@ -105,10 +121,7 @@ export class Seeds {
     for (const { address, resolved } of found) {
       this.list(address, listedUntil)
       if (resolved === undefined) continue
-      // Not before the first seed, since a listener makes every member's snapshot take memory.
-      if (this.byEndpoint.size === 0) {
-        this.node.events.emitter.on('join', this.came).on('update', this.came)
-      }
+      if (this.byEndpoint.size === 0) this.node.events.emitter.on('update', this.came)
       const key = this.keyOf(resolved)
       const seed = this.byEndpoint.get(key) ?? this.seedAt(resolved, address, moved)
       seed.listedUntil = Math.max(seed.listedUntil, listedUntil)
@@ -147,7 +160,45 @@ export class Seeds {
 
   isAwaited(endpoint: Endpoint): boolean {
     const seed = this.at(endpoint)
-    return seed !== undefined && this.isVacantWithin(seed, AWAITED_MS)
+    if (seed === undefined || this.node.clock.now() < (seed.go?.pausedUntil ?? LONG_AGO))
+      return false
+    return this.isVacantWithin(seed, AWAITED_MS)
+  }
+
+  /**
+   * Records that a process has answered at a vacant seed. A Go member that has left may run on for
+   * long, and sends its whole state each time, so it is asked less and less often. A hearsay seed gets
+   * no pause, because after a restart it waits only briefly to be found before it serves alone.
+   */
+  answered(endpoint: Endpoint): void {
+    const { clock, engine } = this.node
+    const go = this.at(endpoint)?.go
+    if (go === undefined) return
+    const sharers = Math.max(1, engine.statistics().members.alive / WATCHERS)
+    go.pausedUntil = clock.now() + answeredPauseMs(go.answers++) * sharers
+  }
+
+  /** If this departed member is a Go program, its address is not tried until a member is there again. */
+  dismiss(name: string): void {
+    for (const seed of this.byEndpoint.values()) {
+      if (seed.former !== name || seed.go === undefined) continue
+      seed.go.isDismissed = true
+      seed.vacatedAt = LONG_AGO
+    }
+    for (const [key, { member }] of this.departures) {
+      if (member.name === name && !isHearsayIncarnation(member.incarnation))
+        this.departures.delete(key)
+    }
+  }
+
+  isDismissed(endpoint: Endpoint): boolean {
+    return this.at(endpoint)?.go?.isDismissed === true
+  }
+
+  /** Undoes `dismiss`, because the application has asked to join this endpoint. */
+  readmit(endpoint: Endpoint): void {
+    const go = this.at(endpoint)?.go
+    if (go !== undefined) go.isDismissed = false
   }
 
   /** Stops expecting a restart there. */
@@ -194,25 +245,41 @@ export class Seeds {
     if (member.local) return
     const departure = { member, at: this.node.clock.now() }
     setNewest(this.departures, this.keyOf(member), departure, MAX_DEPARTED)
-    this.setFormer(member, member.name)
+    this.setFormer(member, member)
   }
 
   private readonly came = ({ member, previous }: Change): void => {
     if (previous !== undefined && this.keyOf(previous) !== this.keyOf(member)) {
-      this.setFormer(previous, previous.name)
+      this.setFormer(previous, previous)
     }
     this.setFormer(member, undefined)
   }
 
-  private setFormer(endpoint: Endpoint, former: string | undefined): void {
+  private setFormer(endpoint: Endpoint, former: Member | undefined): void {
     const seed = this.at(endpoint)
     if (seed === undefined || this.node.isClosed) return
     // A successor may be there before we notice that its predecessor has failed.
     const isVacant =
       former !== undefined && !this.node.engine.isAliveAt(endpoint.host, endpoint.port)
-    seed.former = isVacant ? former : undefined
+    seed.former = isVacant ? former.name : undefined
+    const isGo = isVacant && !isHearsayIncarnation(former.incarnation)
+    seed.go = isGo ? { answers: 0, pausedUntil: LONG_AGO, isDismissed: false } : undefined
     seed.vacatedAt = isVacant ? this.node.clock.now() : LONG_AGO
+    this.listenWhileVacant()
     if (isVacant) this.vacated()
+  }
+
+  /**
+   * A `join` listener costs a snapshot of every new member, which is a third of a large join. So there
+   * is one only while a seed is vacant. `alive` covers a member that was suspected before we listened.
+   */
+  private listenWhileVacant(): void {
+    const { emitter } = this.node.events
+    emitter.off('join', this.came).off('alive', this.came)
+    const isVacant = (seed: Seed): boolean => seed.former !== undefined || seed.vacatedAt > LONG_AGO
+    if ([...this.byEndpoint.values()].some(isVacant)) {
+      emitter.on('join', this.came).on('alive', this.came)
+    }
   }
 
   /** A seed that is listed as localhost advertises the address of this machine, as we do. */
