@@ -1,3 +1,11 @@
+// A replica changes its entries in memory first, and stores the changes in batches:
+//
+//   changed ──▶ take ──▶ encode ──▶ saved     the batch is on disk
+//                               └─▶ refused   local writes are undone, and the rest is tried again
+//
+// Several batches may be in flight, and they finish in order. A message that lists the writes that we
+// hold waits for the batches with those writes, so that no peer relies on a write that a crash would
+// undo.
 import { Buffer } from 'node:buffer'
 import { ByteWriter } from '@hearsay/memberlist/wire'
 import { kvLimits } from '../limits.ts'
@@ -7,16 +15,18 @@ import type { ReplicaCore } from './core.ts'
 import type { SendToken } from './effects.ts'
 import { encodeHistory, encodeTime } from './meta.ts'
 import type { OwnWrite } from './own-writes.ts'
-import type { Write } from './write.ts'
+import type { UnsavedChanges } from './state.ts'
 
-/** A larger history is not stored with every batch. */
+/** A history with up to this many origins is stored with every batch. */
 const SMALL_HISTORY = 64
+/** Each further origin adds this much to the interval at which the history is stored. */
+const HISTORY_MS_PER_ORIGIN = 10
 
-export interface ReplicaBatch {
-  /** A key without a write is gone. Encode the batch before you call anything else. */
-  readonly entries: ReadonlyMap<string, Write | undefined>
+/** Changes that are stored together. Encode a batch before the replica changes again. */
+export interface ReplicaBatch extends UnsavedChanges {
+  /** The approximate size of the keys and values. */
   readonly bytes: number
-  readonly written: readonly OwnWrite[]
+  /** Whether the history is stored with this batch. */
   readonly hasHistory: boolean
 }
 
@@ -25,75 +35,54 @@ export interface EncodedBatch {
   readonly meta: readonly (readonly [name: string, record: Uint8Array])[]
 }
 
-/** A message that is sent after this many batches are stored. */
-interface Parcel {
+interface WaitingMessage {
   readonly member: string
   readonly bytes: Uint8Array
   readonly token: SendToken | undefined
+  /** The message is sent once the batch with this number is stored. */
   readonly afterBatch: number
 }
 
-/**
- * Changes on their way to the storage, and messages that wait for them. A message that says that we
- * hold a write is sent only after the write is stored, so that nobody relies on something that a
- * crash would undo.
- */
+/** Tracks the batches that are being stored, and the messages that wait for them. */
 export class Batches {
+  /** The total size of the batches in flight. */
   waitingBytes = 0
-  private refusedBytes = 0
   private readonly core: ReplicaCore
+  /** Whether there are changes that are in no batch yet. */
   private hasUnsaved = false
-  private isRefused = false
-  private taken = 0
-  private stored = 0
+  /** Batches are numbered from 1. Those after `lastFinished`, up to `lastTaken`, are in flight. */
+  private lastTaken = 0
+  private lastFinished = 0
+  /** The size of the changes that wait to be tried again. Undefined unless the storage is refusing. */
+  private refusedBytes: number | undefined
   private historyStoredAt = Number.NEGATIVE_INFINITY
-  /** In the order in which they are sent. Bound: `limits.waitingMessages`. */
-  private parcels: Parcel[] = []
+  /** The waiting messages, oldest first. Bound: `limits.waitingMessages`. */
+  private readonly messages: WaitingMessage[] = []
 
   constructor(core: ReplicaCore) {
     this.core = core
   }
 
   get isOverloaded(): boolean {
-    return this.waitingBytes + this.refusedBytes > kvLimits.waitingBytes
+    return this.waitingBytes + (this.refusedBytes ?? 0) > kvLimits.waitingBytes
   }
 
+  /** Asks the driver to take a batch, unless that has been requested already. */
   changed(): void {
     if (this.hasUnsaved) return
     this.hasUnsaved = true
     this.core.effects.saveSoon()
   }
 
-  /**
-   * Sends a message that says which writes we hold. While the storage refuses, everything that is
-   * not stored came from other members. They may hear of it; only a confirmation has to wait.
-   */
-  send(member: string, message: KvMessage, token?: SendToken): void {
-    const bytes = encodeMessage(message)
-    const afterBatch = this.taken + (this.hasUnsaved ? 1 : 0)
-    const isFree = this.isRefused && message.type !== 'confirm'
-    if (isFree || afterBatch <= this.stored) this.core.hand(member, bytes, token)
-    else if (this.parcels.length >= kvLimits.waitingMessages) this.discard(token)
-    else this.parcels.push({ member, bytes, token, afterBatch })
-  }
-
+  /** Moves all unsaved changes into a new batch. */
   take(): ReplicaBatch {
-    const { state, at } = this.core
-    const { unsaved: entries, history } = state
-    const { written } = state.ownWrites
-    const bytes = bytesOf(entries)
-    state.unsaved = new Map()
-    state.ownWrites.written = []
+    const { entries, written } = this.core.state.takeUnsaved()
+    const batch = { entries, written, bytes: bytesOf(entries), hasHistory: this.takeHistory() }
     this.hasUnsaved = false
-    this.isRefused = false
-    this.taken++
-    this.waitingBytes += bytes
-    this.refusedBytes = 0
-    const hasHistory =
-      history.isUrgent || at.now - this.historyStoredAt >= 10 * (history.size - SMALL_HISTORY)
-    history.isUrgent = false
-    if (hasHistory) this.historyStoredAt = at.now
-    return { entries, bytes, written, hasHistory }
+    this.refusedBytes = undefined
+    this.lastTaken++
+    this.waitingBytes += batch.bytes
+    return batch
   }
 
   encode({ entries, bytes, hasHistory }: ReplicaBatch): EncodedBatch {
@@ -109,40 +98,59 @@ export class Batches {
     }
   }
 
+  /** Finishes the oldest batch in flight, and sends the messages that waited for it. */
   saved({ bytes, written }: ReplicaBatch): void {
-    this.stored++
+    this.lastFinished++
     this.waitingBytes -= bytes
     this.core.state.ownWrites.confirm(written)
-    const later = this.parcels.findIndex(({ afterBatch }) => afterBatch > this.stored)
-    const ready = this.parcels.splice(0, later < 0 ? this.parcels.length : later)
-    for (const { member, bytes: message, token } of ready) this.core.hand(member, message, token)
+    this.sendReadyMessages()
   }
 
   /**
-   * The storage has refused these batches. Our own writes in them, and later ones, are undone and
-   * never sent. Everything else goes into the next batch.
+   * Finishes all batches in flight after the storage has refused them. Every local write that is not
+   * stored is undone and never sent. All other changes go into the next batch.
    * @returns the writes that were undone
    */
   refused(batches: readonly ReplicaBatch[]): readonly OwnWrite[] {
     const { state, time } = this.core
-    this.isRefused = true
-    this.stored = this.taken
-    for (const { token } of this.parcels.splice(0)) this.discard(token)
-    for (const { entries, bytes, hasHistory } of batches) {
-      state.history.isUrgent ||= hasHistory
-      this.waitingBytes -= bytes
-      for (const key of entries.keys()) state.unsaved.set(key, state.entries.get(key))
-    }
-    const written = [...batches.flatMap((batch) => batch.written), ...state.ownWrites.written]
-    state.ownWrites.written = []
-    state.ownWrites.takeBack(written, time)
-    this.refusedBytes = bytesOf(state.unsaved)
+    this.lastFinished = this.lastTaken
+    for (const { bytes } of batches) this.waitingBytes -= bytes
+    // The waiting messages may list writes that are about to be undone.
+    for (const { token } of this.messages.splice(0)) this.core.dropMessage(token)
+    if (batches.some(({ hasHistory }) => hasHistory)) state.history.markUrgent()
+    const undone = state.rollBack(batches, time)
+    this.refusedBytes = bytesOf(state.unsavedEntries)
     this.changed()
-    return written
+    return undone
   }
 
-  private discard(token: SendToken | undefined): void {
-    if (token !== undefined) this.core.answering.delete(token.member)
+  /** Sends a message that lists writes that we hold, once all changes up to now are stored. */
+  send(member: string, message: KvMessage, token?: SendToken): void {
+    const { core, messages } = this
+    const bytes = encodeMessage(message)
+    const afterBatch = this.lastTaken + (this.hasUnsaved ? 1 : 0)
+    // While the storage refuses, all unstored writes came from other members and will not be undone.
+    // Only a confirmation has to wait then, because it promises that a write is stored.
+    const mayGoUnstored = this.refusedBytes !== undefined && message.type !== 'confirm'
+    if (afterBatch <= this.lastFinished || mayGoUnstored) core.sendEncoded(member, bytes, token)
+    else if (messages.length >= kvLimits.waitingMessages) core.dropMessage(token)
+    else messages.push({ member, bytes, token, afterBatch })
+  }
+
+  private sendReadyMessages(): void {
+    const { core, messages } = this
+    const firstWaiting = messages.findIndex(({ afterBatch }) => afterBatch > this.lastFinished)
+    const ready = messages.splice(0, firstWaiting < 0 ? messages.length : firstWaiting)
+    for (const { member, bytes, token } of ready) core.sendEncoded(member, bytes, token)
+  }
+
+  /** Decides whether the new batch stores the history. A large history is stored less often. */
+  private takeHistory(): boolean {
+    const { at, state } = this.core
+    const intervalMs = HISTORY_MS_PER_ORIGIN * (state.history.size - SMALL_HISTORY)
+    const isDue = state.history.takeUrgency() || at.now - this.historyStoredAt >= intervalMs
+    if (isDue) this.historyStoredAt = at.now
+    return isDue
   }
 }
 

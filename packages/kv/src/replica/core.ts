@@ -63,13 +63,18 @@ export class ReplicaCore {
 
   /** Sends a message at once. If it says which writes we hold, use `Batches.send` instead. */
   send(member: string, message: KvMessage, token?: SendToken): void {
-    this.hand(member, encodeMessage(message), token)
+    this.sendEncoded(member, encodeMessage(message), token)
   }
 
-  hand(member: string, bytes: Uint8Array, token: SendToken | undefined): void {
+  sendEncoded(member: string, bytes: Uint8Array, token: SendToken | undefined): void {
     this.counters.messagesSent++
     this.counters.bytesSent += bytes.length
     this.effects.send(member, bytes, token)
+  }
+
+  /** Gives up a message before it is sent. If it was an answer, the peer may ask again. */
+  dropMessage(token: SendToken | undefined): void {
+    if (token !== undefined) this.answering.delete(token.member)
   }
 
   refuse(reason: RefusalReason, member: string): void {

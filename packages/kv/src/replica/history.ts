@@ -18,7 +18,7 @@ export interface OriginHistory {
  */
 export class ReplicaHistory {
   /** Whether the next batch must store it, because the stored one may lack a write that is gone. */
-  isUrgent = false
+  private isUrgent = false
   private readonly byOrigin = new Map<string, NumberRanges>()
   /** Each origin is in one of these two, in the order in which they are forgotten. */
   private readonly spare = new Set<string>()
@@ -43,6 +43,18 @@ export class ReplicaHistory {
 
   get isFull(): boolean {
     return this.size >= kvLimits.origins
+  }
+
+  /** Makes the next batch store the history. */
+  markUrgent(): void {
+    this.isUrgent = true
+  }
+
+  /** Returns whether the next batch must store the history, and clears that flag. */
+  takeUrgency(): boolean {
+    const { isUrgent } = this
+    this.isUrgent = false
+    return isUrgent
   }
 
   has(originId: string, number: number): boolean {

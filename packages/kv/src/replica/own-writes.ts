@@ -39,6 +39,13 @@ export class OwnWrites {
     this.written.push(own)
   }
 
+  /** Returns the writes since the last call. */
+  takeWritten(): readonly OwnWrite[] {
+    const { written } = this
+    this.written = []
+    return written
+  }
+
   /** These writes are stored, so the ones that they replaced are not needed any more. */
   confirm(written: readonly OwnWrite[]): void {
     for (const { write, before } of written) {

@@ -45,6 +45,14 @@ export interface MemoryLimit {
   readonly reserve?: { readonly prefix: string; readonly room: number }
 }
 
+/** Changes to the entries that have yet to be stored. */
+export interface UnsavedChanges {
+  /** The new write of each changed key, or undefined if its entry was removed. */
+  readonly entries: ReadonlyMap<string, Write | undefined>
+  /** The local writes among the changes, oldest first. */
+  readonly written: readonly OwnWrite[]
+}
+
 const NO_LIMIT: MemoryLimit = { room: Infinity, tombstones: Infinity }
 
 /** The entries of a replica, and how writes and time (that of `clock.ts`) change them. */
@@ -71,8 +79,8 @@ export class ReplicaState {
   dropped = 0
   isFull = false
   memory = NO_LIMIT
-  /** What is to be stored. A key with undefined is gone. */
-  unsaved = new Map<string, Write | undefined>()
+  /** The changed entries that are in no batch yet. */
+  private unsaved = new Map<string, Write | undefined>()
   private readonly retention: Retention
   /** Most writes have few origins; sharing them saves memory. Bound: `limits.origins`. */
   private readonly origins = new Map<string, Origin>()
@@ -97,6 +105,10 @@ export class ReplicaState {
   get room(): number {
     const evictable = this.retention.expiredCount * kvLimits.entryOverheadBytes
     return Math.max(0, this.free + evictable)
+  }
+
+  get unsavedEntries(): UnsavedChanges['entries'] {
+    return this.unsaved
   }
 
   get nextDeadline(): number {
@@ -252,6 +264,26 @@ export class ReplicaState {
     const isHeld = this.entries.get(write.key)?.digest === write.digest
     if (!isHeld) this.history.add(write.origin.id, write.number)
     return 'known'
+  }
+
+  /** Returns the changes since the last call, which the caller must store or roll back. */
+  takeUnsaved(): UnsavedChanges {
+    const entries = this.unsaved
+    this.unsaved = new Map()
+    return { entries, written: this.ownWrites.takeWritten() }
+  }
+
+  /**
+   * Marks changes that the storage has refused as unsaved again, and undoes all local writes that are
+   * not stored. Returns those writes.
+   */
+  rollBack(refused: readonly UnsavedChanges[], time: number): readonly OwnWrite[] {
+    for (const { entries } of refused) {
+      for (const key of entries.keys()) this.unsaved.set(key, this.entries.get(key))
+    }
+    const undone = [...refused.flatMap(({ written }) => written), ...this.ownWrites.takeWritten()]
+    this.ownWrites.takeBack(undone, time)
+    return undone
   }
 
   markUnsaved(): void {
