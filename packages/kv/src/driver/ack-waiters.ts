@@ -4,7 +4,7 @@ import type { Clock } from './runtime.ts'
 
 type Outcome = 'enough' | 'timeout' | 'aborted' | 'closed'
 
-interface Waiting {
+interface AckWaiter {
   readonly needed: number
   readonly holders: string[]
   readonly settle: (outcome: Outcome) => void
@@ -12,7 +12,7 @@ interface Waiting {
 
 /** Callers that wait until other members have stored their write. Bound: `limits.askedWrites`. */
 export class AckWaiters {
-  private readonly waiting = new PendingMap<Write, Waiting>()
+  private readonly waiting = new PendingMap<Write, AckWaiter>()
   private readonly clock: Clock
 
   constructor(clock: Clock) {

@@ -16,7 +16,7 @@ import { decodeFormat1Record } from '../wire/format-1.ts'
 import { decodeRecord } from '../wire/write.ts'
 import { migrate } from './migration.ts'
 import { type CancelTimer, type KvRuntime, systemRuntime } from './runtime.ts'
-import { type Saved, Saver } from './saver.ts'
+import { type BatchSource, Saver } from './saver.ts'
 
 interface Listener {
   happened(event: ReplicaEvent): void
@@ -30,7 +30,7 @@ export const MAP_QUESTION = 'hearsay:map'
 export type Send = (member: string, message: Uint8Array) => Promise<unknown>
 
 /** Runs a replica: gives it time, timers, its storage, and a way to the other members. */
-export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
+export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> {
   readonly replica: Replica
   readonly saver: Saver<ReplicaBatch>
   readonly runtime: KvRuntime

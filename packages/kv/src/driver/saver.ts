@@ -10,7 +10,7 @@ const RETRY_MS = 1_000
 const GATHER_MS = 10
 
 /** A replica, from the point of view of its storage. */
-export interface Saved<Batch> {
+export interface BatchSource<Batch> {
   take(): { readonly batch: Batch; readonly records: StorageBatch }
   /** The batch is stored. Called in the order in which the batches were taken. */
   saved(batch: Batch): void
@@ -29,7 +29,7 @@ interface Caller {
   readonly reject: (error: unknown) => void
 }
 
-interface Sent<Batch> {
+interface BatchInFlight<Batch> {
   readonly batch: Batch
   readonly callers: readonly Caller[]
 }
@@ -43,11 +43,11 @@ interface Sent<Batch> {
 export class Saver<Batch> {
   refusal: KvError | undefined
   private readonly storage: Storage | undefined
-  private readonly replica: Saved<Batch>
+  private readonly replica: BatchSource<Batch>
   private readonly clock: Clock
   /** Callers whose writes are in no batch yet. Bound: `limits.waitingWrites`. */
   private callers: Caller[] = []
-  private sent: Sent<Batch>[] = []
+  private sent: BatchInFlight<Batch>[] = []
   private isDue = false
   private writing: Promise<void> = Promise.resolve()
   private cancelGathering: CancelTimer | undefined
@@ -56,7 +56,7 @@ export class Saver<Batch> {
 
   constructor(
     storage: Storage | undefined,
-    replica: Saved<Batch>,
+    replica: BatchSource<Batch>,
     clock: Clock = systemRuntime.clock,
   ) {
     this.clock = clock
@@ -117,7 +117,7 @@ export class Saver<Batch> {
 
   private async write(
     written: Promise<void>,
-    sent: Sent<Batch>,
+    sent: BatchInFlight<Batch>,
     before: Promise<void>,
   ): Promise<void> {
     const [outcome] = await Promise.allSettled([written, before])
@@ -127,7 +127,7 @@ export class Saver<Batch> {
     else this.refuse(outcome.reason)
   }
 
-  private finish(sent: Sent<Batch>): void {
+  private finish(sent: BatchInFlight<Batch>): void {
     this.sent.shift()
     if (this.isDue && this.sent.length === 0) this.clock.defer(() => this.save())
     this.replica.saved(sent.batch)

@@ -23,7 +23,7 @@ import {
 } from './message.ts'
 import { ExampleReplica } from './replica.ts'
 import { Spreader } from './spreader.ts'
-import type { Missed } from './streamer.ts'
+import type { MissedListener } from './streamer.ts'
 
 export interface GoExampleStoreOptions extends Optional<Pick<KvSettings, 'maxBytes'>> {
   /** Where it is kept across restarts; the store closes it. Default: nowhere, as in the example. */
@@ -181,7 +181,7 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
     this.spreader.spread(update.key, bytes)
   }
 
-  private readonly missed: Missed = (member, updates, reason) => {
+  private readonly missed: MissedListener = (member, updates, reason) => {
     this.counters.missed += updates
     this.listeners.warn(
       'missed',

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import { type Saved, Saver } from '../driver/saver.ts'
+import { type BatchSource, Saver } from '../driver/saver.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
 import type { Storage, StorageBatch } from '../storage/storage.ts'
@@ -11,7 +11,7 @@ import { decodeItem, encodeItem, Items } from './items.ts'
 /** The largest state as JSON. A push/pull with the state and all members must fit into 20 MiB. */
 const MAX_STATE_BYTES = 16 * 1024 * 1024
 
-interface Written {
+interface LocalWrite {
   readonly key: string
   readonly entry: Entry | undefined
   readonly before: Entry | undefined
@@ -19,12 +19,12 @@ interface Written {
 
 interface Batch {
   readonly keys: ReadonlySet<string>
-  readonly written: readonly Written[]
+  readonly written: readonly LocalWrite[]
   readonly bytes: number
 }
 
 /** All entries of this member, whoever wrote them. Stores them and tells listeners. */
-export class ExampleReplica implements Saved<Batch> {
+export class ExampleReplica implements BatchSource<Batch> {
   readonly items = new Items()
   readonly listeners: Listeners
   readonly maxBytes: number
@@ -33,18 +33,18 @@ export class ExampleReplica implements Saved<Batch> {
   waitingBytes = 0
   private readonly storage: Storage | undefined
   /** Begins the versions of this process. Those of a later one are greater as text. */
-  private readonly life = Date.now().toString(16).padStart(12, '0')
+  private readonly instanceId = Date.now().toString(16).padStart(12, '0')
   private versions = 0
   /** Keys that are to be stored and in no batch yet, and their bytes. */
   private unsaved = new Set<string>()
   private unsavedBytes = 0
-  private written: Written[] = []
+  private written: LocalWrite[] = []
 
   constructor(maxBytes: number, storage: Storage | undefined) {
     this.maxBytes = maxBytes
     this.storage = storage
     this.saver = new Saver(storage, this)
-    this.listeners = new Listeners(this.life)
+    this.listeners = new Listeners(this.instanceId)
     if (storage?.damage !== undefined) this.listeners.warn('damaged', storage.damage.text)
   }
 
@@ -69,7 +69,7 @@ export class ExampleReplica implements Saved<Batch> {
 
   /** Changes the map, tells listeners, and stores the change soon. */
   apply(key: string, value: Uint8Array | undefined, origin: string): string {
-    const version = `${this.life}-${(this.versions++).toString(16).padStart(10, '0')}`
+    const version = `${this.instanceId}-${(this.versions++).toString(16).padStart(10, '0')}`
     if (value !== undefined) this.set({ key, value, version, origin, modifiedAt: Date.now() })
     else if (this.items.delete(key)) {
       this.listeners.changed({ type: 'delete', key, version, origin })

@@ -1,12 +1,12 @@
 import type { Member, Memberlist } from '@hearsay/memberlist'
 import { KvError } from '../errors.ts'
 import { joinUpdates } from './message.ts'
-import { type Missed, Streamer } from './streamer.ts'
+import { type MissedListener, Streamer } from './streamer.ts'
 
 /** Updates that are still being gossiped. Further writes are refused. */
 const MAX_GOSSIPED = 2_048
 /** How many members get each update directly, in a packet. */
-const MAX_TOLD = 256
+const MAX_DIRECT_MEMBERS = 256
 
 /**
  * Sends local writes to the other members.
@@ -24,7 +24,7 @@ export class Spreader {
   /** The latest update of each key that is still being gossiped. */
   private readonly gossiped = new Map<string, Uint8Array>()
 
-  constructor(list: Memberlist, missed: Missed) {
+  constructor(list: Memberlist, missed: MissedListener) {
     this.list = list
     this.streamer = new Streamer(list, missed)
   }
@@ -52,7 +52,7 @@ export class Spreader {
     }
     this.gossip(key, update)
     this.gossiped.set(key, update)
-    for (const member of this.others().slice(0, MAX_TOLD)) {
+    for (const member of this.others().slice(0, MAX_DIRECT_MEMBERS)) {
       // Gossip repeats the update, so a packet that fails is not yet a loss.
       this.list.send(member, update).catch(() => undefined)
     }

@@ -7,17 +7,17 @@ const SENDING_BYTES = 128 * 1024 * 1024
 const RETRY_MS = 200
 
 /** Is told that a member may lack so many updates, and why. */
-export type Missed = (member: string, updates: number, reason: string) => void
+export type MissedListener = (member: string, updates: number, reason: string) => void
 
 /** Sends updates by stream. Each member has its own outbox, so a frozen one holds up no other. */
 export class Streamer {
   private readonly list: Memberlist
-  private readonly missed: Missed
+  private readonly missed: MissedListener
   /** By member. An empty one is removed. */
   private readonly outboxes = new Map<string, Outbox>()
   private sendingBytes = 0
 
-  constructor(list: Memberlist, missed: Missed) {
+  constructor(list: Memberlist, missed: MissedListener) {
     this.list = list
     this.missed = missed
   }

@@ -86,8 +86,8 @@ export class Batches {
   }
 
   encode({ entries, bytes, hasHistory }: ReplicaBatch): EncodedBatch {
-    const { letGoAt, history } = this.core.state
-    const time = encodeTime(letGoAt)
+    const { discardedUntil, history } = this.core.state
+    const time = encodeTime(discardedUntil)
     const writer = new ByteWriter(bytes + 64 * entries.size)
     return {
       entries: [...entries].map(([key, write]) => ({

@@ -78,7 +78,7 @@ export class Clock {
   complaint(at: Instant): string | undefined {
     const errorMs = this.errorMs(at)
     if (errorMs === 0) return undefined
-    const apart = `${spoken(Math.abs(errorMs))} ${errorMs > 0 ? 'ahead of' : 'behind'}`
+    const apart = `${formatDuration(Math.abs(errorMs))} ${errorMs > 0 ? 'ahead of' : 'behind'}`
     if (this.others.length === 1) {
       return (
         `This machine's clock is ${apart} that of the only other member. One of the two is wrong. ` +
@@ -92,7 +92,7 @@ export class Clock {
   }
 }
 
-function spoken(ms: number): string {
+function formatDuration(ms: number): string {
   const seconds = Math.round(ms / 1_000)
   if (seconds < 120) return `${seconds} s`
   if (seconds < 7_200) return `${Math.round(seconds / 60)} min`

@@ -18,7 +18,7 @@ interface Comparison {
   readonly startedAt: number
   readonly wantsAll: boolean
   /** The request that waits for an answer, and is repeated until one comes. */
-  question: MessageOf<'compare'> | MessageOf<'lack'>
+  pending: MessageOf<'compare'> | MessageOf<'lack'>
   sentAt: number
   tries: number
   leaves: number[]
@@ -97,7 +97,7 @@ export class Comparisons {
     core.counters.comparisons++
     this.unmerged = undefined
     const wantsHistory = this.wantsHistory || !peer.isCaughtUpWith || peer.reported.size > 0
-    const question: MessageOf<'compare'> = {
+    const pending: MessageOf<'compare'> = {
       type: 'compare',
       request: ++this.requests,
       wantsHistory: wantsHistory && !wantsAll,
@@ -107,7 +107,7 @@ export class Comparisons {
       peer,
       startedAt: now,
       wantsAll,
-      question,
+      pending,
       sentAt: now,
       tries: 1,
       leaves: [],
@@ -146,11 +146,11 @@ export class Comparisons {
 
   differences(peer: ReplicaPeer, answer: MessageOf<'differences'>): void {
     const { current } = this
-    if (current?.peer !== peer || current.question.request !== answer.request) return
-    if (current.question.type !== 'compare') return
+    if (current?.peer !== peer || current.pending.request !== answer.request) return
+    if (current.pending.type !== 'compare') return
     current.evidence = answer.evidence
     peer.isOlderRelease = answer.evidence === undefined
-    if (current.question.wantsHistory) {
+    if (current.pending.wantsHistory) {
       current.history = new ReplicaHistory()
       current.history.merge(answer.history)
     }
@@ -172,15 +172,15 @@ export class Comparisons {
 
   missing(peer: ReplicaPeer, answer: MessageOf<'missing'>): void {
     const { current } = this
-    if (current?.peer !== peer || current.question.request !== answer.request) return
-    if (current.question.type !== 'lack') return
+    if (current?.peer !== peer || current.pending.request !== answer.request) return
+    if (current.pending.type !== 'lack') return
     // The history and the leaves of a peer's earlier process say nothing about its present one.
     const isRestarted = answer.evidence?.originId !== current.evidence?.originId
     if (isRestarted || (answer.doneLeaves === 0 && answer.writes.length === 0)) {
       this.fail(current)
       return
     }
-    const asked = current.question.leaves.length
+    const asked = current.pending.leaves.length
     const { taken, isWhole } = this.inbox.receive(peer, answer.writes)
     const { state, time } = this.core
     for (const write of answer.writes) {
@@ -272,14 +272,14 @@ export class Comparisons {
       if (leaves.length > 0 && count > kvLimits.questionDigests) break
       leaves.push({ leaf, digests })
     }
-    current.question = { type: 'lack', request: ++this.requests, room, leaves }
+    current.pending = { type: 'lack', request: ++this.requests, room, leaves }
     current.tries = 1
     this.ask(current)
   }
 
   private ask(current: Comparison): void {
     current.sentAt = this.core.at.now
-    this.core.send(current.peer.name, current.question)
+    this.core.send(current.peer.name, current.pending)
   }
 
   private end({ peer, taken, startedAt }: Comparison, isWhole: boolean): void {
@@ -308,12 +308,13 @@ export class Comparisons {
     if (isConclusive) this.nextHistoryAt = at.now + 1_000 + 100 * state.history.size
     // A peer whose clock is ahead has let keys expire that are alive. Earlier releases only show it
     // by their clocks.
-    const letGoAt = evidence?.letGoAt ?? at.now + (peer.clockLead ?? Number.NEGATIVE_INFINITY)
-    if (letGoAt > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
+    const discardedUntil =
+      evidence?.discardedUntil ?? at.now + (peer.clockLead ?? Number.NEGATIVE_INFINITY)
+    if (discardedUntil > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
     const isAbsent = (write: Write): boolean =>
       state.live(write.key, time) === write &&
       // A clock that is only a little ahead has ended this value, and a full store forgets it at once.
-      !write.isOver(letGoAt) &&
+      !write.isOver(discardedUntil) &&
       !ahead.has(write) &&
       history.has(write.origin.id, write.number)
     for (const write of peer.reported) if (!isAbsent(write)) peer.reported.delete(write)

@@ -9,7 +9,7 @@ import { versionText, type Write } from './write.ts'
 const ASKED_AT_ONCE = 1_024
 
 /** One of our writes that other members are to confirm. */
-interface Asked {
+interface PendingWrite {
   readonly write: Write
   readonly startedAt: number
   readonly startedWallMs: number
@@ -34,8 +34,8 @@ interface Asked {
 export class WriteConfirmations {
   private readonly core: ReplicaCore
   /** By the write's digest, the oldest first. */
-  private readonly open = new PendingMap<number, Asked>()
-  private readonly spreads = new Map<string, Asked>()
+  private readonly open = new PendingMap<number, PendingWrite>()
+  private readonly spreads = new Map<string, PendingWrite>()
 
   constructor(core: ReplicaCore) {
     this.core = core
@@ -47,7 +47,7 @@ export class WriteConfirmations {
 
   add(write: Write, acks: number, isTraced: boolean): void {
     const { at, peers } = this.core
-    const asked: Asked = {
+    const pending: PendingWrite = {
       write,
       startedAt: at.now,
       startedWallMs: at.wallMs,
@@ -59,9 +59,9 @@ export class WriteConfirmations {
       nextAskAt: 0,
       pauseMs: ROUND_MS,
     }
-    this.open.set(write.digest, asked)
+    this.open.set(write.digest, pending)
     if (!isTraced) return
-    this.spreads.set(versionText(write), asked)
+    this.spreads.set(versionText(write), pending)
     for (const version of this.spreads.keys()) {
       if (this.spreads.size > kvLimits.spreads) this.spreads.delete(version)
       else break
@@ -76,10 +76,10 @@ export class WriteConfirmations {
   stored(writes: readonly Write[]): void {
     if (this.open.size === 0) return
     for (const { digest } of writes) {
-      const asked = this.open.get(digest)
-      if (asked === undefined) continue
-      asked.isStored = true
-      asked.nextAskAt = this.core.at.now + asked.pauseMs
+      const pending = this.open.get(digest)
+      if (pending === undefined) continue
+      pending.isStored = true
+      pending.nextAskAt = this.core.at.now + pending.pauseMs
     }
   }
 
@@ -93,8 +93,8 @@ export class WriteConfirmations {
   }
 
   spread(version: string): Spread | undefined {
-    const asked = this.spreads.get(version)
-    return asked === undefined ? undefined : spreadOf(asked)
+    const pending = this.spreads.get(version)
+    return pending === undefined ? undefined : spreadOf(pending)
   }
 
   /** A push of these writes that says which of them to confirm. */
@@ -111,34 +111,34 @@ export class WriteConfirmations {
   confirmed(peer: ReplicaPeer, digests: readonly number[]): void {
     const { at, effects, peers } = this.core
     for (const digest of digests) {
-      const asked = this.open.get(digest)
-      if (asked === undefined || hasConfirmed(asked, peer)) continue
-      asked.holders.push({ name: peer.name, afterMs: at.now - asked.startedAt })
-      effects.emit({ type: 'confirmed', write: asked.write, member: peer.name })
-      if (!asked.isTraced) continue
-      effects.emit({ type: 'spread', spread: spreadOf(asked) })
-      if (asked.holders.length >= peers.speakers.length) this.open.delete(digest)
+      const pending = this.open.get(digest)
+      if (pending === undefined || hasConfirmed(pending, peer)) continue
+      pending.holders.push({ name: peer.name, afterMs: at.now - pending.startedAt })
+      effects.emit({ type: 'confirmed', write: pending.write, member: peer.name })
+      if (!pending.isTraced) continue
+      effects.emit({ type: 'spread', spread: spreadOf(pending) })
+      if (pending.holders.length >= peers.speakers.length) this.open.delete(digest)
     }
   }
 
   /** Asks members that have not confirmed, less and less often, and gives up old writes. */
   round(): void {
     const { at, peers, settings } = this.core
-    const due: Asked[] = []
-    for (const asked of this.open.values()) {
-      if (at.now - asked.startedAt > kvLimits.askMs) this.open.delete(asked.write.digest)
-      else if (asked.isStored && at.now >= asked.nextAskAt) due.push(asked)
+    const due: PendingWrite[] = []
+    for (const pending of this.open.values()) {
+      if (at.now - pending.startedAt > kvLimits.askMs) this.open.delete(pending.write.digest)
+      else if (pending.isStored && at.now >= pending.nextAskAt) due.push(pending)
       if (due.length >= ASKED_AT_ONCE) break
     }
     if (due.length === 0) return
-    for (const asked of due) {
-      asked.pauseMs = Math.min(asked.pauseMs * 2, settings.answerMs)
-      asked.nextAskAt = at.now + asked.pauseMs
+    for (const pending of due) {
+      pending.pauseMs = Math.min(pending.pauseMs * 2, settings.answerMs)
+      pending.nextAskAt = at.now + pending.pauseMs
     }
     const targets = new Set(peers.pushTargets)
     for (const peer of peers.speakers) {
       const missing = due.filter(
-        (asked) => (asked.isForAll || targets.has(peer)) && !hasConfirmed(asked, peer),
+        (pending) => (pending.isForAll || targets.has(peer)) && !hasConfirmed(pending, peer),
       )
       if (missing.length === 0) continue
       const writes = missing.map(({ write }) => write.withoutValue())
@@ -147,12 +147,12 @@ export class WriteConfirmations {
   }
 }
 
-function hasConfirmed({ holders }: Asked, { name }: ReplicaPeer): boolean {
+function hasConfirmed({ holders }: PendingWrite, { name }: ReplicaPeer): boolean {
   return holders.some((holder) => holder.name === name)
 }
 
-function spreadOf(asked: Asked): Spread {
-  const { write, startedWallMs: startedAt, expected, holders } = asked
+function spreadOf(pending: PendingWrite): Spread {
+  const { write, startedWallMs: startedAt, expected, holders } = pending
   return {
     version: versionText(write),
     key: write.key,

@@ -81,8 +81,8 @@ export class LongAbsence {
       for (const write of absent) if (write.isHeld) this.explained.add(write)
       return old.length === absent.length
     }
-    const isEveryoneHeard = peers.speakers.every(({ isCaughtUpWith }) => isCaughtUpWith)
-    if (at.now - peer.doubtedSince < PATIENCE_MS || !isEveryoneHeard) return false
+    const isCaughtUpWithAll = peers.speakers.every(({ isCaughtUpWith }) => isCaughtUpWith)
+    if (at.now - peer.doubtedSince < PATIENCE_MS || !isCaughtUpWithAll) return false
     const doubted = absent.filter((write) => !this.explained.has(write))
     if (doubted.length > 0) this.keep(peer, doubted)
     return false

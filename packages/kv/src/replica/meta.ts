@@ -6,8 +6,8 @@ import type { OriginHistory, ReplicaHistory } from './history.ts'
 const VERSION = 1
 
 export interface ReplicaMeta {
-  /** See `ReplicaState.letGoAt`. */
-  readonly letGoAt: number
+  /** See `ReplicaState.discardedUntil`. */
+  readonly discardedUntil: number
   readonly history: readonly OriginHistory[]
 }
 
@@ -17,10 +17,10 @@ type MetaRecord = readonly [name: string, record: Uint8Array]
  *     time      version u8 = 1 | let go at uint
  *     history   version u8 = 1 | history, as in a message
  */
-export function encodeTime(letGoAt: number): MetaRecord {
+export function encodeTime(discardedUntil: number): MetaRecord {
   const writer = new ByteWriter(16)
   writer.byte(VERSION)
-  writer.uint(Math.floor(letGoAt))
+  writer.uint(Math.floor(discardedUntil))
   return ['time', writer.take()]
 }
 
@@ -38,11 +38,11 @@ export function decodeMeta(
   const vector = read('history') === undefined ? read('vector') : undefined
   if (vector !== undefined) {
     const received = decodeFormat1Vector(vector)
-    return received && { letGoAt: 0, history: received }
+    return received && { discardedUntil: 0, history: received }
   }
   const time = new ByteReader(read('time') ?? Uint8Array.of(VERSION, 0))
   const history = new ByteReader(read('history') ?? Uint8Array.of(VERSION, 0))
   if (time.byte() !== VERSION || history.byte() !== VERSION) return undefined
-  const meta = { letGoAt: time.uint(), history: historyField.read(history) }
+  const meta = { discardedUntil: time.uint(), history: historyField.read(history) }
   return time.failed || history.failed ? undefined : meta
 }

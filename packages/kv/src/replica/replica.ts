@@ -84,7 +84,7 @@ export class Replica {
     this.responder = new ReplicaResponder(this.core, this.batches, this.confirmations)
     this.statuses = new Statuses(this.core, this.comparisons)
     if (meta === undefined) return
-    this.state.letGoAt = meta.letGoAt
+    this.state.discardedUntil = meta.discardedUntil
     this.state.history.merge(meta.history)
   }
 
@@ -255,14 +255,14 @@ export class Replica {
     core.at = at
     core.clock.watch(at)
     const { time } = core
-    if (state.letGoAt <= time + core.settings.maxSkewMs) return
+    if (state.discardedUntil <= time + core.settings.maxSkewMs) return
     state.undoEarlyEnds(core.newOrigin(), time)
   }
 
   private receive(peer: ReplicaPeer, message: KvMessage): void {
     switch (message.type) {
       case 'status':
-        this.statuses.heard(peer, message)
+        this.statuses.received(peer, message)
         return
       case 'push':
         this.absence.pushed(peer, message)

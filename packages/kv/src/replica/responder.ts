@@ -26,11 +26,11 @@ export class ReplicaResponder {
     this.confirmations = confirmations
   }
 
-  answer(peer: ReplicaPeer, question: ReplicaRequest): void {
+  answer(peer: ReplicaPeer, message: ReplicaRequest): void {
     const { answering } = this.core
     const waiting = answering.get(peer.name)
     if (waiting !== undefined) {
-      answering.set(peer.name, [...waiting.filter(({ type }) => type !== question.type), question])
+      answering.set(peer.name, [...waiting.filter(({ type }) => type !== message.type), message])
       return
     }
     if (answering.size >= kvLimits.answers) {
@@ -39,7 +39,7 @@ export class ReplicaResponder {
     }
     answering.set(peer.name, [])
     const token = { kind: 'answer' as const, member: peer.name }
-    this.batches.send(peer.name, this.answerTo(question), token)
+    this.batches.send(peer.name, this.answerTo(message), token)
   }
 
   /** An answer was delivered. The peer may have sent its next request before we noticed. */
@@ -51,14 +51,14 @@ export class ReplicaResponder {
     if (peer !== undefined) for (const next of waiting) this.answer(peer, next)
   }
 
-  private answerTo(question: ReplicaRequest): KvMessage {
-    switch (question.type) {
+  private answerTo(message: ReplicaRequest): KvMessage {
+    switch (message.type) {
       case 'compare':
-        return this.differences(question)
+        return this.differences(message)
       case 'lack':
-        return this.missing(question)
+        return this.missing(message)
       case 'fetch':
-        return this.confirmations.pushOf(this.fetched(question.keys))
+        return this.confirmations.pushOf(this.fetched(message.keys))
     }
   }
 
@@ -85,10 +85,10 @@ export class ReplicaResponder {
   }
 
   private evidence(request: number): Responder | undefined {
-    const { self, letGoAt } = this.core.state
+    const { self, discardedUntil } = this.core.state
     return request < WANTS_EVIDENCE
       ? undefined
-      : { originId: self.id, letGoAt: Math.floor(letGoAt) }
+      : { originId: self.id, discardedUntil: Math.floor(discardedUntil) }
   }
 
   private missing({ request, room, leaves }: MessageOf<'lack'>): MessageOf<'missing'> {

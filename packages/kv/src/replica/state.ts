@@ -7,7 +7,14 @@ import { ReplicaHistory } from './history.ts'
 import { KeyIndex } from './key-index.ts'
 import { type OwnWrite, OwnWrites } from './own-writes.ts'
 import { HORIZON_KEY, isHorizon, Retention } from './retention.ts'
-import { BLIND_COUNTER, MAX_COUNTER, type Origin, type Stamp, Write, type WriteFields } from './write.ts'
+import {
+  BLIND_COUNTER,
+  MAX_COUNTER,
+  type Origin,
+  type Stamp,
+  Write,
+  type WriteFields,
+} from './write.ts'
 
 /** Ten years. We refuse stamps further ahead, so that a later write can have a higher one. */
 const FURTHEST_AHEAD_MS = 10 * 365 * 86_400_000
@@ -67,7 +74,7 @@ export class ReplicaState {
   number = 0
   readonly ownWrites: OwnWrites = new OwnWrites(this)
   /** The latest time for which we have let a value expire, or forgotten a key to make room. */
-  letGoAt = 0
+  discardedUntil = 0
   /** When we last had everything that a peer had. After a start, the latest stored stamp. */
   caughtUpAt = 0
   /** Without the entries of the reserve. */
@@ -191,7 +198,7 @@ export class ReplicaState {
   endDue(time: number, most: number): void {
     for (let count = 0; count < most; count++) {
       const write = this.retention.due(time)
-      if (write !== undefined) this.letGo(write, time)
+      if (write !== undefined) this.expireOrForget(write, time)
       else if (!this.evictSurplus(time)) return
     }
   }
@@ -203,7 +210,7 @@ export class ReplicaState {
    * as deleted, not even one of our own. The history then has the entries that remain.
    */
   undoEarlyEnds(self: Origin, time: number): void {
-    this.letGoAt = 0
+    this.discardedUntil = 0
     this.retention.reset()
     this.self = self
     for (const write of [...this.entries.values()]) {
@@ -358,7 +365,7 @@ export class ReplicaState {
     else if (this.origins.size < kvLimits.origins) this.origins.set(origin.id, origin)
   }
 
-  private letGo(write: Write, time: number): void {
+  private expireOrForget(write: Write, time: number): void {
     if (write.hasValue) this.expire(write, time)
     else {
       this.purged++
@@ -368,7 +375,7 @@ export class ReplicaState {
 
   /** The one place where our clock ends a value, so that `undoEarlyEnds` runs if the clock was wrong. */
   private endValue(write: Write): void {
-    this.letGoAt = Math.max(this.letGoAt, write.expiresAt)
+    this.discardedUntil = Math.max(this.discardedUntil, write.expiresAt)
     write.dropValue()
   }
 
@@ -455,10 +462,10 @@ export class ReplicaState {
 
   /** Forgets one tombstone before its time. Returns false if none may go. */
   private evict(time: number): boolean {
-    this.letGoAt = Math.max(this.letGoAt, time)
+    this.discardedUntil = Math.max(this.discardedUntil, time)
     const tombstone = this.retention.evictable(time)
     if (tombstone === undefined) return false
-    this.letGo(tombstone, time)
+    this.expireOrForget(tombstone, time)
     const { horizon } = this.retention
     if (horizon > (this.entries.get(HORIZON_KEY)?.ms ?? 0)) {
       const stamp = { ms: horizon, counter: 0 }

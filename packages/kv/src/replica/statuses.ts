@@ -5,7 +5,7 @@ import type { ReplicaPeer } from './peers.ts'
 
 /** How often we tell some members what we hold, if nothing changes. */
 const ANNOUNCE_MS = 5_000
-const TOLD_AT_ONCE = 3
+const ANNOUNCED_AT_ONCE = 3
 /** How many members we ask in one round because they may hold more than we do. */
 const ASKED_AT_ONCE = 8
 /** After a change, we tell one member in each of this many rounds. */
@@ -22,8 +22,8 @@ export class Statuses {
   private readonly core: ReplicaCore
   private readonly comparisons: Comparisons
   private lastSum = 0
-  private roundsToTell = 0
-  private toldAt = Number.NEGATIVE_INFINITY
+  private roundsToAnnounce = 0
+  private announcedAt = Number.NEGATIVE_INFINITY
 
   constructor(core: ReplicaCore, comparisons: Comparisons) {
     this.core = core
@@ -36,30 +36,30 @@ export class Statuses {
     for (const peer of peers.speakers) {
       if (this.isInDoubt(peer) && asked++ < ASKED_AT_ONCE) this.ask(peer)
     }
-    if (state.entries.total !== this.lastSum) this.roundsToTell = ROUNDS_AFTER_CHANGE
+    if (state.entries.total !== this.lastSum) this.roundsToAnnounce = ROUNDS_AFTER_CHANGE
     this.lastSum = state.entries.total
-    if (at.now - this.toldAt >= ANNOUNCE_MS) {
-      this.toldAt = at.now
-      for (const peer of this.some(TOLD_AT_ONCE)) this.ask(peer)
+    if (at.now - this.announcedAt >= ANNOUNCE_MS) {
+      this.announcedAt = at.now
+      for (const peer of this.randomPeers(ANNOUNCED_AT_ONCE)) this.ask(peer)
       const complaint = clock.complaint(at)
       if (complaint !== undefined) this.core.warn('clock', complaint)
-    } else if (this.roundsToTell > 0) {
-      this.roundsToTell--
-      for (const peer of this.some(1)) this.tell(peer, false)
+    } else if (this.roundsToAnnounce > 0) {
+      this.roundsToAnnounce--
+      for (const peer of this.randomPeers(1)) this.sendStatus(peer, false)
     }
   }
 
   ask(peer: ReplicaPeer): void {
-    this.tell(peer, true)
+    this.sendStatus(peer, true)
   }
 
-  heard(peer: ReplicaPeer, status: MessageOf<'status'>): void {
+  received(peer: ReplicaPeer, status: MessageOf<'status'>): void {
     const { at, peers, clock, state } = this.core
     peer.sum = status.sum
     const isSame = status.sum === state.entries.total
     // Only an answer is sure to be recent. Others may have waited for a process that had our name.
     const isUnsure = isSame && !peer.isCaughtUpWith && status.answerTo === 0
-    if (status.question > 0 || isUnsure) this.tell(peer, isUnsure, status.question)
+    if (status.question > 0 || isUnsure) this.sendStatus(peer, isUnsure, status.question)
     if (isUnsure) return
     const delayMs = at.now - (status.answerTo - WANTS_EVIDENCE)
     if (status.answerTo > 0 && delayMs >= 0 && delayMs <= MOST_CLOCK_DELAY_MS) {
@@ -90,7 +90,7 @@ export class Statuses {
     return (differences === 1 || !isCaughtUpWith) && this.core.at.now >= nextComparisonAt
   }
 
-  private tell(peer: ReplicaPeer, wantsAnswer: boolean, answerTo = 0): void {
+  private sendStatus(peer: ReplicaPeer, wantsAnswer: boolean, answerTo = 0): void {
     const { at, state } = this.core
     this.core.send(peer.name, {
       type: 'status',
@@ -103,7 +103,7 @@ export class Statuses {
     })
   }
 
-  private some(most: number): ReplicaPeer[] {
+  private randomPeers(most: number): ReplicaPeer[] {
     const { peers, random } = this.core
     const left = [...peers.speakers]
     const chosen: ReplicaPeer[] = []

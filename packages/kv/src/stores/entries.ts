@@ -2,7 +2,7 @@
 
 import { type PackedValue, unpack, versionText, type Write } from '../replica/write.ts'
 import type { Entry } from '../store.ts'
-import { type Happened, type LazyPut, putOf } from '../watching/change-log.ts'
+import { type ChangeWithoutCursor, type LazyPut, putOf } from '../watching/change-log.ts'
 
 type EntryWith<Value> = Omit<Entry, 'value'> & { readonly value: Value }
 
@@ -31,7 +31,7 @@ export class WrittenPut implements LazyPut {
     this.write = write
   }
 
-  build(): Happened {
+  build(): ChangeWithoutCursor {
     return putOf(entryWith(this.write, unpack(this.value)))
   }
 }

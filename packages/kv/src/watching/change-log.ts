@@ -6,7 +6,7 @@ import { Subscriptions } from './subscriptions.ts'
 export type KeyChange = Exclude<Change, { readonly type: 'reset' }>
 
 /** A change without its cursor, which the log adds. */
-export type Happened = KeyChange extends infer One
+export type ChangeWithoutCursor = KeyChange extends infer One
   ? One extends KeyChange
     ? Omit<One, 'cursor'>
     : never
@@ -17,7 +17,7 @@ export interface LazyPut {
   readonly type: 'lazy'
   readonly key: string
   readonly value: { readonly length: number }
-  build(): Happened
+  build(): ChangeWithoutCursor
 }
 
 /**
@@ -30,15 +30,15 @@ export interface LazyPut {
 export class ChangeLog {
   readonly subscriptions = new Subscriptions()
   /** Identifies this process. Cursors of other processes are not valid here. */
-  private readonly life: string
+  private readonly instanceId: string
   /** A ring: see `slotOf`. */
-  private readonly changes: (KeyChange | Happened | LazyPut | undefined)[] = []
+  private readonly changes: (KeyChange | ChangeWithoutCursor | LazyPut | undefined)[] = []
   private first = 0
   private next = 0
   private bytes = 0
 
-  constructor(life: string) {
-    this.life = life
+  constructor(instanceId: string) {
+    this.instanceId = instanceId
   }
 
   /** Number of the oldest change that can still be read. */
@@ -52,24 +52,24 @@ export class ChangeLog {
 
   /** The cursor for somebody who has read all changes before this number. */
   cursor(number: number): string {
-    return `${this.life}-${number}`
+    return `${this.instanceId}-${number}`
   }
 
   /** The number that a cursor stands for. Undefined if the watcher cannot resume there. */
   place(cursor: string): number | undefined {
     const match = /^([0-9a-f]+)-([0-9]{1,15})$/.exec(cursor)
-    if (match === null || match[1] !== this.life) return undefined
+    if (match === null || match[1] !== this.instanceId) return undefined
     const number = Number(match[2])
     return number >= this.begin && number <= this.end ? number : undefined
   }
 
   /** Returns the number of the change. */
-  append(change: Happened | LazyPut): number {
+  append(change: ChangeWithoutCursor | LazyPut): number {
     const number = this.next++
     this.changes[slotOf(number)] = change
     this.bytes += bytesOf(change)
     while (this.isOverfull) this.dropFirst()
-    this.subscriptions.tell('appended', change.key, number)
+    this.subscriptions.notify('appended', change.key, number)
     return number
   }
 
@@ -78,9 +78,9 @@ export class ChangeLog {
     if (number < this.first || number >= this.next) return undefined
     const kept = this.changes[slotOf(number)]
     if (kept === undefined || 'cursor' in kept) return kept
-    const happened = kept.type === 'lazy' ? kept.build() : kept
+    const built = kept.type === 'lazy' ? kept.build() : kept
     // With a spread, Node 20 makes a new hidden class for each of these.
-    const change = Object.assign({}, happened, { cursor: this.cursor(number + 1) })
+    const change = Object.assign({}, built, { cursor: this.cursor(number + 1) })
     this.changes[slotOf(number)] = change
     return change
   }
@@ -94,7 +94,7 @@ export class ChangeLog {
     const dropped = this.changes[slotOf(this.first)]
     if (dropped !== undefined) {
       this.bytes -= bytesOf(dropped)
-      this.subscriptions.tell('dropped', dropped.key, this.first)
+      this.subscriptions.notify('dropped', dropped.key, this.first)
     }
     this.changes[slotOf(this.first++)] = undefined
   }
@@ -105,7 +105,7 @@ function slotOf(number: number): number {
   return number % (kvLimits.changes + 1)
 }
 
-function bytesOf(change: Happened | LazyPut): number {
+function bytesOf(change: ChangeWithoutCursor | LazyPut): number {
   return 'value' in change ? change.value.length : 0
 }
 

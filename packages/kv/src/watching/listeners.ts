@@ -2,11 +2,11 @@ import { EventEmitter } from 'node:events'
 import { detached, printWarning, reasonOf } from '@hearsay/memberlist'
 import type { KvError } from '../errors.ts'
 import type { KvEventMap, KvEventName, KvWarning } from '../store.ts'
-import { ChangeLog, type Happened, type LazyPut } from './change-log.ts'
+import { ChangeLog, type ChangeWithoutCursor, type LazyPut } from './change-log.ts'
 
 const WARNING_INTERVAL_MS = 60_000
 
-type Told = { [Name in KvEventName]: readonly [Name, KvEventMap[Name]] }[KvEventName]
+type QueuedEvent = { [Name in KvEventName]: readonly [Name, KvEventMap[Name]] }[KvEventName]
 
 /**
  * Everybody who wants to know what happens in a store. Listeners run after the current call has
@@ -24,35 +24,35 @@ export class Listeners {
     () => performance.now(),
     (warning) => this.tell('warning', warning),
   )
-  private told: Told[] = []
-  private readonly unheard = new Map<KvWarning['code'], KvWarning>()
+  private queue: QueuedEvent[] = []
+  private readonly undeliveredWarnings = new Map<KvWarning['code'], KvWarning>()
 
-  constructor(life: string) {
-    this.changes = new ChangeLog(life)
+  constructor(instanceId: string) {
+    this.changes = new ChangeLog(instanceId)
   }
 
   on<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): void {
     this.emitter.on(name, listener)
     if (name !== 'warning') return
-    for (const warning of this.unheard.values()) this.tell('warning', warning)
-    this.unheard.clear()
+    for (const warning of this.undeliveredWarnings.values()) this.tell('warning', warning)
+    this.undeliveredWarnings.clear()
   }
 
   off<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): void {
     this.emitter.off(name, listener)
   }
 
-  tell(...told: Told): void {
-    if (this.emitter.listenerCount(told[0]) === 0) {
-      if (told[0] === 'warning') this.unheard.set(told[1].code, told[1])
+  tell(...event: QueuedEvent): void {
+    if (this.emitter.listenerCount(event[0]) === 0) {
+      if (event[0] === 'warning') this.undeliveredWarnings.set(event[1].code, event[1])
       return
     }
-    if (this.told.length === 0) queueMicrotask(() => this.flush())
-    this.told.push(told)
+    if (this.queue.length === 0) queueMicrotask(() => this.flush())
+    this.queue.push(event)
   }
 
-  changed(happened: Happened | LazyPut): void {
-    const number = this.changes.append(happened)
+  changed(added: ChangeWithoutCursor | LazyPut): void {
+    const number = this.changes.append(added)
     const change = this.emitter.listenerCount('change') > 0 ? this.changes.at(number) : undefined
     if (change !== undefined) this.tell('change', change)
   }
@@ -67,11 +67,11 @@ export class Listeners {
   }
 
   private flush(): void {
-    const told = this.told
-    this.told = []
+    const events = this.queue
+    this.queue = []
     // If no copy of dropped entries could be kept, the process should end before the drop is stored.
     const uncaught: unknown[] = []
-    for (const [name, event] of told) {
+    for (const [name, event] of events) {
       for (const listener of this.emitter.listeners(name)) {
         try {
           const result = detached((): unknown => listener.call(this.emitter, event))
@@ -102,7 +102,7 @@ export class Listeners {
 
 /** Passes on each kind of warning once a minute. Bound: the number of kinds. */
 export class StoreWarnings {
-  private readonly toldAt = new Map<KvWarning['code'], number>()
+  private readonly warnedAt = new Map<KvWarning['code'], number>()
   private readonly now: () => number
   private readonly tell: (warning: KvWarning) => void
 
@@ -113,9 +113,9 @@ export class StoreWarnings {
 
   warn(code: KvWarning['code'], text: string): void {
     const now = this.now()
-    const last = this.toldAt.get(code)
+    const last = this.warnedAt.get(code)
     if (last !== undefined && now - last < WARNING_INTERVAL_MS) return
-    this.toldAt.set(code, now)
+    this.warnedAt.set(code, now)
     this.tell({ code, text })
   }
 }

@@ -74,11 +74,11 @@ export class Subscriptions {
   }
 
   /** Reports that the log has appended or dropped the change with this number. */
-  tell(what: 'appended' | 'dropped', key: string, number: number): void {
-    if (this.byKey.size > 0) this.byKey.get(key)?.[what](number)
+  notify(action: 'appended' | 'dropped', key: string, number: number): void {
+    if (this.byKey.size > 0) this.byKey.get(key)?.[action](number)
     if (this.byPrefix.size === 0) return
     for (const [length, table] of this.byPrefix) {
-      if (length <= key.length) table.get(key.slice(0, length))?.[what](number)
+      if (length <= key.length) table.get(key.slice(0, length))?.[action](number)
     }
   }
 

@@ -31,7 +31,7 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
   private page: Entry[] = []
   private nextPage: string | undefined
   private closed = false
-  private readonly asking: ((result: Result) => void)[] = []
+  private readonly pendingReads: ((result: Result) => void)[] = []
 
   /** @param since number of the first change to read; undefined to start with the whole state */
   constructor(source: WatcherSource, since: number | undefined, signal: AbortSignal | undefined) {
@@ -40,7 +40,7 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
     this.isReset = since === undefined
     const { log, selection } = source
     this.place = since ?? log.end
-    this.subscription = log.subscriptions.add(selection, this.answer, log.end)
+    this.subscription = log.subscriptions.add(selection, this.resolveReads, log.end)
     signal?.addEventListener('abort', this.close)
     if (signal?.aborted === true) this.close()
   }
@@ -56,8 +56,8 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
 
   next(): Promise<Result> {
     return new Promise((resolve) => {
-      this.asking.push(resolve)
-      this.answer()
+      this.pendingReads.push(resolve)
+      this.resolveReads()
     })
   }
 
@@ -75,16 +75,16 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
     this.closed = true
     this.signal?.removeEventListener('abort', this.close)
     this.page = []
-    this.source.log.subscriptions.remove(this.source.selection, this.answer)
+    this.source.log.subscriptions.remove(this.source.selection, this.resolveReads)
     this.source.closed(this)
-    this.answer()
+    this.resolveReads()
   }
 
-  private readonly answer = (): void => {
-    while (this.asking.length > 0) {
+  private readonly resolveReads = (): void => {
+    while (this.pendingReads.length > 0) {
       const change = this.closed ? undefined : this.read()
       if (change === undefined && !this.closed) return
-      const resolve = this.asking.shift()
+      const resolve = this.pendingReads.shift()
       if (change === undefined) resolve?.({ done: true, value: undefined })
       else resolve?.({ done: false, value: change })
     }
@@ -95,9 +95,9 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
       this.source.reset()
       this.isReset = true
     }
-    if (this.isReset) return this.beginAnew()
+    if (this.isReset) return this.startSnapshot()
     const inSnapshot = this.page.shift()
-    return inSnapshot === undefined ? this.nextChange() : this.ofSnapshot(inSnapshot)
+    return inSnapshot === undefined ? this.nextChange() : this.snapshotChange(inSnapshot)
   }
 
   /** Changes of other keys may be dropped at no loss. */
@@ -119,15 +119,15 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
     return source.log.at(number)
   }
 
-  private beginAnew(): Change {
+  private startSnapshot(): Change {
     this.isReset = false
     this.place = this.source.log.end
-    this.turnPage(undefined)
+    this.loadPage(undefined)
     return { type: 'reset', ...this.snapshotPlace() }
   }
 
-  private ofSnapshot(entry: Entry): Change {
-    if (this.page.length === 0 && this.nextPage !== undefined) this.turnPage(this.nextPage)
+  private snapshotChange(entry: Entry): Change {
+    if (this.page.length === 0 && this.nextPage !== undefined) this.loadPage(this.nextPage)
     return { ...putOf(entry), ...this.snapshotPlace() }
   }
 
@@ -138,7 +138,7 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
     return { cursor: log.cursor(this.place), last: true }
   }
 
-  private turnPage(after: string | undefined): void {
+  private loadPage(after: string | undefined): void {
     const { entries, next } = this.source.page(after, SNAPSHOT_PAGE)
     this.page = entries
     this.nextPage = next

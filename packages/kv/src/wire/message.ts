@@ -23,9 +23,9 @@ export const WANTS_EVIDENCE = 2 ** 41
 
 const numbers = list(uint())
 
-/** Whether the responder's history can be relied on: see `ReplicaState.self` and `letGoAt`. */
-const responder = { originId, letGoAt: uint() }
-export type Responder = { readonly originId: string; readonly letGoAt: number }
+/** Whether the responder's history can be relied on: see `ReplicaState.self` and `discardedUntil`. */
+const responder = { originId, discardedUntil: uint() }
+export type Responder = { readonly originId: string; readonly discardedUntil: number }
 
 /** The fields of each type of message, in their order on the wire. */
 const bodies = {

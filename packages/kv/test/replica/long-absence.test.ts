@@ -545,7 +545,7 @@ describe('No key is even in doubt after', () => {
     const [, newcomer] = nodes
     newcomer.clockOffsetMs = 365 * 86_400_000
     restartEmpty(newcomer)
-    while (newcomer.replica.state.letGoAt === 0) world.run(1)
+    while (newcomer.replica.state.discardedUntil === 0) world.run(1)
     newcomer.clockOffsetMs = 0
     world.run(15_000)
     expectNoDoubt(nodes)

@@ -78,7 +78,7 @@ export const message: fc.Arbitrary<KvMessage> = fc.oneof(
     request: count,
     groups: fc.array(fc.record({ group: fc.nat(63), sums }), { maxLength: 3 }),
     history,
-    evidence: orNone({ originId: id, letGoAt: count, writes }),
+    evidence: orNone({ originId: id, discardedUntil: count, writes }),
   }),
   fc.record({
     type: fc.constant('lack' as const),
@@ -92,7 +92,7 @@ export const message: fc.Arbitrary<KvMessage> = fc.oneof(
     doneLeaves: count,
     isWhole: fc.boolean(),
     writes,
-    evidence: orNone({ originId: id, letGoAt: count, surplus: numbers }),
+    evidence: orNone({ originId: id, discardedUntil: count, surplus: numbers }),
   }),
   fc.record({ type: fc.constant('deleted' as const), writes }),
 )
