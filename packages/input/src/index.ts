@@ -2,6 +2,8 @@
 
 export { readInputFile, readJsonFile } from './file.ts'
 export { parseJsonInput } from './json.ts'
+export { decodeKey, KEY_LENGTHS } from './key.ts'
+export { isLoopback } from './loopback.ts'
 export { isPrintable, printable, printableWithStack, unprintable } from './printable.ts'
 export { decodeText, TextReader } from './text.ts'
 export {

@@ -4,6 +4,7 @@ import type { Cluster } from './cluster.ts'
 import { HearsayError } from './common/errors.ts'
 import { checkOptions } from './config/options.ts'
 import { clusterSettings, type JoinClusterOptions } from './config/settings.ts'
+import { confirmLoopback } from './discovery/loopback.ts'
 import { Shutdown } from './node/lifecycle/shutdown.ts'
 import { lacksBroadcastChannel } from './runtime/deno.ts'
 import { onWorker } from './runtime/member/member-thread.ts'
@@ -25,6 +26,7 @@ export function startOnNodejs(options: JoinClusterOptions, leaving: () => void):
 async function open(options: JoinClusterOptions, leaving: () => void): Promise<Cluster> {
   checkOptions(options)
   const settings = clusterSettings(options)
+  await confirmLoopback(settings.loopbackNames)
   const isTest = settings.discovery.by === 'nobody' && settings.discovery.isTest === true
   const problem = settings.keys.length > 0 && !isTest ? outdatedRuntime() : undefined
   if (problem !== undefined) {

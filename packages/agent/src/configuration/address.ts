@@ -3,6 +3,7 @@ import { cleanJoinAddress, withoutScheme } from '@hearsay/input'
 import { endpointText } from '@hearsay/memberlist/internal'
 import { Refusal } from './refusal.ts'
 
+export { isLoopback } from '@hearsay/input'
 export { endpointText as addressText }
 
 export interface GivenAddress {
@@ -50,8 +51,4 @@ export function readJoinAddress(text: string): string {
   if (address !== undefined) return address
   const takes = 'HOST, HOST:PORT or NAME/HOST:PORT with a port from 1 to 65535'
   throw new Refusal(takes, `"${text}"`, 'ERR_ADDRESS')
-}
-
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host)
 }

@@ -1,7 +1,9 @@
 import {
   cleanEnvironment,
   cleanJoinAddress,
+  decodeKey,
   isServiceLink,
+  KEY_LENGTHS,
   parseJsonInput,
   printable,
   splitList,
@@ -32,14 +34,10 @@ export function refuse(what: string, takes: string, given: unknown): never {
   throw new HearsayError('ERR_CONFIG', `${what} must be ${takes}, not: ${printable(shown(given))}`)
 }
 
-/** 32 hexadecimal digits could also be 24 bytes in base64. We read them as hexadecimal. */
 export function readKey(given: string): Uint8Array {
-  const text = String(given).trim()
-  const isHex = /^(?:[0-9a-f]{32}|[0-9a-f]{48}|[0-9a-f]{64})$/i.test(text)
-  const isBase64 = /^[A-Za-z0-9+/_-]*={0,2}$/.test(text)
-  const key = Buffer.from(text, isHex ? 'hex' : 'base64')
-  if (isBase64 && [16, 24, 32].includes(key.length)) return Uint8Array.from(key)
-  const what = isBase64 ? `has ${key.length} bytes` : 'is neither base64 nor hexadecimal'
+  const key = decodeKey(String(given))
+  if (key !== undefined && KEY_LENGTHS.includes(key.length)) return key
+  const what = key === undefined ? 'is neither base64 nor hexadecimal' : `has ${key.length} bytes`
   throw new HearsayError(
     'ERR_KEY',
     `The gossip key ${what}; it must have 16, 24 or 32 bytes in base64 or hexadecimal. Make one with: openssl rand -base64 32`,

@@ -1,11 +1,11 @@
-import { isEmptyList, printableWithStack, splitList } from '@hearsay/input'
+import { isEmptyList, isLoopback, printableWithStack, splitList } from '@hearsay/input'
 import type { Optional, Settings } from '@hearsay/memberlist'
 import { detached, LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import { calls } from '../common/calls.generated.ts'
 import { HearsayError } from '../common/errors.ts'
 import { addressText, customSource } from '../discovery/custom.ts'
 import type { JoinAddress, Lookup } from '../discovery/discovery.ts'
-import { checkLoopback, isLoopback } from '../discovery/loopback.ts'
+import { checkLoopback } from '../discovery/loopback.ts'
 import { Neighbours } from '../discovery/neighbours.ts'
 import { type Circumstances, type DiscoveryPlan, discover } from '../discovery/platforms.ts'
 import type { Coordinator } from '../leases/store/coordinator.ts'
@@ -115,6 +115,8 @@ export interface ClusterSettings {
   readonly meta: object
   readonly minimum: number
   readonly hosts: readonly string[]
+  /** Names that must resolve to loopback addresses, because the process has no key. */
+  readonly loopbackNames: readonly string[]
   readonly port: number | undefined
   readonly advertise: JoinClusterOptions['advertise']
   readonly linkPort: number | undefined
@@ -160,8 +162,8 @@ export function clusterSettings(
   const isOnNetwork = keys.length > 0 || (mayUseNetwork && !staysOnMachine(discovery))
   const defaultHosts = isOnNetwork ? ['::', '0.0.0.0'] : ['127.0.0.1']
   const hosts = bind.host === undefined ? defaultHosts : [bind.host]
-  if (!mayUseNetwork)
-    checkLoopback([...(discovery.by === 'addresses' ? discovery.addresses : []), ...hosts])
+  const joinAddresses = discovery.by === 'addresses' ? discovery.addresses : []
+  const loopbackNames = mayUseNetwork ? [] : checkLoopback([...joinAddresses, ...hosts])
   // A coordinator lists only what processes advertise, so it cannot show the route to the peers.
   const flyAddress =
     discovery.by === 'coordinator' && hosts.includes('::')
@@ -191,6 +193,7 @@ export function clusterSettings(
     meta: given.meta ?? readMeta(environment['HEARSAY_META'] ?? ''),
     minimum: minimumOf(given.minimum ?? environment['HEARSAY_MINIMUM']),
     hosts,
+    loopbackNames,
     port: readPort('`bind.port`', bind.port),
     advertise: advertise.host === undefined && advertise.port === undefined ? undefined : advertise,
     linkPort: readPort(

@@ -1,6 +1,6 @@
+import { isLoopback } from '@hearsay/input'
 import type { AddressOutcome, JoinReport } from '../runtime/member/messages.ts'
 import type { Discovery } from './discovery.ts'
-import { isLoopback } from './loopback.ts'
 
 /** One lookup of one source, and the attempt to join what it listed. */
 export interface Round extends JoinReport {

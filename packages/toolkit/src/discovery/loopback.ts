@@ -1,21 +1,35 @@
+// Without a gossip key, anybody who can reach a process can send it anything. Such a process may
+// therefore listen on and join only loopback addresses.
+import { isLoopback } from '@hearsay/input'
 import { shown } from '@hearsay/memberlist'
 import { HearsayError } from '../common/errors.ts'
 
-/** Whether a host, with or without a port, can only be this machine. */
-export function isLoopback(address: string): boolean {
-  return /^(?:127\.|localhost(?::|$)|\[?::1\]?(?::\d+)?$)/.test(address)
-}
-
 /**
- * Without a key, anybody who can reach a process can send it anything.
+ * Refuses the addresses that are not loopback addresses. Returns the names that only begin like one,
+ * such as `127.0.0.1.example.net`, for `confirmLoopback`: earlier releases accepted those.
  * @throws HearsayError ERR_CONFIG
  */
-export function checkLoopback(addresses: readonly string[]): void {
-  const outside = addresses.find((address) => !isLoopback(address))
-  if (outside === undefined) return
-  throw new HearsayError(
+export function checkLoopback(addresses: readonly string[]): string[] {
+  const others = addresses.filter((address) => !isLoopback(address))
+  const outside = others.find((address) => !address.startsWith('127.'))
+  if (outside !== undefined) throw needsKey(outside)
+  return others
+}
+
+/** @throws HearsayError ERR_CONFIG unless each name resolves to loopback addresses only */
+export async function confirmLoopback(addresses: readonly string[]): Promise<void> {
+  for (const address of addresses) {
+    const { lookup } = await import('node:dns/promises')
+    const host = address.replace(/^.*\/|:\d+$/g, '')
+    const found = await lookup(host, { all: true }).catch(() => undefined)
+    if (!found?.every((each) => isLoopback(each.address))) throw needsKey(address)
+  }
+}
+
+function needsKey(address: string): HearsayError {
+  return new HearsayError(
     'ERR_CONFIG',
-    `${shown(outside)} is no loopback address, and there is no gossip key: anybody who can reach this ` +
+    `${shown(address)} is no loopback address, and there is no gossip key: anybody who can reach this ` +
       'process could send it anything. Set HEARSAY_KEY to the same key everywhere (make one with: ' +
       'openssl rand -base64 32), or `insecure: true` on a network that only your processes can reach.',
   )

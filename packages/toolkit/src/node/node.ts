@@ -1,3 +1,4 @@
+import { isLoopback } from '@hearsay/input'
 import type { Memberlist } from '@hearsay/memberlist'
 import {
   type LinkNode,
@@ -9,7 +10,6 @@ import { Emitter } from '../common/emitter.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
 import { Condition, every, sleep, within } from '../common/timing.ts'
 import { defaultTimeouts, type Logger } from '../config/settings.ts'
-import { isLoopback } from '../discovery/loopback.ts'
 import type { Bye, OpenRequest, PlainMember } from '../runtime/member/messages.ts'
 import type { CancelTimer, Clock, Runtime } from '../runtime/runtime.ts'
 import { Failures, type Source } from './failures.ts'

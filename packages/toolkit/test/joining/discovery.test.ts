@@ -34,7 +34,7 @@ function searching(options, environment = {}) {
       if (addresses.includes('slow')) await new Promise((resolve) => setTimeout(resolve, 10_000))
       return {
         outcomes: addresses.map((address) => ({
-          address,
+          address: address.split(' ')[0],
           result: address.split(' ')[1] ?? 'failed',
         })),
       }

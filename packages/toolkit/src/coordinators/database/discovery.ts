@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
+import { isLoopback } from '@hearsay/input'
 import { endpointText, systemClock } from '@hearsay/memberlist/internal'
 import type { Discovery, DiscoveryContext } from '../../discovery/discovery.ts'
-import { isLoopback } from '../../discovery/loopback.ts'
 import type { CoordinatorContext } from '../../leases/store/coordinator.ts'
 import { withDeadline } from '../deadline.ts'
 

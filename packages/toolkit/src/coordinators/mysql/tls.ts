@@ -1,9 +1,10 @@
 // What mysql2 lacks of the TLS modes of MySQL's own client. Both parts use the driver's internals.
+
 import { isIP, type Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
+import { isLoopback } from '@hearsay/input'
 import { checkServerIdentity } from '@hearsay/memberlist/internal'
 import type { Connection, ConnectionOptions } from 'mysql2'
-import { isLoopback } from '../../discovery/loopback.ts'
 import { failureOf } from '../engine.ts'
 
 export type Client = Connection & {

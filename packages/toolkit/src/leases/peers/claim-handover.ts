@@ -1,4 +1,4 @@
-import { isLoopback } from '../../discovery/loopback.ts'
+import { isLoopback } from '@hearsay/input'
 import type { Feature } from '../../node/feature.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'

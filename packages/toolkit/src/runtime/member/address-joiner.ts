@@ -1,3 +1,4 @@
+import { isLoopback } from '@hearsay/input'
 import { type JoinOutcome, type Memberlist, MemberlistError } from '@hearsay/memberlist'
 import {
   type CancelTimer,
@@ -8,7 +9,6 @@ import {
   shared,
   within,
 } from '@hearsay/memberlist/internal'
-import { isLoopback } from '../../discovery/loopback.ts'
 import type { AddressOutcome, JoinReport } from './messages.ts'
 
 /** How many ports after the default one are tried on a host that was listed without a port. */
