@@ -10,7 +10,10 @@ interface AckWaiter {
   readonly settle: (outcome: Outcome) => void
 }
 
-/** Callers that wait until other members have stored their write. Bound: `limits.askedWrites`. */
+/**
+ * Tracks the callers that wait for other members to acknowledge a write. Their number is limited by
+ * `kvLimits.askedWrites`.
+ */
 export class AckWaiters {
   private readonly waiting = new PendingMap<Write, AckWaiter>()
   private readonly clock: Clock
@@ -34,7 +37,8 @@ export class AckWaiters {
         resolve({ outcome, holders })
       }
       const aborted = (): void => settle('aborted')
-      // After a blocked event loop, the acknowledgement may be waiting in a socket.
+      // The timeout is deferred by one turn: if the event loop was blocked, the acknowledgement may
+      // already be waiting in a socket.
       const timedOut = (): void => this.clock.defer(() => settle('timeout'))
       const cancelTimeout = this.clock.after(timeoutMs, timedOut, true)
       signal?.addEventListener('abort', aborted)

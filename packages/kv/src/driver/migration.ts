@@ -8,9 +8,10 @@ import { FORMAT_1_META } from '../wire/format-1.ts'
 import { encodeRecord } from '../wire/write.ts'
 
 /**
- * Rewrites the records of format 1, one atomic batch for each part. Every batch replaces records by
- * equivalent ones, and loading accepts any mixture of the two formats. So a crash or a full disk
- * loses nothing, and the next start migrates the rest.
+ * Rewrites records of storage format 1 in the current format, with one atomic batch for each
+ * element of `parts`. Every batch replaces records by equivalent ones, and loading accepts any
+ * mixture of the two formats. So a crash or a full disk loses nothing, and the next start migrates
+ * the rest.
  */
 export async function migrate(
   storage: Storage,
@@ -31,7 +32,7 @@ export async function migrate(
     const removed = obsolete.map((name) => [name, undefined] as const)
     await storage.write({ meta: [encodeHistory(history), ...removed] })
   } catch (error) {
-    // A store opens for reading on a disk that refuses writes. The saver reports the refusal.
+    // A store must still open for reading if its disk refuses writes. `Saver` reports that failure.
     if (!(error instanceof KvError && error.code === 'ERR_KV_STORAGE')) throw error
   }
 }

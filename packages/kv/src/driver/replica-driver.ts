@@ -23,18 +23,20 @@ interface Listener {
   refusalChanged(refusal: KvError | undefined): void
 }
 
-/** Messages of the map are requests with this name. Their responses are empty. */
+/** The name of the link requests that carry replication messages. Their responses are empty. */
 export const MAP_QUESTION = 'hearsay:map'
 
-/** Sends a message to a member. Resolves when the member has it, or when it is lost. */
+/**
+ * Sends a message to a member. Resolves when the message has been delivered or is known to be lost.
+ */
 export type Send = (member: string, message: Uint8Array) => Promise<unknown>
 
-/** Runs a replica: gives it time, timers, its storage, and a way to the other members. */
+/** Connects a `Replica`, which does no I/O, to a clock, timers, its storage and the network. */
 export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> {
   readonly replica: Replica
   readonly saver: Saver<ReplicaBatch>
   readonly runtime: KvRuntime
-  /** Is told of a member that went away while it may have had keys that we have not copied. */
+  /** Called when a member disappears that may have had keys that we have not copied yet. */
   onSourceLost: ((member: string) => void) | undefined
   private readonly storage: Storage | undefined
   private sendTo: Send | undefined
@@ -56,7 +58,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     this.replica = new Replica({ settings, effects: this, random }, meta)
   }
 
-  /** Loads what is stored. @throws KvError ERR_KV_STORAGE */
+  /** Creates a driver and loads the stored entries. @throws KvError ERR_KV_STORAGE */
   static async open(
     settings: KvSettings,
     storage: Storage | undefined,
@@ -64,7 +66,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   ): Promise<ReplicaDriver> {
     const driver = new ReplicaDriver(settings, storage, storage && readMeta(storage), runtime)
     if (storage !== undefined) await driver.load(storage)
-    // The stored history names writes that the damage may have taken, so it must be replaced.
+    // The stored history lists writes that the damage may have destroyed, so it must be
+    // overwritten.
     if (storage?.damage !== undefined) driver.replica.state.markUnsaved()
     await driver.saver.probe()
     return driver
@@ -88,7 +91,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     return { now: clock.now(), wallMs: Math.floor(clock.wallNow()) }
   }
 
-  /** Starts to replicate as the member with this name. Call it once. */
+  /** Starts replication under this member name. Call it only once. */
   start(name: string, send: Send): void {
     this.sendTo = send
     this.replica.start(this.instant(), name)
@@ -102,7 +105,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     const { peers, state } = this.replica
     const { isCaughtUpWith = true, sum = 0 } = peers.get(member) ?? {}
     this.replica.memberDown(this.instant(), member)
-    // A handover can make the sums equal before our own comparison has ended.
+    // Equal sums mean that nothing is lost. The member's handover can make the sums equal before
+    // our own comparison has ended.
     if (!isCaughtUpWith && sum !== 0 && sum !== state.entries.total) this.onSourceLost?.(member)
   }
 
@@ -111,9 +115,9 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   }
 
   /**
-   * Resolves with true when the member has everything that is here now, and with false when the
-   * transfer stalls, the member goes or we close. A further call for the member starts again, and
-   * both resolve together.
+   * Transfers our current entries to a member. Resolves with true when the member has them all, and
+   * with false if the transfer stalls, the member disappears or the driver closes. A second call
+   * for the same member restarts the transfer, and both calls then resolve together.
    */
   handOver(member: string): Promise<boolean> {
     if (this.isClosed) return Promise.resolve(false)
@@ -124,7 +128,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     })
   }
 
-  /** Stores what waits and closes the storage. May be called twice. */
+  /** Stores the unsaved changes and closes the storage. It is safe to call this twice. */
   close(): Promise<void> {
     this.closing ??= this.stop()
     return this.closing
@@ -183,7 +187,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     bytes: Uint8Array,
     token: SendToken | undefined,
   ): Promise<void> {
-    // If it is lost, the other member finds out by comparing.
+    // A lost message is not resent. The other member finds the missing writes in its next
+    // comparison.
     if (!this.isClosed) await this.sendTo?.(member, bytes)
     if (token !== undefined && !this.isClosed) this.replica.sendFinished(this.instant(), token)
   }
@@ -222,8 +227,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
 }
 
 /**
- * What the storage has in addition to the entries. If the storage was damaged, we do not trust it:
- * entries may be missing because they were lost, and must not look as if they had been deleted.
+ * Reads the replica's metadata, such as its history of received writes. The metadata of a damaged
+ * storage is ignored: entries may have been lost, and the history would make them look deleted.
  */
 function readMeta(storage: Storage): ReplicaMeta | undefined {
   if (storage.damage !== undefined) return undefined

@@ -3,21 +3,24 @@ import { randomInt } from 'node:crypto'
 export type CancelTimer = () => void
 
 export interface Clock {
-  /** Monotonic milliseconds. */
+  /** Returns the monotonic time in milliseconds. */
   now(): number
-  /** Milliseconds since the epoch. */
+  /** Returns the wall-clock time in milliseconds since the epoch. */
   wallNow(): number
   after(delayMs: number, task: () => void, keepsAlive?: boolean): CancelTimer
   /** Runs the task at the end of this turn of the event loop. */
   defer(task: () => void): void
 }
 
-/** Where a store gets time, timers and randomness: from the machine, or from a simulation. */
+/** The source of a store's time, timers and random numbers: the real machine, or a simulation. */
 export interface KvRuntime {
   readonly clock: Clock
   /** Returns a number from 0 up to, but not including, 1. */
   random(): number
-  /** A timer that need not be exact, so that the host can let it share a wake-up with its own. */
+  /**
+   * Sets a timer that may fire inexactly, so that the host can combine it with its own timers and
+   * wake up less often.
+   */
   afterAbout?(delayMs: number, task: () => void): CancelTimer
 }
 

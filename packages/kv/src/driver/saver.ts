@@ -4,23 +4,27 @@ import { type CancelTimer, type Clock, systemRuntime } from './runtime.ts'
 
 const RETRY_MS = 1_000
 /**
- * How long changes wait for the batch before them. On a slow disk they then form a batch of their
- * own, which keeps batches small and lets the replica count them against its limit.
+ * How long new changes wait for the previous batch to finish. On a slow disk they then form a batch
+ * of their own, which keeps batches small and lets the replica count them against its limit on
+ * waiting bytes.
  */
 const GATHER_MS = 10
 
-/** A replica, from the point of view of its storage. */
+/** The methods through which a `Saver` gets batches from a replica and reports their outcome. */
 export interface BatchSource<Batch> {
   take(): { readonly batch: Batch; readonly records: StorageBatch }
-  /** The batch is stored. Called in the order in which the batches were taken. */
+  /** Called when a batch is stored, in the order in which the batches were taken. */
   saved(batch: Batch): void
   /**
-   * The disk has refused these batches, and everything that is in no batch yet. Local writes must
-   * be undone, since their callers are told that they failed. Everything else belongs into the next
-   * batch.
+   * Called when the disk has refused these batches. The changes that are in no batch yet count as
+   * refused too. The replica must undo its local writes, since their callers get an error, and must
+   * put all other changes into the next batch.
    */
   refused(batches: readonly Batch[]): void
-  /** The disk refuses writes, or (undefined) accepts them again. */
+  /**
+   * Called with an error when the disk begins to refuse writes, and with undefined when it
+   * recovers.
+   */
   refusalChanged(refusal: KvError | undefined): void
 }
 
@@ -35,17 +39,20 @@ interface BatchInFlight<Batch> {
 }
 
 /**
- * Writes the changes of a replica to its storage. Changes within one turn of the event loop are
- * written together, and so are those that come while the disk writes a batch. While the disk
- * refuses, local writes are refused as well. The disk is tried again every second, and everything
- * continues by itself once it works.
+ * Writes the changes of a replica to its storage. Changes within one turn of the event loop form
+ * one batch, and so do the changes that arrive while the disk is writing. While the disk refuses
+ * writes, local writes fail too. The saver retries every second, and resumes by itself once the
+ * disk works.
  */
 export class Saver<Batch> {
   refusal: KvError | undefined
   private readonly storage: Storage | undefined
   private readonly replica: BatchSource<Batch>
   private readonly clock: Clock
-  /** Callers whose writes are in no batch yet. Bound: `limits.waitingWrites`. */
+  /**
+   * The callers whose writes are in no batch yet. Their number is limited by
+   * `kvLimits.waitingWrites`.
+   */
   private callers: Caller[] = []
   private sent: BatchInFlight<Batch>[] = []
   private isDue = false
@@ -92,7 +99,7 @@ export class Saver<Batch> {
     this.save()
   }
 
-  /** Stores what waits, if the disk accepts it, and closes the storage. */
+  /** Stores the unsaved changes, if the disk accepts them, and closes the storage. */
   async close(): Promise<void> {
     this.save()
     this.isClosed = true
@@ -101,7 +108,9 @@ export class Saver<Batch> {
     await this.storage?.close()
   }
 
-  /** Stores now instead of at the end of this turn. */
+  /**
+   * Starts to store the unsaved changes now, instead of at the end of this turn of the event loop.
+   */
   save(): void {
     if (!this.isDue || this.refusal !== undefined) return
     this.isDue = false
@@ -121,7 +130,7 @@ export class Saver<Batch> {
     before: Promise<void>,
   ): Promise<void> {
     const [outcome] = await Promise.allSettled([written, before])
-    // It was refused together with an earlier batch.
+    // If the batch is no longer in flight, it was refused together with an earlier batch.
     if (!this.sent.includes(sent)) return
     if (outcome.status === 'fulfilled') this.finish(sent)
     else this.refuse(outcome.reason)

@@ -8,13 +8,17 @@ const FIRST_PAUSE_MS = 20
 const LONGEST_PAUSE_MS = 500
 
 /**
- * Waits until every peer has the writes that this replica made after a mark, or later ones of their
- * keys. A write only notes its number in its leaf, so memory is fixed however old a mark is.
+ * Waits until every peer has the local writes that were made after a mark, or later writes of the
+ * same keys. A mark is the sequence number of a local write. The barrier keeps only the latest such
+ * number for each leaf of the hash tree, so its memory use is fixed, however old a mark is.
  */
 export class WriteBarrier {
   private readonly driver: ReplicaDriver
   private readonly lastWriteIn = new Float64Array(LEAVES)
-  /** By the peer's object, which is replaced when a member goes and comes again. */
+  /**
+   * The confirmations of each peer. The key is the peer object, so a member that rejoins starts
+   * afresh.
+   */
   private readonly receipts = new WeakMap<object, WriteReceipts>()
 
   constructor(driver: ReplicaDriver) {
@@ -34,7 +38,10 @@ export class WriteBarrier {
     if (peer !== undefined) this.receipts.get(peer)?.confirmed(digests)
   }
 
-  /** By peer: true once it has the writes, and false if it has confirmed nothing for `patienceMs`. */
+  /**
+   * Returns a promise for each peer's name. It resolves with true once the peer has the writes
+   * after `mark`, and with false if the peer confirms nothing for `patienceMs`.
+   */
   wait(mark: number, patienceMs: number): Map<string, Promise<boolean>> {
     const { driver } = this
     const { peers } = driver.replica
@@ -49,15 +56,16 @@ export class WriteBarrier {
     return new Map(waits)
   }
 
-  /** Resolves with whether the member has got everything that is here now. */
+  /** Transfers all current entries to the member, and resolves with whether that succeeded. */
   handOver(member: string): Promise<boolean> {
     return this.driver.handOver(member)
   }
 }
 
 /**
- * What one peer has confirmed. Writes are announced without their values, a window at a time; the
- * peer confirms what it has and fetches the rest. Peers of every release answer these messages.
+ * Tracks which local writes one peer has confirmed. Writes are announced without their values, a
+ * limited window at a time. The peer confirms the writes that it has, and fetches the rest. Peers
+ * of every release answer these messages.
  */
 class WriteReceipts {
   private readonly driver: ReplicaDriver
@@ -87,7 +95,10 @@ class WriteReceipts {
     this.isPresent = isPresent
   }
 
-  /** The transfer goes on after a call has given up, so one outage delays only the first calls. */
+  /**
+   * Resolves with whether the peer has confirmed the writes after `mark`. The transfer continues
+   * after a call has timed out, so one outage delays only the first calls.
+   */
   wait(mark: number, patienceMs: number): Promise<boolean> {
     const { clock } = this.driver.runtime
     return new Promise((resolve) => {
@@ -98,7 +109,8 @@ class WriteReceipts {
       }
       const done = (): void => end(true)
       const leftMs = (): number => Math.max(0, this.progressAt + patienceMs - clock.now())
-      // After a blocked event loop, the confirmation may be waiting in a socket.
+      // The check is deferred by one turn: if the event loop was blocked, the confirmation may
+      // already be waiting in a socket.
       const arm = (): (() => void) => clock.after(leftMs(), () => clock.defer(check), true)
       const check = (): void => {
         if (leftMs() === 0) end(false)
@@ -138,7 +150,8 @@ class WriteReceipts {
     for (let leaf = 0; leaf < LEAVES; leaf++) {
       const confirmed = confirmedIn[leaf]
       if (lastWriteIn[leaf] <= Math.max(mark, confirmed)) continue
-      // Transfers run one at a time, so no other reads this before the window is confirmed.
+      // The leaf can be marked as confirmed in advance: transfers run one at a time, so no other
+      // transfer reads the mark before the peer has confirmed the window.
       confirmedIn[leaf] = lastWriteIn[leaf]
       for (const write of state.entries.writesIn(leaf)) {
         const isOurs = write.origin.name === state.self.name

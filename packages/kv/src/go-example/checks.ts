@@ -3,14 +3,16 @@ import { checkKey, checkValue } from '../checks.ts'
 import { KvError } from '../errors.ts'
 import type { WriteOptions } from '../store.ts'
 
-/** Like the native store, except that the example allows an empty key. */
+/**
+ * Validates a key as the native store does, except that the Go example also allows an empty key.
+ */
 export function checkExampleKey(key: string): void {
   if (key !== '') checkKey(key)
 }
 
 /**
- * Values are JSON strings on this wire, so they must be UTF-8. Go would replace other bytes by
- * U+FFFD.
+ * Checks that a value is valid UTF-8. The Go example's protocol sends values as JSON strings, and
+ * Go would replace invalid bytes by U+FFFD.
  * @throws KvError ERR_KV_UNSUPPORTED, ERR_KV_TOO_LARGE
  */
 export function checkText(value: Uint8Array): void {
@@ -27,7 +29,11 @@ export function checkText(value: Uint8Array): void {
   }
 }
 
-/** @throws KvError ERR_KV_UNSUPPORTED: on this wire nobody confirms writes, and no key expires */
+/**
+ * Rejects the options that the Go example's protocol cannot support: it has no acknowledgements and
+ * no expiry.
+ * @throws KvError ERR_KV_UNSUPPORTED
+ */
 export function checkOptions({ ttlMs, expiresAt, acks = 0, trace = false }: WriteOptions): void {
   const given = {
     ttlMs: ttlMs !== undefined,

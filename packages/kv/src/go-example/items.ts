@@ -5,7 +5,10 @@ import type { Entry } from '../store.ts'
 import type { EntryPage } from '../stores/base-store.ts'
 import { stateBytes } from './message.ts'
 
-/** The map, and how large its state is on the wire. The replica enforces `maxBytes`. */
+/**
+ * Holds the entries, and tracks their total size as JSON on the wire. `ExampleReplica` enforces
+ * `maxBytes`.
+ */
 export class Items {
   private readonly entries = new Map<string, Entry>()
   private readonly keys = new KeyIndex()
@@ -52,13 +55,15 @@ export class Items {
   }
 }
 
-/** An entry as it is stored: JSON, its value as text. */
+/** Encodes an entry for the storage, as JSON with the value as text. */
 export function encodeItem({ value, version, origin, modifiedAt }: Entry): Buffer {
   const text = Buffer.from(value).toString()
   return Buffer.from(JSON.stringify({ value: text, version, origin, modifiedAt }))
 }
 
-/** Undefined if a store with another wire wrote it. */
+/**
+ * Decodes a stored entry. Returns undefined if a store with another wire protocol wrote the record.
+ */
 export function decodeItem({ key, record }: StoredEntry): Entry | undefined {
   try {
     const item = JSON.parse(Buffer.from(record).toString()) as Record<string, unknown>

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 
 /*
- * The wire of github.com/asim/memberlist:
+ * The wire format of the Go example, github.com/asim/memberlist:
  *
  *     user message    "d" | JSON: [{"Action": "add" | "del", "Data": {key: value, …}}, …]
  *     state           JSON: {key: value, …}
@@ -18,7 +18,7 @@ export interface Update {
   readonly value: string
 }
 
-/** Whether this is an update, and not one of the application's own messages. */
+/** Whether a user message carries updates of the map, rather than the application's own data. */
 export function isGoExampleMessage(bytes: Uint8Array): boolean {
   return bytes[0] === DATA && bytes[1] === ARRAY
 }
@@ -27,13 +27,15 @@ export function encodeUpdate({ action, key, value }: Update): Buffer {
   return Buffer.from(`d${JSON.stringify([{ Action: action, Data: { [key]: value } }])}`)
 }
 
-/** One message with the updates of all these, which `encodeUpdate` has made. */
+/** Combines several messages from `encodeUpdate` into one message. */
 export function joinUpdates(messages: Iterable<Uint8Array>): Buffer {
   const parts = Array.from(messages).flatMap((each) => [COMMA, each.subarray(2, -1)])
   return Buffer.concat([Buffer.from('d['), ...parts.slice(1), Buffer.from(']')])
 }
 
-/** Undefined if it is malformed. Unknown actions are skipped, as in the example. */
+/**
+ * Returns undefined if the message is malformed. Unknown actions are skipped, as in the Go example.
+ */
 export function decodeUpdates(bytes: Uint8Array): Update[] | undefined {
   const list = parse(Buffer.from(bytes.buffer, bytes.byteOffset + 1, bytes.length - 1))
   if (!Array.isArray(list)) return undefined
@@ -48,7 +50,10 @@ export function decodeUpdates(bytes: Uint8Array): Update[] | undefined {
   return updates
 }
 
-/** @param values by key, as UTF-8 */
+/**
+ * Encodes the whole map for a joining member.
+ * @param values pairs of a key and its value in UTF-8
+ */
 export function encodeState(values: Iterable<readonly [string, Uint8Array]>): Buffer {
   const parts: string[] = []
   for (const [key, value] of values) parts.push(`${JSON.stringify(key)}:${textOf(value)}`)
@@ -68,7 +73,9 @@ function textOf(value: Uint8Array): string {
   return JSON.stringify(Buffer.from(value.buffer, value.byteOffset, value.length).toString())
 }
 
-/** Deep nesting is no danger: V8 parses without recursion, and streams limit the size. */
+/**
+ * Deeply nested JSON is safe to parse: V8 does not recurse, and memberlist limits a message's size.
+ */
 function parse(bytes: Buffer): unknown {
   try {
     return JSON.parse(bytes.toString())

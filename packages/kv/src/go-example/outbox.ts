@@ -1,29 +1,31 @@
-/** With so many batches on their way, updates wait until they fill another one. */
+/** Once this many batches are in flight, further updates wait until they fill a whole batch. */
 const EAGER_BATCHES = 12
 const BATCH_BYTES = 64 * 1024
 const SENDING_BYTES = 16 * 1024 * 1024
 const MAX_BYTES = 64 * 1024 * 1024
 
-/** Updates that travel in one message, by key. */
+/** The updates that are sent in one message, by key. */
 export interface Batch {
   readonly updates: ReadonlyMap<string, Uint8Array>
   readonly bytes: number
 }
 
 /**
- * The updates that one member has yet to get by stream. Streams overtake each other, so an update
- * waits while an earlier one of its key is on its way.
+ * Queues the updates that must be sent to one member by stream. Streams can overtake each other, so
+ * an update waits while an earlier update of the same key is in flight.
  */
 export class Outbox {
-  /** Whether the batch that ended last has failed. */
+  /** Whether the most recently finished batch failed. */
   isFailing = false
-  /** Resolves once it is empty, with whether the member has got every update. */
+  /** Resolves once the outbox is empty, with whether the member has received every update. */
   readonly emptied: Promise<boolean>
   private settle: (isComplete: boolean) => void = () => undefined
   private isComplete = true
   /** Updates that may go into the next batch. */
   private readonly ready = new UpdateQueue()
-  /** Updates that wait for an earlier update of their key. They cannot help to fill a batch. */
+  /**
+   * Updates that wait for an earlier update of their key. They do not count towards a full batch.
+   */
   private readonly blocked = new UpdateQueue()
   private readonly sending = new Set<string>()
   private sendingBytes = 0
@@ -50,7 +52,10 @@ export class Outbox {
     queue.set(key, update)
   }
 
-  /** The next batch, if one may be sent now. Call `end` with it afterwards. */
+  /**
+   * Returns the next batch, if one may be sent now. Call `end` when the batch has been sent or has
+   * failed.
+   */
   take(): Batch | undefined {
     if (this.sendingBytes >= SENDING_BYTES) return undefined
     if (this.batches >= EAGER_BATCHES && this.ready.bytes < BATCH_BYTES) return undefined

@@ -8,7 +8,10 @@ import { putOf } from '../watching/change-log.ts'
 import { Listeners } from '../watching/listeners.ts'
 import { decodeItem, encodeItem, Items } from './items.ts'
 
-/** The largest state as JSON. A push/pull with the state and all members must fit into 20 MiB. */
+/**
+ * The maximum size of the map as JSON. A push/pull with the map and all members must fit into 20
+ * MiB.
+ */
 const MAX_STATE_BYTES = 16 * 1024 * 1024
 
 interface LocalWrite {
@@ -23,7 +26,7 @@ interface Batch {
   readonly bytes: number
 }
 
-/** All entries of this member, whoever wrote them. Stores them and tells listeners. */
+/** Holds this member's copy of the map, stores its changes, and reports them to the listeners. */
 export class ExampleReplica implements BatchSource<Batch> {
   readonly items = new Items()
   readonly listeners: Listeners
@@ -32,10 +35,13 @@ export class ExampleReplica implements BatchSource<Batch> {
   isFull = false
   waitingBytes = 0
   private readonly storage: Storage | undefined
-  /** Begins the versions of this process. Those of a later one are greater as text. */
+  /**
+   * The prefix of this process's versions. It is the start time, so a later process's versions sort
+   * later.
+   */
   private readonly instanceId = Date.now().toString(16).padStart(12, '0')
   private versions = 0
-  /** Keys that are to be stored and in no batch yet, and their bytes. */
+  /** The changed keys that are in no batch yet, and the size of those changes. */
   private unsaved = new Set<string>()
   private unsavedBytes = 0
   private written: LocalWrite[] = []
@@ -48,7 +54,7 @@ export class ExampleReplica implements BatchSource<Batch> {
     if (storage?.damage !== undefined) this.listeners.warn('damaged', storage.damage.text)
   }
 
-  /** Loads what is stored. Call it first. @throws KvError ERR_KV_STORAGE */
+  /** Loads the stored entries. Call this before any other method. @throws KvError ERR_KV_STORAGE */
   async load(): Promise<void> {
     for await (const entries of this.storage?.load() ?? []) {
       for (const entry of entries) {
@@ -59,7 +65,10 @@ export class ExampleReplica implements BatchSource<Batch> {
     }
   }
 
-  /** A write of this member. Wait for `saver.stored()` before you send it to others. */
+  /**
+   * Applies a local write and returns its version. Wait for `saver.stored()` before you send the
+   * write to other members.
+   */
   write(key: string, value: Uint8Array | undefined, origin: string): string {
     const before = this.items.get(key)
     const version = this.apply(key, value, origin)
@@ -67,7 +76,7 @@ export class ExampleReplica implements BatchSource<Batch> {
     return version
   }
 
-  /** Changes the map, tells listeners, and stores the change soon. */
+  /** Changes the map, notifies the listeners, and schedules the change to be stored. */
   apply(key: string, value: Uint8Array | undefined, origin: string): string {
     const version = `${this.instanceId}-${(this.versions++).toString(16).padStart(10, '0')}`
     if (value !== undefined) this.set({ key, value, version, origin, modifiedAt: Date.now() })
@@ -137,7 +146,10 @@ export class ExampleReplica implements BatchSource<Batch> {
     return state + count * kvLimits.entryOverheadBytes <= this.maxBytes
   }
 
-  /** Whether this fits. If not, listeners are told that the store is full. */
+  /**
+   * Returns whether the value fits. If it does not, the listeners are notified that the store is
+   * full.
+   */
   checkRoom(key: string, value: Uint8Array): boolean {
     const hasRoom = this.hasRoom(key, value)
     if (!hasRoom && !this.isFull) this.setFull(true)

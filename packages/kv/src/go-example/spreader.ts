@@ -3,20 +3,22 @@ import { KvError } from '../errors.ts'
 import { joinUpdates } from './message.ts'
 import { type MissedListener, Streamer } from './streamer.ts'
 
-/** Updates that are still being gossiped. Further writes are refused. */
+/** The maximum number of updates that are being gossiped at once. Further writes are refused. */
 const MAX_GOSSIPED = 2_048
-/** How many members get each update directly, in a packet. */
+/** The maximum number of members that also get each update directly, in a packet. */
 const MAX_DIRECT_MEMBERS = 256
 
 /**
  * Sends local writes to the other members.
  *
  * An update that fits into a packet is gossiped, and a newer update of the key replaces an older
- * one. Nobody passes gossip on here, so it reaches only as many members as there are retransmits:
- * three others, or six of a hundred. That is why each update is also sent to every member directly.
+ * one. Receivers do not forward this gossip, so it reaches only as many members as there are
+ * retransmits: three others, or six of a hundred. That is why each update is also sent to every
+ * member directly.
  *
- * The example never sends updates that fit into no packet. Here they go to each member by stream.
- * Later updates of the same key wait behind them, so that the last one arrives last.
+ * The Go example never sends an update that is too large for a packet. This store sends such an
+ * update to each member by stream. Later updates of the same key queue behind it, so that they
+ * arrive in order.
  */
 export class Spreader {
   private readonly list: Memberlist
@@ -33,7 +35,10 @@ export class Spreader {
     return this.list.members.length - 1
   }
 
-  /** Call this before you change anything. @throws KvError ERR_KV_OVERLOAD */
+  /**
+   * Throws if too many updates are waiting to be sent. Call this before changing the map. @throws
+   * KvError ERR_KV_OVERLOAD
+   */
   checkLoad(): void {
     if (this.peers === 0) return
     if (this.gossiped.size >= MAX_GOSSIPED) throw overloaded(this.gossiped.size, 'gossiped')
@@ -41,11 +46,14 @@ export class Spreader {
     if (bottleneck) throw overloaded(bottleneck.waiting, `sent to ${bottleneck.member}`)
   }
 
-  /** Members that join later get the whole state, so nothing needs to wait for them. */
+  /**
+   * Sends an update to the current members. A member that joins later gets the whole map instead.
+   */
   spread(key: string, update: Uint8Array): void {
     if (this.peers === 0) return
     if (update.length > this.list.packetBudget || this.streamer.has(key)) {
-      // Otherwise, gossip would repeat the older value after this one has arrived.
+      // Replace the key's gossip by an empty message, or it would repeat the older value after this
+      // update has arrived.
       if (this.gossiped.delete(key)) this.gossip(key, joinUpdates([]))
       this.streamer.add(key, update, this.others())
       return
@@ -53,14 +61,15 @@ export class Spreader {
     this.gossip(key, update)
     this.gossiped.set(key, update)
     for (const member of this.others().slice(0, MAX_DIRECT_MEMBERS)) {
-      // Gossip repeats the update, so a packet that fails is not yet a loss.
+      // A failed packet is ignored, because gossip repeats the update.
       this.list.send(member, update).catch(() => undefined)
     }
   }
 
   /**
-   * Sends what is still being gossiped in one stream, since packets of a burst get lost and gossip
-   * may take minutes. Resolves with whether the member has taken it.
+   * Waits for the member's outbox, and then sends all updates that are still being gossiped in one
+   * stream, since packets of a burst get lost and gossip may take minutes. Resolves with whether
+   * the member has received everything.
    */
   async handOver(member: string): Promise<boolean> {
     const isStreamed = await this.streamer.flush(member)

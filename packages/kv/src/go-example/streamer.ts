@@ -2,18 +2,24 @@ import { type Member, type Memberlist, MemberlistError, reasonOf } from '@hearsa
 import { joinUpdates } from './message.ts'
 import { type Batch, Outbox } from './outbox.ts'
 
-/** Outboxes share their updates, but each message on its way is a copy. */
+/**
+ * The maximum bytes in flight to all members. Outboxes share their updates, but each message in
+ * flight is a copy.
+ */
 const SENDING_BYTES = 128 * 1024 * 1024
 const RETRY_MS = 200
 
-/** Is told that a member may lack so many updates, and why. */
+/** Called when a member may have missed updates, with their number and the reason. */
 export type MissedListener = (member: string, updates: number, reason: string) => void
 
-/** Sends updates by stream. Each member has its own outbox, so a frozen one holds up no other. */
+/**
+ * Sends updates by stream. Each member has its own outbox, so a frozen member does not delay the
+ * others.
+ */
 export class Streamer {
   private readonly list: Memberlist
   private readonly missed: MissedListener
-  /** By member. An empty one is removed. */
+  /** The outbox of each member, by name. An empty outbox is removed. */
   private readonly outboxes = new Map<string, Outbox>()
   private sendingBytes = 0
 
@@ -22,7 +28,10 @@ export class Streamer {
     this.missed = missed
   }
 
-  /** A member that takes its updates, but is so far behind that writers have to wait for it. */
+  /**
+   * A member that is still receiving updates but whose outbox is full, so that new writes must be
+   * refused.
+   */
   get bottleneck(): { readonly member: string; readonly waiting: number } | undefined {
     for (const [member, outbox] of this.outboxes) {
       if (outbox.isFull && !this.isStalled(member, outbox)) return { member, waiting: outbox.size }
@@ -30,7 +39,7 @@ export class Streamer {
     return undefined
   }
 
-  /** Whether any member has yet to get an update of this key. */
+  /** Whether an update of this key is queued or in flight for any member. */
   has(key: string): boolean {
     for (const outbox of this.outboxes.values()) if (outbox.has(key)) return true
     return false
@@ -47,7 +56,9 @@ export class Streamer {
     this.sendDue()
   }
 
-  /** Resolves when nothing waits for the member any more, with whether it has got all of that. */
+  /**
+   * Resolves once the member's outbox is empty, with whether the member has received every update.
+   */
   async flush(member: string): Promise<boolean> {
     return (await this.outboxes.get(member)?.emptied) ?? true
   }
@@ -72,7 +83,7 @@ export class Streamer {
     this.sendingBytes -= batch.bytes
     outbox.end(batch, failure === undefined)
     if (outbox.size === 0) this.outboxes.delete(member)
-    // A member that has left gets the whole state if it joins again.
+    // A member that has left is not reported, because it gets the whole map if it joins again.
     if (failure !== undefined && this.list.member(member)?.state !== 'left') {
       this.missed(member, batch.updates.size, failure)
     }
@@ -80,8 +91,9 @@ export class Streamer {
   }
 
   /**
-   * Resolves with the reason if it fails. Only a message that was never sent is tried again: any
-   * other may have arrived, and a second copy could undo another member's later write.
+   * Sends a message, and resolves with the reason if that fails. Only a message that was never sent
+   * is retried. Any other message may have arrived, and a second copy could undo another member's
+   * later write.
    */
   private async deliver(member: string, message: Uint8Array): Promise<string | undefined> {
     for (;;) {

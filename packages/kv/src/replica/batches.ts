@@ -50,13 +50,16 @@ export class Batches {
   private readonly core: ReplicaCore
   /** Whether there are changes that are in no batch yet. */
   private hasUnsaved = false
-  /** Batches are numbered from 1. Those after `lastFinished`, up to `lastTaken`, are in flight. */
+  /**
+   * Batches are numbered from 1. The batches after `lastFinished`, up to `lastTaken`, are in
+   * flight.
+   */
   private lastTaken = 0
   private lastFinished = 0
   /** The size of the changes that wait to be tried again. Undefined unless the storage is refusing. */
   private refusedBytes: number | undefined
   private historyStoredAt = Number.NEGATIVE_INFINITY
-  /** The waiting messages, oldest first. Bound: `limits.waitingMessages`. */
+  /** The waiting messages, oldest first. Their number is limited by `kvLimits.waitingMessages`. */
   private readonly messages: WaitingMessage[] = []
 
   constructor(core: ReplicaCore) {

@@ -1,23 +1,25 @@
 import type { Instant } from './effects.ts'
 
 /**
- * The time that this replica uses for its stamps and for times to live.
+ * The time that this replica uses for its stamps and for expiry.
  *
- * It is the clock of this machine, as long as that agrees with the other members'. If not, all
- * clocks including ours are sorted, and the one in the middle counts. So a single wrong clock among
- * three or more has no effect. With two members nobody can say which clock is wrong, and each uses
- * its own.
+ * This is the machine's own clock, as long as that agrees with the other members' clocks. Otherwise
+ * it is the median of all clocks, including ours. So a single wrong clock among three or more has
+ * no effect. Two members cannot tell which clock is wrong, so each uses its own.
  *
- * A clock is stored as its lead over our monotonic clock, which nobody can change.
+ * Each clock is represented by its lead: its offset from our monotonic clock, which cannot be set.
  */
 export class Clock {
   private readonly maxSkewMs: number
-  /** The range in which our own lead is accepted: the middle ones of the others. */
+  /**
+   * Our own clock is trusted while its lead is within `maxSkewMs` of this range, which spans the
+   * middle leads of the other members.
+   */
   private lowest = Number.NEGATIVE_INFINITY
   private highest = Number.POSITIVE_INFINITY
   private others: readonly number[] = []
   private lead: number | undefined
-  /** The lead of our time when the other members' clocks last agreed with ours. */
+  /** The lead of our time at the last moment when the other members' clocks agreed with ours. */
   private agreedLead = Number.NEGATIVE_INFINITY
   private jumpedAt = Number.NEGATIVE_INFINITY
 
@@ -25,7 +27,7 @@ export class Clock {
     this.maxSkewMs = maxSkewMs
   }
 
-  /** The leads of the other members' clocks, as far as we know them. */
+  /** Sets the leads of the other members' clocks, as far as they are known. */
   compare(leads: readonly number[]): void {
     this.others = [...leads].sort((one, other) => one - other)
     const half = this.others.length / 2
@@ -40,7 +42,7 @@ export class Clock {
     return wallMs
   }
 
-  /** Notices jumps of our time. Call it often. */
+  /** Detects jumps of the replica's time. Call this often. */
   watch(at: Instant): void {
     const lead = this.time(at) - at.now
     const jumpMs = lead - (this.lead ?? lead)
@@ -50,8 +52,9 @@ export class Clock {
   }
 
   /**
-   * The time for a new stamp. If our clock was set back, a write with its time could lose against one
-   * whose tombstone we have forgotten. So we keep the time that the only other member still has.
+   * Returns the time for a new stamp. If our clock was set back, a write stamped with it could lose
+   * against an older write whose tombstone we have forgotten. So if the only other member still has
+   * the time that both agreed on, we keep stamping with that time.
    */
   stampTime(at: Instant): number {
     const { agreedLead, others } = this
@@ -62,19 +65,27 @@ export class Clock {
     return isKept ? Math.max(at.wallMs, at.now + agreedLead) : this.time(at)
   }
 
-  /** Whether our time has not jumped for so long. After a jump it may soon be corrected. */
+  /**
+   * Whether the replica's time has not jumped in the last `forMs`. A recent jump may soon be
+   * corrected.
+   */
   isSteady({ now }: Instant, forMs: number): boolean {
     return now - this.jumpedAt >= forMs
   }
 
-  /** How far the clock of this machine is ahead of the others'. 0 while they agree. */
+  /**
+   * Returns how far this machine's clock is ahead of the other members' clocks, or 0 if they agree.
+   */
   errorMs(at: Instant): number {
     const [only = 0] = this.others
     const aheadMs = this.others.length === 1 ? at.wallMs - at.now - only : at.wallMs - this.time(at)
     return Math.abs(aheadMs) > this.maxSkewMs ? aheadMs : 0
   }
 
-  /** What is wrong with the clock of this machine, for its operator. Undefined if nothing is. */
+  /**
+   * Returns a warning for the operator if this machine's clock disagrees with the other members'
+   * clocks.
+   */
   complaint(at: Instant): string | undefined {
     const errorMs = this.errorMs(at)
     if (errorMs === 0) return undefined

@@ -10,35 +10,58 @@ import type { Origin, Write } from './write.ts'
 
 const MOST_PAUSE_MS = 30_000
 const MOST_TRIES = 4
-/** Far more keys than a leaf has in the largest store. The limit stops a peer that invents keys. */
+/**
+ * The maximum number of keys that a peer may offer in one leaf. Real leaves are far smaller, so
+ * this only stops a peer that invents keys.
+ */
 const MAX_OFFERED_KEYS = 65_536
 
 interface Comparison {
   readonly peer: ReplicaPeer
   readonly startedAt: number
   readonly wantsAll: boolean
-  /** The request that waits for an answer, and is repeated until one comes. */
+  /** The request that is waiting for an answer. It is resent if the answer does not come. */
   pending: MessageOf<'compare'> | MessageOf<'lack'>
   sentAt: number
   tries: number
   leaves: number[]
   /**
-   * The digests, by key, that the peer has offered so far in the first of `leaves`, if that leaf needs
-   * several answers. The next request names them, or the peer would repeat the writes that we did not
-   * accept and never reach the rest of the leaf. Bound: `MAX_OFFERED_KEYS` plus one answer.
+   * The digests, by key, that the peer has offered so far in the first of `leaves`, if that leaf
+   * needs several answers. The next request lists them. Otherwise the peer would repeat the writes
+   * that we did not accept, and never reach the rest of the leaf. The size is limited to
+   * `MAX_OFFERED_KEYS` plus one answer.
    */
   readonly offered: Map<string, number>
-  /** Which writes the peer had received when we began. Undefined if we did not ask. */
+  /**
+   * The writes that the peer had received when the comparison began. Undefined if we did not ask
+   * for them.
+   */
   history: ReplicaHistory | undefined
-  /** From the peer's last answer. Undefined if it runs an earlier release. */
+  /**
+   * The peer's origin and discard time, from its last answer. Undefined if it runs 0.6 or earlier.
+   */
   evidence: Responder | undefined
-  /** Our values that are in its history, but not among its entries. Undefined if we cannot tell. */
+  /**
+   * Our values that the peer has received but no longer holds. Undefined if we cannot determine
+   * them.
+   */
   absent: Write[] | undefined
-  /** For a peer that does not say: its sum of each leaf, and whether we had old values there. */
+  /**
+   * Used only with a peer on 0.6 or earlier, which does not list the writes that it lacks. For each
+   * differing leaf, this has the peer's sum, and whether we held values there that are old enough
+   * to have been deleted.
+   */
   readonly expected: Map<number, { readonly sum: number; readonly hadOld: boolean }>
-  /** Our writes of keys for which it has offered an earlier value. It holds those keys. */
+  /**
+   * Our writes of keys for which the peer has offered an earlier value. The peer has not deleted
+   * those keys.
+   */
   readonly ahead: Set<Write>
-  /** Our origin and these two counts when we began. If they change, so have leaves that we passed. */
+  /**
+   * Our origin and our counts of old pushes and undone writes when the comparison began. If any of
+   * them changes, leaves that were already compared may have changed, and the peer's history is not
+   * merged.
+   */
   readonly self: Origin
   readonly oldPushes: number
   readonly undone: number
@@ -47,7 +70,7 @@ interface Comparison {
 }
 
 /**
- * Finds and fetches what another replica has and we do not:
+ * Finds and fetches the writes that a peer has and we lack, by comparing the two hash trees:
  *
  *     we                                            the peer
  *     compare: sums of our 64 groups ─────────────▶
@@ -55,19 +78,19 @@ interface Comparison {
  *     lack:    digests of our writes in the leaves that differ ─▶
  *              ◀───────────────── missing: the writes that we do not have     (repeated as needed)
  *
- * The replica that asks only receives. What the peer is missing, it asks for itself. When we have
- * received everything, we have what the peer had when we began, or something newer. If we also hold
- * nothing that was deleted there (`long-absence.ts`), all that the peer had ever received counts as
- * received by us, too.
+ * Writes flow only to the replica that asks. The peer runs its own comparison to get the writes that
+ * it lacks. After a complete comparison, we have every write that the peer had at the start, or a
+ * later write of the same key. If we also hold no value that the peer knows to be deleted (see
+ * `long-absence.ts`), we merge the peer's history of received writes into ours.
  *
- * Bound: one comparison at a time, so that we fetch each write only once.
+ * Only one comparison runs at a time, so that each write is fetched only once.
  */
 export class Comparisons {
   private readonly core: ReplicaCore
   private readonly inbox: IncomingWrites
   private readonly absence: LongAbsence
   private current: Comparison | undefined
-  /** The last comparison, until our writes up to that number are stored. */
+  /** The last comparison. Its history is merged once our own writes up to `number` are stored. */
   private unmerged: { readonly comparison: Comparison; readonly number: number } | undefined
   private requests: number
   private nextAt = 0
@@ -80,14 +103,18 @@ export class Comparisons {
     this.requests = WANTS_EVIDENCE + core.random(2 ** 32)
   }
 
-  /** Whether to ask again what others have received. The larger the history, the less often. */
+  /**
+   * Whether it is time to request a peer's history again. The interval grows with the size of our
+   * history.
+   */
   get wantsHistory(): boolean {
     return this.core.at.now >= this.nextHistoryAt
   }
 
   /**
-   * Starts a comparison, unless one is running or it is too early.
-   * @param wantsAll whether to fetch every write, because equal digests hide a difference
+   * Starts a comparison with a peer, unless another comparison is running or it is too early.
+   * @param wantsAll whether to fetch every write, because the digests are equal but the expiry
+   * times differ
    */
   begin(peer: ReplicaPeer, wantsAll = false): void {
     const { core } = this
@@ -130,7 +157,7 @@ export class Comparisons {
     if (this.current?.peer === peer) this.current = undefined
   }
 
-  /** Repeats a request that was not answered, after a longer pause each time. */
+  /** Resends an unanswered request, after a longer timeout each time, and finally gives up. */
   round(): void {
     const { current } = this
     const { at, settings } = this.core
@@ -154,11 +181,13 @@ export class Comparisons {
       current.history = new ReplicaHistory()
       current.history.merge(answer.history)
     }
-    // What we do not take here leaves a difference, and is asked for below.
+    // A small store sends its writes with this answer. Any that we do not accept leave their leaf
+    // different, and are requested below.
     current.taken += this.inbox.receive(peer, answer.evidence?.writes ?? []).taken
     const { state, time } = this.core
     for (const [leaf, sum] of state.entries.differingLeaves(answer.groups)) {
-      // There is nothing to get from an empty leaf, and most leaves of a newcomer are empty.
+      // A leaf that is empty at the peer need not be requested. If the peer is new, most of its
+      // leaves are empty.
       if (sum === 0) this.findAbsent(current, leaf, () => true)
       else current.leaves.push(leaf)
       if (!peer.isOlderRelease) continue
@@ -174,7 +203,8 @@ export class Comparisons {
     const { current } = this
     if (current?.peer !== peer || current.pending.request !== answer.request) return
     if (current.pending.type !== 'lack') return
-    // The history and the leaves of a peer's earlier process say nothing about its present one.
+    // If the peer has restarted, the history and the leaves from its earlier process are no longer
+    // valid.
     const isRestarted = answer.evidence?.originId !== current.evidence?.originId
     if (isRestarted || (answer.doneLeaves === 0 && answer.writes.length === 0)) {
       this.fail(current)
@@ -192,7 +222,8 @@ export class Comparisons {
     const done = current.leaves.splice(0, Math.min(asked, answer.doneLeaves))
     if (done.length > 0) current.offered.clear()
     const hasNewKeys = noteOffered(current, answer.writes)
-    // Skip the leaf if the answer brought us no further. Otherwise we could ask for it forever.
+    // Skip the leaf if the answer made no progress in it. Otherwise we could request that leaf
+    // forever.
     if (done.length === 0 && taken === 0 && !hasNewKeys) {
       current.isWhole = false
       current.offered.clear()
@@ -205,11 +236,15 @@ export class Comparisons {
       const surplus = new Set(answer.evidence.surplus)
       for (const leaf of done) this.findAbsent(current, leaf, ({ digest }) => surplus.has(digest))
     }
-    // Naming thousands of leaves is wasted while an answer has room for only a few.
+    // Limit the leaves in the next request. Listing thousands is wasteful if an answer has room for
+    // only a few.
     this.askOrEnd(current, 64 + 2 * answer.doneLeaves)
   }
 
-  /** Waits for our unstored writes: undoing one could restore a value that the peer has seen go. */
+  /**
+   * Merges the history from the last comparison into ours. This waits for our unstored writes,
+   * because undoing one of them could restore a value that the peer knows to be deleted.
+   */
   mergeHistory(): void {
     const { state } = this.core
     const { ownWrites } = state
@@ -221,7 +256,8 @@ export class Comparisons {
     if (state.keyCount > 0) state.caughtUpAt = this.core.time
     const { sum } = state.history
     state.history.merge(history?.list() ?? [])
-    // Our answers wait for whatever is unsaved, which in a busy process costs a whole step.
+    // Store the history only if it has changed. Our answers wait for unsaved changes, which in a
+    // busy process delays them by a whole turn of the event loop.
     if (state.history.sum !== sum) state.markUnsaved()
   }
 
@@ -236,18 +272,22 @@ export class Comparisons {
     }
   }
 
-  /** Whether we hold what a peer of 0.6 or earlier had in this leaf, and nothing that it saw go. */
+  /**
+   * Whether we hold every write that a peer on 0.6 or earlier had in this leaf, and no value that
+   * it knows to be deleted.
+   */
   private isCopied({ expected, history }: Comparison, leaf: number): boolean {
     const { entries } = this.core.state
     const { sum, hadOld = true } = expected.get(leaf) ?? {}
     if (entries.leafSum(leaf) === sum) return true
-    // A later write explains the difference. Without one, the peer may have restarted empty.
+    // A write that the peer had not received yet explains the different sums. Without such a write,
+    // the peer may have restarted empty.
     const isLater = ({ origin, number }: Write): boolean =>
       history?.has(origin.id, number) === false
     return !hadOld && [...entries.writesIn(leaf)].some(isLater)
   }
 
-  /** The peer does not answer, or its answers do not help. */
+  /** Ends a comparison in which the peer did not answer, restarted, or sent an empty answer. */
   private fail(current: Comparison): void {
     this.core.counters.comparisonsFailed++
     this.end(current, false)
@@ -260,7 +300,8 @@ export class Comparisons {
       return
     }
     const { entries, isFull, room: free } = this.core.state
-    // We must be offered a value that does not fit, or we would never learn that we are full.
+    // Until we know that we are full, we claim extra room. Only a value that does not fit can show
+    // us that we are full.
     const room = Math.min(free + (isFull ? 0 : kvLimits.valueBytes), Number.MAX_SAFE_INTEGER)
     const leaves: { leaf: number; digests: number[] }[] = []
     let count = 0
@@ -287,7 +328,7 @@ export class Comparisons {
     this.current = undefined
     this.nextAt = startedAt + settings.compareMs
     peer.differences = 0
-    // If the comparison brought nothing, wait longer before the next one.
+    // If the comparison brought no new write, wait longer before the next one.
     peer.pauseMs =
       taken > 0 ? 0 : Math.min(MOST_PAUSE_MS, Math.max(settings.compareMs, peer.pauseMs * 2))
     peer.nextComparisonAt = at.now + peer.pauseMs
@@ -295,7 +336,10 @@ export class Comparisons {
     peer.isCaughtUpWith = isWhole
   }
 
-  /** Settles what the peer has seen and does not hold, and then adds its history to ours. */
+  /**
+   * Drops or keeps our values that the peer has received but no longer holds. If none remains,
+   * merges the peer's history into ours.
+   */
   private adoptHistory(comparison: Comparison): void {
     const { peer, history, evidence, absent, ahead, isWhole } = comparison
     const { core, absence } = this
@@ -303,17 +347,19 @@ export class Comparisons {
     if (history === undefined || comparison.self !== state.self) return
     for (const { originId, numbers } of history.list())
       core.checkOwnNumber(originId, numbers.highest)
-    // Unless we took all that it offered, it may hold later writes of the keys in `absent`.
+    // Unless we accepted every offered write, the peer may still hold later writes of the keys in
+    // `absent`.
     const isConclusive = absent !== undefined && isWhole
     if (isConclusive) this.nextHistoryAt = at.now + 1_000 + 100 * state.history.size
-    // A peer whose clock is ahead has let keys expire that are alive. Earlier releases only show it
-    // by their clocks.
+    // Ignore a peer whose clock is far ahead, because it has expired keys that are still valid.
+    // Releases up to 0.6 do not report their discard time, so their clock stands in for it.
     const discardedUntil =
       evidence?.discardedUntil ?? at.now + (peer.clockLead ?? Number.NEGATIVE_INFINITY)
     if (discardedUntil > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
     const isAbsent = (write: Write): boolean =>
       state.live(write.key, time) === write &&
-      // A clock that is only a little ahead has ended this value, and a full store forgets it at once.
+      // A peer whose clock is slightly ahead may have expired this value, and a full store forgets
+      // it at once.
       !write.isOver(discardedUntil) &&
       !ahead.has(write) &&
       history.has(write.origin.id, write.number)
@@ -329,7 +375,10 @@ export class Comparisons {
   }
 }
 
-/** Records the writes of the first unfinished leaf. Returns whether any of their keys is new. */
+/**
+ * Records the offered writes of the first unfinished leaf. Returns whether any of their keys is
+ * new.
+ */
 function noteOffered({ leaves, offered }: Comparison, writes: readonly Write[]): boolean {
   const before = offered.size
   for (const { key, leaf, digest } of writes) if (leaf === leaves[0]) offered.set(key, digest)

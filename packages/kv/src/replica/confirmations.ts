@@ -8,13 +8,13 @@ import { versionText, type Write } from './write.ts'
 
 const ASKED_AT_ONCE = 1_024
 
-/** One of our writes that other members are to confirm. */
+/** A local write that is waiting for confirmations from other members. */
 interface PendingWrite {
   readonly write: Write
   readonly startedAt: number
   readonly startedWallMs: number
   readonly isTraced: boolean
-  /** Whether all members must confirm it, not only those that we push to. */
+  /** Whether all members must confirm the write, and not only the members that we push to. */
   readonly isForAll: boolean
   readonly expected: number
   readonly holders: { readonly name: string; readonly afterMs: number }[]
@@ -24,16 +24,16 @@ interface PendingWrite {
 }
 
 /**
- * Knows which members have stored a write of ours, for `acks` and `trace`. The push asks for a
- * confirmation. Members that do not confirm are told about the write again, without its value, and
- * fetch it if they need it.
+ * Tracks which members have stored a local write, for the options `acks` and `trace`. The first
+ * push of the write asks for a confirmation. If a member does not confirm, the write is announced
+ * to it again without the value, and the member fetches the value if necessary.
  *
- * Bound: `limits.askedWrites` writes, each for at most `limits.askMs`, and `limits.spreads`
- * finished ones.
+ * At most `kvLimits.askedWrites` writes are tracked, each for at most `kvLimits.askMs`. The results
+ * of the last `kvLimits.spreads` traced writes are kept.
  */
 export class WriteConfirmations {
   private readonly core: ReplicaCore
-  /** By the write's digest, the oldest first. */
+  /** The pending writes by digest, oldest first. */
   private readonly open = new PendingMap<number, PendingWrite>()
   private readonly spreads = new Map<string, PendingWrite>()
 
@@ -72,7 +72,7 @@ export class WriteConfirmations {
     return this.open.has(digest)
   }
 
-  /** These writes are stored here, so we may ask the others about them. */
+  /** Marks writes as stored locally. Only then may we ask other members to confirm them. */
   stored(writes: readonly Write[]): void {
     if (this.open.size === 0) return
     for (const { digest } of writes) {
@@ -83,7 +83,10 @@ export class WriteConfirmations {
     }
   }
 
-  /** The caller does not wait any more. A traced write is followed to the end anyway. */
+  /**
+   * Stops tracking a write whose caller is no longer waiting. A traced write is tracked to the end
+   * anyway.
+   */
   settled({ digest }: Write): void {
     if (this.open.get(digest)?.isTraced === false) this.open.delete(digest)
   }
@@ -97,7 +100,9 @@ export class WriteConfirmations {
     return pending === undefined ? undefined : spreadOf(pending)
   }
 
-  /** A push of these writes that says which of them to confirm. */
+  /**
+   * Builds a push message with these writes, which asks the receiver to confirm the pending ones.
+   */
   pushOf(writes: readonly Write[]): MessageOf<'push'> {
     const toConfirm: number[] = []
     if (this.open.size > 0) {
@@ -121,7 +126,10 @@ export class WriteConfirmations {
     }
   }
 
-  /** Asks members that have not confirmed, less and less often, and gives up old writes. */
+  /**
+   * Asks again for missing confirmations, at growing intervals, and gives up on writes that have
+   * waited too long.
+   */
   round(): void {
     const { at, peers, settings } = this.core
     const due: PendingWrite[] = []

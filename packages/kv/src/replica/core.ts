@@ -7,11 +7,12 @@ import type { Peers } from './peers.ts'
 import type { ReplicaState } from './state.ts'
 import type { Origin } from './write.ts'
 
-/** How often a replica looks for missing answers, unsent writes and the like. */
+/** The interval of a replica's periodic work, such as retrying requests and sending statuses. */
 export const ROUND_MS = 200
 
 export type ReplicaRequest = MessageOf<'compare'> | MessageOf<'lack'> | MessageOf<'fetch'>
 
+/** The state and services that all parts of one replica share. */
 export class ReplicaCore {
   readonly settings: KvSettings
   readonly state: ReplicaState
@@ -20,10 +21,10 @@ export class ReplicaCore {
   readonly random: ReplicaRandom
   readonly counters = newCounters()
   readonly clock: Clock
-  /** Our member's name. Empty until it is known. */
+  /** The name of the local member. It is empty until the replica starts. */
   name = ''
   at: Instant = { now: 0, wallMs: 0 }
-  /** Members that an answer is on its way to, and the requests that each has sent since. */
+  /** The members to which an answer is in flight, each with the requests that it has sent since. */
   readonly answering = new Map<string, ReplicaRequest[]>()
 
   constructor(
@@ -49,7 +50,10 @@ export class ReplicaCore {
     return { id: randomId(this.random), name: this.name }
   }
 
-  /** A write in our name that we never made: somebody lies, or there is a bug. */
+  /**
+   * Switches to a new origin if a peer has a write from our origin that we never made. That means a
+   * forgery or a bug.
+   */
   checkOwnNumber(originId: string, number: number): void {
     const { state } = this
     if (originId !== state.self.id || number <= state.number) return
@@ -61,7 +65,10 @@ export class ReplicaCore {
     )
   }
 
-  /** Sends a message at once. If it says which writes we hold, use `Batches.send` instead. */
+  /**
+   * Sends a message at once. Use `Batches.send` instead for a message that lists the writes that we
+   * hold.
+   */
   send(member: string, message: KvMessage, token?: SendToken): void {
     this.sendEncoded(member, encodeMessage(message), token)
   }
@@ -72,7 +79,10 @@ export class ReplicaCore {
     this.effects.send(member, bytes, token)
   }
 
-  /** Gives up a message before it is sent. If it was an answer, the peer may ask again. */
+  /**
+   * Discards a message before it is sent. If the message was an answer, the peer's next request
+   * will be answered.
+   */
   dropMessage(token: SendToken | undefined): void {
     if (token !== undefined) this.answering.delete(token.member)
   }

@@ -1,8 +1,8 @@
 import type { Write } from './write.ts'
 
 /**
- * Writes in the order of their deadlines: a binary heap. A write is in one heap at most and knows
- * its place there, so removing it needs no search.
+ * A binary heap of writes, ordered by deadline. A write is in at most one heap and stores its own
+ * index there, so removing it needs no search.
  */
 export class Deadlines {
   private times: number[] = []
@@ -33,12 +33,14 @@ export class Deadlines {
     const last = this.writes.pop() ?? write
     if (last !== write) this.settle(place, at, last)
     if (this.size > 0) return
-    // An array keeps the room that it once needed.
+    // Replace the empty arrays, because an array keeps the memory that it once needed.
     this.times = []
     this.writes = []
   }
 
-  /** Moves the free place up or down until the write fits there. */
+  /**
+   * Inserts the write, starting at the free index and moving up or down until the heap order holds.
+   */
   private settle(free: number, at: number, write: Write): void {
     const { times, writes } = this
     let place = free

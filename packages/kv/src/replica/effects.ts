@@ -1,33 +1,39 @@
 import type { KvWarning, RefusalReason, Spread } from '../store.ts'
 import type { Write } from './write.ts'
 
-/** The time of a call: monotonic milliseconds, and those of the wall clock. */
+/** The time of a call, in milliseconds of the monotonic clock (`now`) and of the wall clock. */
 export interface Instant {
   readonly now: number
   readonly wallMs: number
 }
 
-/** What the replica wants done. Its driver takes note, and acts once the replica has returned. */
+/**
+ * The I/O that a replica requests from its driver. The driver must not call back into the replica
+ * until the current call has returned.
+ */
 export interface ReplicaEffects {
   /**
-   * Sends a message to a member. It may get lost. With a token, call `Replica.sendFinished(at,
-   * token)` when the member has it or it is lost. Until then the replica sends nothing else of that
-   * kind.
+   * Sends a message to a member. The message may get lost. If a token is given, the driver must
+   * call `Replica.sendFinished` with it once the message is delivered or lost. Until then the
+   * replica sends that member no further message of the token's kind.
    */
   send(member: string, bytes: Uint8Array, token?: SendToken): void
   /** Calls `Replica.timerFired(at, timer)` after the delay. Timers cannot be cancelled. */
   setTimer(timer: ReplicaTimer, delayMs: number): void
-  /** Call `batches.take()` soon, and `saved(at, batch)` when it is stored. Once for a batch. */
+  /**
+   * Asks the driver to call `batches.take()` soon, and `Replica.saved` once that batch is stored.
+   * It is called once for each batch.
+   */
   saveSoon(): void
   emit(event: ReplicaEvent): void
 }
 
 export type ReplicaTimer =
-  /** Looks for missing answers, unsent writes and members that we know too little about. */
+  /** The periodic timer, which retries unanswered requests and sends statuses. */
   | 'round'
-  /** Pushes new writes to members that got the previous push a moment ago. */
+  /** The timer that sends pushes that were delayed because the previous push was too recent. */
   | 'push'
-  /** A write expires, or a tombstone is forgotten. */
+  /** The timer that expires values and forgets tombstones. */
   | 'deadline'
 
 export interface SendToken {
@@ -42,13 +48,16 @@ export type ReplicaEvent =
       readonly isNewKey: boolean
     }
   | { readonly type: 'refused'; readonly reason: RefusalReason; readonly member: string }
-  /** These writes are about to be dropped, because the member says they were deleted long ago. */
+  /**
+   * These writes are about to be dropped, because the member's history shows that they were deleted
+   * long ago.
+   */
   | { readonly type: 'dropped'; readonly member: string; readonly writes: readonly Write[] }
   | { readonly type: 'full'; readonly full: boolean }
   | { readonly type: 'warning'; readonly warning: KvWarning }
-  /** A member has stored a write of ours, or a later one of its key. */
+  /** A member has stored one of our writes, or a later write of the same key. */
   | { readonly type: 'confirmed'; readonly write: Write; readonly member: string }
-  /** A member has stored the writes with these digests, or later ones of their keys. */
+  /** A member has stored the writes with these digests, or later writes of the same keys. */
   | { readonly type: 'receipt'; readonly member: string; readonly digests: readonly number[] }
   | { readonly type: 'handover'; readonly member: string; readonly isComplete: boolean }
   | { readonly type: 'spread'; readonly spread: Spread }

@@ -5,18 +5,25 @@ import { allLeaves } from './hash-tree.ts'
 import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
 
-/** A transfer has stalled after this time, plus the time that its largest value may take. */
+/**
+ * A transfer counts as stalled after this time without progress, plus the time that its largest
+ * value may take.
+ */
 const STALL_MS = 5_000
 const SLOWEST_BYTES_PER_MS = 1_000
-/** If a peer is silent for this long, its last status counts. */
+/**
+ * After this time without progress, the handover is complete if the peer's last status had the same
+ * sum as ours.
+ */
 const SILENCE_MS = 400
 
 /**
- * Makes sure that a peer has everything that this replica held when the handover began.
+ * Makes sure that a peer has every write that this replica held when the handover began.
  *
- * Equal totals would prove that, but under load they are never equal. So a leaf is done as soon as
- * its sum was the same once. The writes of the other leaves are announced, a window at a time; the
- * peer fetches what it lacks and confirms the rest. These are all messages that any peer answers.
+ * Equal hash trees would prove that, but under load the trees are never equal as a whole. So each
+ * leaf counts as done as soon as its sum has matched once. The writes of the other leaves are
+ * announced without their values, a limited window at a time. The peer fetches the writes that it
+ * lacks, and confirms the rest. Peers of every release answer these messages.
  */
 export class ReplicaHandover {
   private readonly core: ReplicaCore
@@ -34,7 +41,8 @@ export class ReplicaHandover {
     this.onEnd = onEnd
     this.core = core
     this.peer = peer
-    // The requests of comparisons have higher numbers.
+    // Comparisons use request numbers from 2 ** 41, so their answers cannot be confused with the
+    // handover's.
     this.request = 2 ** 40 + core.random(2 ** 32)
     this.progressAt = core.at.now
     this.leaves = allLeaves()
@@ -96,7 +104,8 @@ export class ReplicaHandover {
 
   private fillWindow(): void {
     while (this.window.size < kvLimits.fetches / 2) {
-      // A newcomer fetches the leaves from the first one on, so this begins at the other end.
+      // A new member fetches the leaves from the first one on, so the handover starts with the last
+      // one.
       const leaf = this.leaves.pop()
       if (leaf === undefined) return
       for (const write of this.core.state.entries.writesIn(leaf)) {
@@ -107,7 +116,10 @@ export class ReplicaHandover {
   }
 }
 
-/** A peer does not take, and so never confirms, a tombstone that is about to be forgotten. */
+/**
+ * Whether the key's current entry is worth announcing. A peer does not accept a tombstone that is
+ * due to be forgotten, and so would never confirm it.
+ */
 export function isNeeded({ state, time }: ReplicaCore, { key }: Write): boolean {
   const held = state.entries.get(key)
   return held !== undefined && (held.hasValue || !state.isForgotten(held, time))

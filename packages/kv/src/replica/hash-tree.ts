@@ -9,15 +9,20 @@ export function allLeaves(): number[] {
 }
 
 /**
- * Sums over the digests of all writes that we hold, in 64 groups of 64 leaves, by the hash of the
- * key. If two replicas have the same sum, they hold the same writes (an error has a chance of 1 in
- * 10^14). If not, the sums of groups and leaves lead to the keys that differ.
+ * Holds a replica's writes, and sums of their digests. The hash of a key selects one of 64 groups,
+ * and one of 64 leaves in that group. Two replicas with the same total sum hold the same writes
+ * (with an error chance of 1 in 10^14). If the totals differ, the sums of the groups and leaves
+ * lead to the keys that differ.
  *
- * The leaves also serve to look keys up. A single large Map would block the event loop as it grows.
+ * The leaves also serve as the index by key. A single large Map would block the event loop as it
+ * grows.
  */
 export class HashTree {
   size = 0
-  /** A sum over when the writes end. Digests leave that out, so a forged copy can differ in it. */
+  /**
+   * A checksum of the writes' expiry times. Digests do not cover the expiry, so only this sum
+   * reveals a copy with a forged one.
+   */
   endSum = 0
   private sum = 0
   private readonly groups = new Float64Array(GROUPS)
@@ -36,7 +41,11 @@ export class HashTree {
     for (const writes of this.writes) yield* writes?.values() ?? []
   }
 
-  /** @param before the write that its key has now. Removing that first would rebuild the leaf's Map. */
+  /**
+   * Adds a write.
+   * @param before the key's current write, which is replaced. Removing it first would rebuild the
+   * leaf's Map.
+   */
   add(write: Write, before?: Write): void {
     const { leaf } = write
     const writes = this.writes[leaf] ?? new Map<string, Write>()
@@ -44,7 +53,7 @@ export class HashTree {
     else {
       this.count(leaf, MODULUS - before.digest)
       this.countEnd(before, -1)
-      // The Map keeps its string, so a second one would only take memory.
+      // Reuse the key string that the Map already holds. A second copy would only take memory.
       write.key = before.key
     }
     this.writes[leaf] = writes.set(write.key, write)
@@ -74,7 +83,10 @@ export class HashTree {
     return [...this.leaves.subarray(first, first + LEAVES_OF_GROUP)]
   }
 
-  /** Returns the sums of another replica's leaves that differ from ours, by leaf. */
+  /**
+   * Returns the leaves whose sums differ between another replica and this one, each with the other
+   * replica's sum.
+   */
   differingLeaves(
     groups: readonly { group: number; sums: readonly number[] }[],
   ): Map<number, number> {

@@ -2,36 +2,54 @@ import { kvLimits } from '../limits.ts'
 import { NumberRanges } from './number-ranges.ts'
 import type { Write } from './write.ts'
 
-/** The numbers of the writes that a replica has received from one origin. */
+/** The sequence numbers of the writes that a replica has received from one origin. */
 export interface OriginHistory {
   readonly originId: string
   readonly numbers: NumberRanges
 }
 
 /**
- * Which writes this replica has ever received, including those that were out of date when they
- * came. `long-absence.ts` compares histories to find the keys whose tombstones are forgotten.
+ * Records every write that this replica has ever received, by origin and sequence number, including
+ * writes that were already outdated when they arrived. `long-absence.ts` compares histories to find
+ * deleted keys whose tombstones are forgotten.
  *
- * Bound: `limits.origins`. A write matters here only once it is gone, and `release` records it again
- * then. So the origins whose writes we all hold are forgotten first, and then the one whose last
- * write went longest ago. Peers and the storage learn that order from the order of the list.
+ * The history keeps at most `kvLimits.origins` origins. A write matters here only after it has been
+ * replaced or removed, and `release` records it again at that moment. So the history first forgets
+ * origins whose writes are all still held. Next it forgets the origin that has gone longest without
+ * a write being removed. `list` returns the origins in that order, which passes the order on to
+ * peers and the storage.
  */
 export class ReplicaHistory {
-  /** Whether the next batch must store it, because the stored one may lack a write that is gone. */
+  /**
+   * Whether the next batch must store the history, because the stored copy may lack a write that
+   * has been removed.
+   */
   private isUrgent = false
   private readonly byOrigin = new Map<string, NumberRanges>()
-  /** Each origin is in one of these two, in the order in which they are forgotten. */
+  /**
+   * Each origin is in one of these two sets, in the order in which origins are forgotten. `spare`
+   * has the origins whose writes are all still held.
+   */
   private readonly spare = new Set<string>()
   private needed = new Set<string>()
-  /** Moved to the end of `needed` since it last grew. Moving them for each write would be slow. */
+  /**
+   * The origins that were moved to the end of `needed` since that set last grew. They are not moved
+   * again, because moving an origin for each write would be slow.
+   */
   private readonly renewed = new Set<string>()
-  /** A peer may still list these, and they must not count as missed. Bound: `limits.origins`. */
+  /**
+   * The most recently forgotten origins, at most `kvLimits.origins`. A peer may still list their
+   * writes, which must not count as missed.
+   */
   private readonly forgotten = new Map<string, NumberRanges>()
-  /** How many entries we hold of each origin. Bound: the entries. */
+  /**
+   * The number of entries that the replica holds from each origin. It has no more keys than there
+   * are entries.
+   */
   private readonly held = new Map<string, number>()
   private knownSum: number | undefined
 
-  /** If two histories differ, so do their sums. */
+  /** A checksum of the history, which lets peers see cheaply whether their histories differ. */
   get sum(): number {
     this.knownSum ??= sumOf(this.byOrigin)
     return this.knownSum
@@ -61,7 +79,10 @@ export class ReplicaHistory {
     return this.byOrigin.get(originId)?.has(number) === true
   }
 
-  /** How many writes of another history are not in this one, up to a number for each origin. */
+  /**
+   * Counts the writes in another history that this replica has never received. If `limits` has a
+   * number for an origin, only lower sequence numbers count.
+   */
   countMissed(
     other: ReplicaHistory,
     limits: ReadonlyMap<string, number>,
@@ -71,7 +92,7 @@ export class ReplicaHistory {
     for (const [originId, numbers] of other.byOrigin) {
       count += numbers.countOutside(this.recall(originId), limits.get(originId) ?? Infinity)
     }
-    // A full history lacks some of the writes that we hold.
+    // A full history may have forgotten writes that we still hold. Those writes were not missed.
     for (const { origin, number } of this.isFull && count > 0 ? entries : []) {
       const isCounted = other.has(origin.id, number) && number < (limits.get(origin.id) ?? Infinity)
       if (isCounted && this.recall(origin.id)?.has(number) !== true) count--
@@ -94,18 +115,22 @@ export class ReplicaHistory {
     this.add(originId, number)
   }
 
-  /** Records a write that we do not hold. */
+  /** Records a write that the replica has received but does not hold. */
   add(originId: string, number: number): void {
     this.numbersOf(originId).add(number, number, kvLimits.ranges)
     this.renew(originId)
     this.trim()
   }
 
-  /** Adds another replica's history. Only allowed when we hold all that it holds, and nothing that it has seen go. */
+  /**
+   * Adds another replica's history. This is only allowed if we hold all writes that the other
+   * replica holds, and no value that it knows to be deleted.
+   */
   merge(others: readonly OriginHistory[]): void {
     const places = new Map([...this.needed].map((originId, place) => [originId, place]))
-    // An origin with news goes before those that follow it in the other list. It never displaces our
-    // newer half, since that list may be months old.
+    // Decide the order in which origins are forgotten. An origin with new writes is placed before
+    // the origins that follow it in the other list. It never displaces the newer half of our
+    // origins, since the other list may be months old.
     let place = kvLimits.origins / 2
     for (const { originId, numbers } of [...others].reverse()) {
       const ours = places.get(originId)
@@ -135,7 +160,10 @@ export class ReplicaHistory {
       each.clear()
   }
 
-  /** Encode it at once: it is no copy. */
+  /**
+   * Returns the origins in the order in which they are forgotten. The ranges are not copied, so
+   * encode the result at once.
+   */
   list(): OriginHistory[] {
     return [...this.spare, ...this.needed].map((originId) => ({
       originId,
@@ -147,7 +175,10 @@ export class ReplicaHistory {
     return this.byOrigin.get(originId) ?? this.forgotten.get(originId)
   }
 
-  /** Returns them for a change. */
+  /**
+   * Returns the origin's sequence numbers for the caller to change, and adds the origin if
+   * necessary.
+   */
   private numbersOf(originId: string): NumberRanges {
     this.knownSum = undefined
     const known = this.byOrigin.get(originId)
@@ -167,7 +198,10 @@ export class ReplicaHistory {
     this.renewed.add(originId)
   }
 
-  /** Whether recording its writes again one by one could take more ranges than an origin has. */
+  /**
+   * Whether we hold so many of the origin's writes that recording them again one by one could
+   * exceed `kvLimits.ranges`.
+   */
   private isLarge(originId: string): boolean {
     return (this.held.get(originId) ?? 0) > kvLimits.ranges
   }

@@ -8,21 +8,30 @@ import type { Write } from './write.ts'
 interface Fetch {
   readonly digest: number
   readonly pauseMs: number
-  /** We do not ask again before this, except in `fetchRest`. */
+  /** The value is not requested again before this time, except by `fetchRest`. */
   until: number
-  /** The member that we asked, until it has sent the value. */
+  /** The member that was asked for the value. Undefined once the value has arrived. */
   member: string | undefined
-  /** It came and did not fit. The pause then ends as soon as there is room. */
+  /**
+   * Whether the value arrived and did not fit. It may then be requested again as soon as there is
+   * room.
+   */
   lackedRoom?: boolean
 }
 
-/** Takes writes of other members. Large values are fetched, each from one member at a time. */
+/**
+ * Applies the writes that other members send. A large value is only announced, and is then fetched
+ * from one member at a time.
+ */
 export class IncomingWrites {
-  /** How many pushes have brought old values, which a comparison that is under way may have passed. */
+  /**
+   * The number of pushes that brought values old enough to have been deleted. A running comparison
+   * may already have passed their leaves.
+   */
   oldPushes = 0
   private readonly core: ReplicaCore
   private readonly batches: Batches
-  /** By key. Bound: `limits.fetches`. */
+  /** The values that are being fetched, by key. Their number is limited by `kvLimits.fetches`. */
   private readonly fetches = new Map<string, Fetch>()
 
   constructor(core: ReplicaCore, batches: Batches) {
@@ -49,7 +58,10 @@ export class IncomingWrites {
     if (digests.length > 0) this.batches.send(peer.name, { type: 'confirm', digests })
   }
 
-  /** `isWhole`: we now have all of these writes, or something newer. */
+  /**
+   * Applies a peer's writes. Returns how many were accepted, and in `isWhole` whether we now have
+   * each of them or know that it is outdated.
+   */
   receive(peer: ReplicaPeer, writes: readonly Write[]): { taken: number; isWhole: boolean } {
     const { core } = this
     const { counters, state, time } = core
@@ -125,7 +137,10 @@ export class IncomingWrites {
     return isFetched
   }
 
-  /** An answer may have room for some of the values only, but for one at least: this ends. */
+  /**
+   * Requests the values that the peer's last answer had no room for. Each answer has at least one
+   * value, so the requests come to an end.
+   */
   private fetchRest(peer: ReplicaPeer): void {
     const keys: string[] = []
     for (const [key, fetch] of this.fetches) {
@@ -134,7 +149,8 @@ export class IncomingWrites {
       keys.push(key)
     }
     if (keys.length > 0) this.core.send(peer.name, { type: 'fetch', keys })
-    // The last comparison seemed to bring nothing, but it did, and there may be more to fetch.
+    // Compare again at once. The last comparison seemed to bring nothing because its values had to
+    // be fetched, and there may be more.
     else if (!this.core.state.isFull) peer.nextComparisonAt = 0
   }
 

@@ -1,14 +1,18 @@
 const MAX_CHUNK_KEYS = 512
 
-/** The keys in order, for listing. They are kept in chunks, so that a change moves few of them. */
+/**
+ * The keys in sorted order, for listing. They are kept in chunks, so that an insertion or removal
+ * moves only a few keys.
+ */
 export class KeyIndex {
-  /** No chunk is empty. */
+  /** The sorted chunks of keys. No chunk is empty. */
   private readonly chunks: string[][] = []
 
-  /** The key must not be in the index yet. */
+  /** Adds a key, which must not be in the index yet. */
   add(key: string): void {
     const last = this.chunks.at(-1)
-    // A storage gives its keys in order, so they need no search.
+    // Keys are loaded from the storage in order, so appending at the end is a fast path without a
+    // search.
     if (last === undefined || compareKeys(last[last.length - 1], key) < 0) {
       if (last === undefined || last.length >= MAX_CHUNK_KEYS) this.chunks.push([key])
       else last.push(key)
@@ -21,7 +25,7 @@ export class KeyIndex {
       this.chunks.splice(index + 1, 0, chunk.splice(MAX_CHUNK_KEYS / 2))
   }
 
-  /** The key must be in the index. */
+  /** Removes a key, which must be in the index. */
   remove(key: string): void {
     const index = this.chunkOf(key)
     const chunk = this.chunks[index]
@@ -29,7 +33,10 @@ export class KeyIndex {
     if (chunk.length === 0) this.chunks.splice(index, 1)
   }
 
-  /** Visits the keys in order, beginning with `from`, or with the key after it. */
+  /**
+   * Visits the keys in order until the visitor returns false. It begins at `from`, which is skipped
+   * if `after` is true.
+   */
   visit(from: string, after: boolean, visitor: (key: string) => boolean): void {
     for (let index = this.chunkOf(from); index < this.chunks.length; index++) {
       const chunk = this.chunks[index]
@@ -40,7 +47,10 @@ export class KeyIndex {
     }
   }
 
-  /** At most `most` items whose keys begin with the prefix, and where to go on if there are more. */
+  /**
+   * Returns at most `most` items whose keys begin with the prefix. If there are more, `next` is the
+   * key after which the next page begins.
+   */
   page<Item>(
     { prefix, after, most }: { prefix: string; after: string | undefined; most: number },
     itemOf: (key: string) => Item | undefined,
@@ -74,7 +84,10 @@ function placeOf(chunk: readonly string[], key: string): number {
   return firstWhere(chunk.length, (place) => compareKeys(chunk[place], key) >= 0)
 }
 
-/** A binary search. It returns `length` if the condition holds nowhere. */
+/**
+ * Finds the first index for which the condition holds, by binary search. Returns `length` if there
+ * is none.
+ */
 function firstWhere(length: number, holds: (index: number) => boolean): number {
   let low = 0
   let high = length

@@ -6,31 +6,38 @@ import type { ReplicaPeer } from './peers.ts'
 import { HORIZON_KEY } from './retention.ts'
 import type { Write } from './write.ts'
 
-/** A member that makes us drop more than this many keys plus this share of the rest gets a warning. */
+/**
+ * We warn if one peer makes us drop more than this many keys plus this share of the remaining keys.
+ */
 const USUAL_DROPS = 100
 const USUAL_DROPS_PART = 0.1
-/** More keys would block the event loop. The next comparison finds the rest. */
+/**
+ * The maximum number of keys to drop or rewrite at once, so that the event loop is not blocked. The
+ * next comparison finds the rest.
+ */
 const KEYS_AT_ONCE = 50_000
-/** How long other members have to prove a deletion, before we write a doubted key again. */
+/** How long we wait for another peer to prove a deletion, before we write a disputed key again. */
 const PATIENCE_MS = 20_000
 
-/** What a comparison has found out about a peer. */
+/** The result of a comparison with a peer. */
 export interface Findings {
-  /** The writes that the peer had seen when the comparison began. */
+  /** The writes that the peer had received when the comparison began. */
   readonly history: ReplicaHistory
-  /** Our values that it has seen, but does not hold. */
+  /** Our values that the peer has received but no longer holds. */
   readonly absent: readonly Write[]
 }
 
 /**
- * A member that was away for longer than tombstones live still has keys that were deleted
- * meanwhile. Its peers have seen those writes, and hold nothing for their keys. But a peer that has
- * lost keys looks the same. So we drop keys only if we have missed enough writes to explain them
- * all, since each deletion is a write. docs/internals/kv.md has the argument.
+ * Removes keys that were deleted while this member was away for longer than tombstones last.
+ *
+ * Such a value is "absent" at a peer: the peer has received the write, and holds nothing for its
+ * key. But a peer that has lost keys looks the same. Each deletion is itself a write, so we drop
+ * the absent values only if we have missed at least as many of the peer's writes. Otherwise the
+ * deletion is in doubt, and we write the values again. docs/internals/kv.md has the full argument.
  */
 export class LongAbsence {
   private readonly core: ReplicaCore
-  /** Values whose deletion some peer has explained, but which are too young to drop. */
+  /** Absent values whose deletion a peer has proved, but which are too young to drop yet. */
   private readonly explained = new WeakSet<Write>()
 
   constructor(core: ReplicaCore) {
@@ -41,18 +48,25 @@ export class LongAbsence {
     return leastTombstoneLifeMs(this.core.settings)
   }
 
-  /** Remembers a write from which on the peer's writes are too young for a forgotten deletion. */
+  /**
+   * Remembers a recent write of the peer. That write and its successors are too young to be
+   * deletions with forgotten tombstones, so they will not count as missed.
+   */
   pushed(peer: ReplicaPeer, { writes }: MessageOf<'push'>): void {
     const first = writes.at(0)
     if (first?.origin.name !== peer.name) return
-    // A stamp in the future shows no age. Nor does the arrival, since this process may have been frozen.
+    // If the stamp is in the future, use the time of the peer's last prompt answer instead. The
+    // arrival time would not do, since this process may have been frozen.
     const ms = first.ms < this.core.time + this.core.settings.maxSkewMs ? first.ms : peer.answeredMs
     if (!this.isYoung({ ms })) return
     if (peer.recent?.origin.id === first.origin.id && this.isYoung(peer.recent)) return
     peer.recent = { origin: first.origin, number: first.number, ms }
   }
 
-  /** The peer has refused these writes. It does so in each of its comparisons, so it will repeat. */
+  /**
+   * Records writes that the peer has refused as deleted. The peer reports them in each of its
+   * comparisons, so its list is complete once a report has nothing new.
+   */
   reported(peer: ReplicaPeer, { writes }: MessageOf<'deleted'>): void {
     const { state, time } = this.core
     const before = peer.reported.size
@@ -64,14 +78,18 @@ export class LongAbsence {
     peer.nextComparisonAt = 0
   }
 
-  /** Drops or keeps the absent values. Returns whether none of them is left. */
+  /**
+   * Drops the absent values if missed writes explain them, and otherwise writes them again after a
+   * wait. Returns true if no absent value remains.
+   */
   settle(peer: ReplicaPeer, { history, absent }: Findings): boolean {
     const { at, peers, state, time } = this.core
     if (absent.length === 0) {
       peer.doubtedSince = undefined
       return true
     }
-    // A doubt lasts, or the last few of the lost keys would pass for deleted ones.
+    // The doubt stays until no value is absent. Otherwise the last few keys that the peer has lost
+    // would pass for deleted keys.
     if (absent.length > this.countMissed(history)) peer.doubtedSince ??= at.now
     if (peer.doubtedSince === undefined) {
       const old = absent
@@ -91,7 +109,8 @@ export class LongAbsence {
   private countMissed(history: ReplicaHistory): number {
     const { peers, state } = this.core
     const youngFrom = new Map<string, number>()
-    // A store that forgets expired keys to make room forgets young writes, too.
+    // Young writes count as missed only if there is an expiry horizon, because a store that evicts
+    // expired keys forgets young writes too.
     if (state.entries.get(HORIZON_KEY) === undefined) {
       for (const { recent } of peers.speakers) {
         if (recent !== undefined && this.isYoung(recent)) {

@@ -14,7 +14,9 @@ export interface ReplicaMeta {
 type MetaRecord = readonly [name: string, record: Uint8Array]
 
 /**
- *     time      version u8 = 1 | let go at uint
+ * The layout of the two stored metadata records:
+ *
+ *     time      version u8 = 1 | discardedUntil uint
  *     history   version u8 = 1 | history, as in a message
  */
 export function encodeTime(discardedUntil: number): MetaRecord {
@@ -31,7 +33,10 @@ export function encodeHistory(history: ReplicaHistory): MetaRecord {
   return ['history', writer.take()]
 }
 
-/** Undefined if it cannot be read. If nothing is stored, the result is that of a new replica. */
+/**
+ * Decodes the stored metadata, or returns undefined if it is malformed. An empty storage gives the
+ * metadata of a new replica.
+ */
 export function decodeMeta(
   read: (name: string) => Uint8Array | undefined,
 ): ReplicaMeta | undefined {

@@ -1,10 +1,11 @@
 /**
- * A set of positive integers, as sorted ranges that do not touch: [1, 40, 42, 42, 50, 61].
+ * A set of positive integers, stored as sorted ranges that do not touch: [1, 40, 42, 42, 50, 61].
  *
- * Bound: `most` ranges. A number that would need another range is ignored.
+ * The methods that add numbers take a maximum number of ranges, `most`. A number that would need a
+ * further range is ignored.
  */
 export class NumberRanges {
-  /** The lowest and highest number of each range, in turn. */
+  /** The lowest and the highest number of each range, alternating. */
   private readonly ends: number[]
 
   constructor(ends: number[] = []) {
@@ -28,7 +29,7 @@ export class NumberRanges {
     return place < this.ends.length && this.ends[place] <= value
   }
 
-  /** How many of these numbers are below `limit` and not among the others. */
+  /** Counts the numbers in this set that are below `limit` and are not in `others`. */
   countOutside(others: NumberRanges | undefined, limit: number): number {
     const theirs = others?.ends ?? []
     let count = 0
@@ -70,7 +71,7 @@ export class NumberRanges {
     }
   }
 
-  /** Index of the first range that ends at this number or later. */
+  /** Returns the index in `ends` of the first range that ends at or after this value. */
   private placeOf(value: number): number {
     let low = 0
     let high = this.ends.length / 2

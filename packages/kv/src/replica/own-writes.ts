@@ -1,14 +1,14 @@
 import type { ReplicaHistory } from './history.ts'
 import type { Write } from './write.ts'
 
-/** A write of our own that may not be stored yet, and the one that it replaced. */
+/** A local write that may not be stored yet, and the write that it replaced. */
 export interface OwnWrite {
   readonly write: Write
   readonly before: Write | undefined
 }
 
 interface State {
-  /** The number of our last write. */
+  /** The sequence number of the last local write. */
   readonly number: number
   readonly history: ReplicaHistory
   undo(own: OwnWrite, time: number): void
@@ -16,16 +16,25 @@ interface State {
   note(write: Write): 'known'
 }
 
-/** Our own writes until they are stored, with what it takes to undo them if the storage refuses. */
+/**
+ * Tracks local writes until they are stored, so that they can be undone if the storage refuses
+ * them.
+ */
 export class OwnWrites {
-  /** Those that are in no batch yet. */
+  /** The local writes that are in no batch yet. */
   written: OwnWrite[] = []
-  /** The number of our last write that can no longer be undone. */
+  /** The sequence number of the last local write that can no longer be undone. */
   settledNumber = 0
-  /** The number of our last write that has replaced a value old enough for a forgotten deletion. */
+  /**
+   * The sequence number of the last local write that replaced an old value. A peer may have deleted
+   * that value and forgotten the tombstone, and undoing the write would bring the value back.
+   */
   hidingNumber = 0
   undone = 0
-  /** By key, the latest write that lost against an unstored one of ours. Bound: one for each. */
+  /**
+   * For each key, the latest remote write that lost against an unstored local write. There is at
+   * most one for each unstored write.
+   */
   private readonly runnersUp = new Map<string, Write>()
   private readonly state: State
 
@@ -39,14 +48,14 @@ export class OwnWrites {
     this.written.push(own)
   }
 
-  /** Returns the writes since the last call. */
+  /** Returns and clears the local writes that are in no batch yet. */
   takeWritten(): readonly OwnWrite[] {
     const { written } = this
     this.written = []
     return written
   }
 
-  /** These writes are stored, so the ones that they replaced are not needed any more. */
+  /** Marks writes as stored, and frees the values that they replaced. */
   confirm(written: readonly OwnWrite[]): void {
     for (const { write, before } of written) {
       write.isProvisional = false
@@ -57,7 +66,7 @@ export class OwnWrites {
     }
   }
 
-  /** These writes could not be stored, and their callers are told so. Undo them. */
+  /** Undoes writes that could not be stored. Their callers get an error. */
   takeBack(written: readonly OwnWrite[], time: number): void {
     this.settledNumber = this.state.number
     this.undone += written.length
@@ -66,7 +75,10 @@ export class OwnWrites {
     this.runnersUp.clear()
   }
 
-  /** Our write may still be undone, and then the key belongs to the latest one that lost against it. */
+  /**
+   * Keeps a remote write that lost against an unstored local write. If the local write is undone,
+   * the latest such write takes over the key.
+   */
   keepRunnerUp(write: Write, time: number): 'known' | 'unsettled' {
     if (this.state.history.has(write.origin.id, write.number)) return 'known'
     const best = this.runnersUp.get(write.key)

@@ -1,39 +1,65 @@
 import { kvLimits } from '../limits.ts'
 import type { Write } from './write.ts'
 
+/** The state that a replica keeps about one other member. */
 export class ReplicaPeer {
   readonly name: string
-  /** How far its clock is ahead of our monotonic clock. Undefined until we know. */
+  /**
+   * How far the peer's clock is ahead of our monotonic clock. Undefined until it has been measured.
+   */
   clockLead: number | undefined
-  /** Our time when it last answered promptly. A later push was sent after that. */
+  /**
+   * Our time when the peer last answered a status promptly. Any push that arrives later was sent
+   * after that time.
+   */
   answeredMs = 0
-  /** Whether we have had everything that it had, at some time since it came. */
+  /**
+   * Whether we had all of the peer's writes at the end of the last comparison, or at a later
+   * status.
+   */
   isCaughtUpWith = false
-  /** Whether that was so before. A comparison that meets values still on their way resets only the above. */
+  /**
+   * Whether `isCaughtUpWith` was ever true before. That flag is cleared by a comparison that finds
+   * values still in transit, and this one is not.
+   */
   wasCaughtUpWith = false
-  /** How many times in a row its sum differed from ours. */
+  /** How many statuses in a row had a different sum than ours. */
   differences = 0
-  /** When the next comparison with it may begin, and how long to wait after that one. */
+  /**
+   * When the next comparison with the peer may begin, and the current pause between comparisons.
+   */
   nextComparisonAt = 0
   pauseMs = 0
-  /** How many of our own writes were pushed to it or skipped. It gets older writes by comparing. */
+  /**
+   * How many local writes were pushed to the peer or skipped. The peer gets skipped writes by
+   * comparing.
+   */
   pushed: number
-  /** The writes of others that were pushed to it in place of ours. */
+  /** Other members' writes that we pushed to the peer because they had replaced ours. */
   readonly relayed = new WeakSet<Write>()
   isPushing = false
   lastPushAt = Number.NEGATIVE_INFINITY
-  /** How many keys we dropped because it said that they were deleted long ago. */
+  /**
+   * How many keys we have dropped because the peer's history showed that they were deleted long
+   * ago.
+   */
   dropped = 0
-  /** Our writes that it has refused as deleted, and whether its last such report had nothing new. */
+  /**
+   * Our writes that the peer has refused as deleted, and whether its last such report had nothing
+   * new.
+   */
   readonly reported = new Set<Write>()
   isReportComplete = false
-  /** Since when it has lacked more of our keys than deletions can explain. */
+  /** The time since which the peer has lacked more of our keys than deletions can explain. */
   doubtedSince: number | undefined
-  /** A write that it pushed recently. The writes of that origin with higher numbers are younger. */
+  /**
+   * A write that the peer pushed recently. Writes of the same origin with higher numbers are even
+   * younger.
+   */
   recent: Pick<Write, 'origin' | 'number' | 'ms'> | undefined
-  /** Whether it runs 0.6 or an earlier release. */
+  /** Whether the peer runs 0.6 or an earlier release. */
   isOlderRelease = false
-  /** The sum in its last status. */
+  /** The sum of the peer's hash tree, from its last status. */
   sum: number | undefined
 
   constructor(name: string, pushed: number) {
@@ -42,7 +68,10 @@ export class ReplicaPeer {
   }
 }
 
-/** The other members that are present and keep the map. Bound: that of memberlist for members. */
+/**
+ * The other members that are present and replicate the map. Their number is limited by memberlist's
+ * limit on members.
+ */
 export class Peers {
   private readonly byName = new Map<string, ReplicaPeer>()
   private inOrder: ReplicaPeer[] = []
@@ -57,7 +86,10 @@ export class Peers {
     return this.inOrder
   }
 
-  /** All members, or in a large cluster those that follow us by name: as many for each. */
+  /**
+   * The peers that local writes are pushed to. In a large cluster these are only the members that
+   * follow us by name, so that each member gets pushes from equally many others.
+   */
   get pushTargets(): readonly ReplicaPeer[] {
     return this.targets
   }

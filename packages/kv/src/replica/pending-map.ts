@@ -1,9 +1,9 @@
 const RENEW_AFTER = 512
 
 /**
- * A Map for entries that come and go quickly. Once V8 has moved a Map to the old generation, its
- * discarded tables keep deleted entries alive until the next full collection. So the Map is replaced
- * by a copy now and then. Do not call `set` while iterating.
+ * A Map for short-lived entries. Once V8 has moved a Map to the old generation, its discarded
+ * tables keep deleted entries alive until the next full garbage collection. So this class replaces
+ * its Map by a copy now and then. Do not call `set` while iterating.
  */
 export class PendingMap<Key, Value> {
   private entries = new Map<Key, Value>()

@@ -6,15 +6,24 @@ import type { ReplicaCore } from './core.ts'
 import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
 
-/** The least time between two pushes to a member in a large cluster. Writes in between go together. */
+/**
+ * In a large cluster, two pushes to the same member are at least this far apart. The writes in
+ * between are batched.
+ */
 const PUSH_MS = 5
-/** `PUSH_MS` applies once for each so many members. With fewer, each sets its own pace. */
+/**
+ * The interval between pushes grows by `PUSH_MS` for each group of this many peers. With fewer
+ * peers, a push waits only for the previous push to finish.
+ */
 const PUSHES_AT_ONCE = 8
 const FORGOTTEN_AT_ONCE = 1_000
-/** How many pushes may be on their way to one member. */
+/** The maximum number of push messages in flight to one member. */
 const WINDOW = 4
 
-/** Sends our own new writes at once. What gets lost, a peer finds by comparing. */
+/**
+ * Sends new local writes to the peers as soon as they are stored. A lost push is not resent: the
+ * peer finds the missing writes by comparing.
+ */
 export class Pushes {
   private readonly core: ReplicaCore
   private readonly confirmations: WriteConfirmations
@@ -31,7 +40,10 @@ export class Pushes {
     return this.passed + this.writes.length
   }
 
-  /** Whether writes will soon be forgotten that a peer has not got. */
+  /**
+   * Whether the queue is half full, so that writes may soon be dropped from it before a peer has
+   * got them.
+   */
   get isFallingBehind(): boolean {
     return this.writes.length > kvLimits.pushedWrites / 2
   }
@@ -46,7 +58,10 @@ export class Pushes {
     for (const peer of this.core.peers.pushTargets) this.flushTo(peer)
   }
 
-  /** Passes all pushes that these peers have yet to get to `send`, without waiting for their answers. */
+  /**
+   * Passes all queued pushes for these peers to `send`, without waiting for earlier pushes to
+   * finish.
+   */
   drain(peers: readonly ReplicaPeer[], send: (member: string, message: Uint8Array) => void): void {
     const { counters } = this.core
     for (const peer of peers) {
@@ -98,7 +113,10 @@ export class Pushes {
     }
   }
 
-  /** The next writes for this peer, without those that were replaced meanwhile. */
+  /**
+   * Takes the next message's worth of writes for this peer. A write that has been replaced is left
+   * out, unless it needs a confirmation.
+   */
   private collect(peer: ReplicaPeer): Write[] {
     const collected: Write[] = []
     let bytes = 0
@@ -107,7 +125,7 @@ export class Pushes {
       const write = this.writes[place]
       const isSent = write.isHeld || this.confirmations.isAsked(write)
       const winner = write.isHeld ? undefined : this.foreignWinner(write, peer)
-      // A message has the name of our own origin only once.
+      // The size estimate leaves out our origin's name, which a message contains only once.
       if (isSent) bytes += bytesWithoutLargeValue(write) - kvLimits.nameBytes
       if (winner !== undefined) bytes += bytesWithoutLargeValue(winner)
       if (collected.length > 0 && bytes > kvLimits.pushBytes) break
@@ -120,7 +138,10 @@ export class Pushes {
     return collected
   }
 
-  /** Another member's write that replaced ours goes in its place, or the peer might have neither. */
+  /**
+   * Returns another member's write that has replaced ours. It is pushed instead of ours, or the
+   * peer might have neither write.
+   */
   private foreignWinner({ key }: Write, peer: ReplicaPeer): Write | undefined {
     const { entries, self } = this.core.state
     const held = entries.get(key)
@@ -128,7 +149,10 @@ export class Pushes {
     return held.origin.name === peer.name || peer.relayed.has(held) ? undefined : held
   }
 
-  /** Removes writes that all peers have got, or all writes if a peer is too far behind. */
+  /**
+   * Removes the writes that all peers have got from the queue, or all writes if a peer is too far
+   * behind.
+   */
   private forget(): void {
     const isTooLong = this.writes.length > kvLimits.pushedWrites
     const places = this.core.peers.pushTargets.map(({ pushed }) => pushed)

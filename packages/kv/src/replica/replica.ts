@@ -18,9 +18,15 @@ import { Statuses } from './statuses.ts'
 import type { Write } from './write.ts'
 
 const ENDS_AT_ONCE = 2_048
-/** A key ends twice, as a value and as a tombstone. With this many, expiry outruns any writer. */
+/**
+ * How many due entries each local write expires or forgets. A key is due twice, as a value and as a
+ * tombstone, so this rate outruns any writer.
+ */
 const ENDS_PER_WRITE = 4
-/** How often we look for expired entries, at most. Reads check the time themselves. */
+/**
+ * The minimum interval between two checks for expired entries. Reads check the expiry time
+ * themselves.
+ */
 const LEAST_DEADLINE_MS = 20
 const MOST_DEADLINE_MS = 60_000
 
@@ -31,8 +37,13 @@ export interface ReplicaOptions {
 }
 
 /**
- * One replica of the map: the replication protocol without I/O. Everything enters through its
- * methods, each with the time, and everything leaves through `ReplicaEffects`.
+ * One replica of the map: the replication protocol without I/O. Every input is a method call with the
+ * current time, and every output goes through `ReplicaEffects`.
+ *
+ * Each key has one current write, and the write with the later stamp wins. A deleted or expired key
+ * leaves a tombstone, which is a write without a value. A local write is stored, and then pushed to
+ * the peers. Replicas also compare their hash trees regularly, to repair writes that a push missed.
+ * Each write has an origin, which is the process that made it, and a sequence number from that origin.
  *
  *   write       ─┐   ReplicaState                              ┌─▶ send
  *   message     ─┼─▶ Pushes, Comparisons ─▶ Inbox             ─┼─▶ saveSoon ─▶ saved
@@ -55,12 +66,12 @@ export class Replica {
   private readonly statuses: Statuses
   private readonly handovers = new Map<ReplicaPeer, ReplicaHandover>()
   /**
-   * When the timers for deadlines fire, the next one first. One is only set to be the next, so all are
-   * over within `MOST_DEADLINE_MS`.
+   * When the pending deadline timers will fire, earliest first. A timer is only set if it will be
+   * the earliest, so all of them fire within `MOST_DEADLINE_MS`.
    */
   private readonly deadlinesAt: number[] = []
 
-  /** @param meta what was stored. The entries follow by `restore`. */
+  /** @param meta the stored metadata. Pass the stored entries to `restore` afterwards. */
   constructor({ settings, effects, random }: ReplicaOptions, meta?: ReplicaMeta) {
     this.peers = new Peers(() => this.core.name)
     this.state = new ReplicaState(
@@ -88,12 +99,12 @@ export class Replica {
     this.state.history.merge(meta.history)
   }
 
-  /** Adds stored writes, before the start. May be called several times. */
+  /** Adds stored writes. Call this before `start`, as often as needed. */
   restore(at: Instant, writes: Iterable<Write>): void {
     for (const write of writes) this.state.restore(write, at.wallMs)
   }
 
-  /** Starts the periodic work. `name` is the name by which other members know ours. */
+  /** Starts the periodic work. `name` is the local member's name in the cluster. */
   start(at: Instant, name: string): void {
     this.core.name = name
     this.state.self = { id: this.state.self.id, name }
@@ -103,7 +114,7 @@ export class Replica {
     this.armDeadline(LEAST_DEADLINE_MS)
   }
 
-  /** A member that keeps the map is here. Other members are never reported, and get nothing. */
+  /** Adds a member as a peer. The driver reports only members that replicate the map. */
   memberUp(at: Instant, name: string): void {
     this.enter(at)
     if (name === this.core.name || this.peers.get(name) !== undefined) return
@@ -121,7 +132,7 @@ export class Replica {
     this.handovers.get(peer)?.end(false)
   }
 
-  /** Brings everything that is here now to that member. An event of the type `handover` follows. */
+  /** Transfers all current entries to a member. A `handover` event reports the outcome. */
   handOver(at: Instant, member: string): void {
     this.enter(at)
     const peer = this.peers.get(member)
@@ -134,8 +145,9 @@ export class Replica {
   }
 
   /**
-   * Tells a member of writes. It fetches those that it lacks, and confirms the others, which makes
-   * an event of the type `receipt`. Returns false if none is left that the member would take.
+   * Announces writes to a member, without their values. The member fetches the writes that it lacks
+   * and confirms the others, which causes a `receipt` event. Returns false if none of the writes
+   * still needs to be announced.
    */
   announce(at: Instant, member: string, given: Iterable<Write>): boolean {
     this.enter(at)
@@ -145,8 +157,8 @@ export class Replica {
   }
 
   /**
-   * Writes a key; an undefined `value` deletes it. With `acks` or tracing, events of the type
-   * `confirmed` follow.
+   * Writes a key, or deletes it if `value` is undefined. With `acks` or tracing, a `confirmed`
+   * event follows for each member that stores the write.
    * @throws KvError ERR_KV_FULL
    */
   write(
@@ -166,7 +178,8 @@ export class Replica {
     const end = ttlMs > 0 ? time + ttlMs : (options.expiresAt ?? 0)
     const expiresAt = value === undefined ? 0 : Math.ceil(end)
     if (this.isSteady) this.state.endDue(time, ENDS_PER_WRITE)
-    // A member that has gone may have had its clock corrected since.
+    // Without peers, use our own time. The last peer's clock may have been corrected since that
+    // peer left.
     const stampTime = this.peers.speakers.length > 0 ? this.clock.stampTime(at) : time
     const write = this.state.write(key, value, expiresAt, time, stampTime)
     if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced)
@@ -174,7 +187,10 @@ export class Replica {
     return write
   }
 
-  /** Whether a client may delete this key even if it is absent here. Warns if not. */
+  /**
+   * Whether there is room to record a client's delete of this key, which may be absent here. Warns
+   * if there is not.
+   */
   admitsDelete(key: string): boolean {
     if (this.state.hasRoomToDelete(key)) return true
     this.core.warn(
@@ -233,7 +249,7 @@ export class Replica {
     else if (peer !== undefined) this.pushes.finished(peer)
   }
 
-  /** The batch is stored. Call this in the order in which the batches were taken. */
+  /** Reports that a batch is stored. Call this in the order in which the batches were taken. */
   saved(at: Instant, batch: ReplicaBatch): void {
     this.enter(at)
     this.batches.saved(batch)
@@ -243,13 +259,16 @@ export class Replica {
     this.comparisons.mergeHistory()
   }
 
-  /** The storage has refused these batches. Local writes that are not stored are undone. */
+  /** Reports that the storage has refused these batches. All unstored local writes are undone. */
   refused(at: Instant, batches: readonly ReplicaBatch[]): void {
     this.enter(at)
     for (const { write } of this.batches.refused(batches)) this.confirmations.settled(write)
   }
 
-  /** Every call begins here, to tell the time. */
+  /**
+   * Sets the current time at the start of a call. If the clock turns out to have been ahead, this
+   * undoes the early expiries.
+   */
   private enter(at: Instant): void {
     const { core, state } = this
     core.at = at
@@ -300,7 +319,10 @@ export class Replica {
     }
   }
 
-  /** After a jump of our time nothing expires for a while, since the jump may be a mistake. */
+  /**
+   * Whether the time has not jumped recently. After a jump nothing expires for a while, since the
+   * jump may be a mistake.
+   */
   private get isSteady(): boolean {
     const { at, clock, settings } = this.core
     return clock.isSteady(at, settings.tombstoneLifeMs / 1_440)

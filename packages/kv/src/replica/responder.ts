@@ -9,11 +9,11 @@ import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
 
 /**
- * Answers the requests of other replicas. It keeps no state between two requests: the one that asks
- * remembers how far it has got.
+ * Answers the requests of other replicas. It keeps no state between two requests: the requester
+ * remembers its own progress.
  *
- * Bound: one answer to each peer, and `limits.answers` in total, are on their way. If a peer asks
- * again meanwhile, only its last request of each type is answered.
+ * At most one answer to each peer, and `kvLimits.answers` in total, are in flight. If a peer sends
+ * more requests meanwhile, only its last request of each type is answered.
  */
 export class ReplicaResponder {
   private readonly core: ReplicaCore
@@ -42,7 +42,10 @@ export class ReplicaResponder {
     this.batches.send(peer.name, this.answerTo(message), token)
   }
 
-  /** An answer was delivered. The peer may have sent its next request before we noticed. */
+  /**
+   * Called when an answer was delivered or lost. Answers the requests that the peer has sent in the
+   * meantime.
+   */
   finished(member: string): void {
     const { answering, peers } = this.core
     const waiting = answering.get(member) ?? []
@@ -75,7 +78,10 @@ export class ReplicaResponder {
     return { type: 'differences', request, groups, history: seen, evidence }
   }
 
-  /** Saves a newcomer a round trip, which beside a busy process takes seconds. */
+  /**
+   * If the store is small, returns its writes in the groups that are empty at the requester. That
+   * saves a new member a round trip, which can take seconds if this process is busy.
+   */
   private firstWrites(sums: readonly number[]): Write[] {
     const { bytes, entries, reserved } = this.core.state
     if (bytes + reserved.bytes > kvLimits.pushBytes) return []
@@ -108,7 +114,8 @@ export class ReplicaResponder {
       const lacking = [...entries.writesIn(leaf)].filter(({ digest }) => !unmatched.delete(digest))
       for (const write of lacking) {
         const { valueBytes } = write
-        // It may replace one of the asker's unmatched writes, and then needs no room of its own.
+        // Skip a value that the requester has no room for. If the requester has unmatched writes in
+        // this leaf, the value may replace one of them, so it is sent anyway.
         if (valueBytes > roomLeft && unmatched.size === 0) {
           isWhole = false
           continue

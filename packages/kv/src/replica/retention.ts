@@ -3,23 +3,26 @@ import { Deadlines } from './deadlines.ts'
 import type { Write } from './write.ts'
 
 /**
- * The stamp of a delete of this key is the expiry horizon: keys that expired by then were forgotten
- * to make room. As an ordinary tombstone it is stored and replicated, by earlier releases too, and
- * it lasts as long as the tombstones that it stands for would have.
+ * The key that stores the expiry horizon: keys that expired up to that time have been forgotten to
+ * make room. The horizon is the stamp of a delete of this key. As an ordinary tombstone it is
+ * stored and replicated, by earlier releases too, and it lasts as long as the evicted tombstones
+ * would have.
  */
 export const HORIZON_KEY = '\0hearsay:expiry-horizon'
 
-/** The horizon moves in steps, so that it is seldom written. */
+/** The expiry horizon advances in steps of this size, so that it is seldom written. */
 const HORIZON_STEP_MS = 1_000
 
 /** Decides when values expire, and how long deleted and expired keys are remembered. */
 export class Retention {
-  /** The expiry horizon, or 0 if there is none. */
+  /** Keys that expired up to this time are forgotten to make room. It is 0 if none have been. */
   horizon = 0
-  /** Tombstones from before this time were forgotten here to make room. */
+  /** Tombstones from before this time are forgotten by this replica to make room. */
   private forgottenUntil = 0
   private readonly settings: KvSettings
-  /** Entries that never go before their deadline: values, and the horizon. */
+  /**
+   * The entries that are never evicted before their deadline: values, and the horizon's tombstone.
+   */
   private readonly fixed = new Deadlines()
   private readonly deleted = new Deadlines()
   private readonly expired = new Deadlines()
@@ -43,11 +46,12 @@ export class Retention {
       return
     }
     const { tombstoneLifeMs, maxSkewMs } = this.settings
-    // A tombstone that is old when it arrives stays for some hours anyway, to reach the others.
+    // A tombstone that is already old when it arrives still stays for some hours, so that it can
+    // reach the other members.
     const at = Math.max(endOf(write) + tombstoneLifeMs, time + tombstoneLifeMs / 8)
     if (isHorizon(write)) {
       this.fixed.add(at, write)
-      // A horizon in the future comes from a wrong clock.
+      // Ignore a horizon in the future, which comes from a wrong clock.
       if (write.ms <= time + maxSkewMs) this.horizon = Math.max(this.horizon, write.ms)
     } else if (write.isDelete) this.deleted.add(at, write)
     else this.expired.add(at, write)
@@ -68,8 +72,9 @@ export class Retention {
   }
 
   /**
-   * Returns a tombstone to forget for want of room, and moves the horizon if it has to. Deletes stay
-   * for at least an hour, and go by whole hours, so that full replicas forget the same ones.
+   * Returns a tombstone that may be forgotten to make room, and advances the expiry horizon if
+   * necessary. Deletes stay for at least an hour, and are evicted by whole hours, so that full
+   * replicas forget the same ones.
    */
   evictable(time: number): Write | undefined {
     const hourMs = leastTombstoneLifeMs(this.settings)
@@ -82,7 +87,10 @@ export class Retention {
     return this.dispensable()
   }
 
-  /** Whether this tombstone, or one that was as old as this value, would be gone by now. */
+  /**
+   * Whether this tombstone is due to be forgotten. For a value, the answer is that for a tombstone
+   * of the same age.
+   */
   isForgotten(write: Write, time: number): boolean {
     return endOf(write) + this.settings.tombstoneLifeMs <= time || this.isForgottenEarly(write)
   }
@@ -92,7 +100,10 @@ export class Retention {
     return write.ms <= this.horizon && time < this.horizon + this.settings.tombstoneLifeMs
   }
 
-  /** Takes back the decisions to forget early, after the clock turned out to be ahead. */
+  /**
+   * Cancels all decisions to forget tombstones early. Called when the clock turns out to have been
+   * ahead.
+   */
   reset(): void {
     this.horizon = 0
     this.forgottenUntil = 0
@@ -110,7 +121,10 @@ export class Retention {
     return endOf(write) <= this.forgottenUntil && !isHorizon(write)
   }
 
-  /** All members forget a tombstone at the same step, so that replicas do not differ for long. */
+  /**
+   * Rounds the next deadline up to a fixed step. All members then forget a tombstone at the same
+   * time, so replicas do not differ for long.
+   */
   private forgetAt({ next }: Deadlines): number {
     const step = this.settings.tombstoneLifeMs / 8_640
     return Math.ceil(next / step) * step
@@ -125,7 +139,10 @@ function isExpired(write: Write): boolean {
   return !write.hasValue && !write.isDelete
 }
 
-/** When the key was deleted or expired, or may have been: the life of its tombstone begins then. */
+/**
+ * Returns the time from which a tombstone's lifetime counts: the expiry time of an expired write,
+ * and otherwise the stamp.
+ */
 function endOf(write: Write): number {
   return isExpired(write) ? write.expiresAt : write.ms
 }

@@ -16,23 +16,28 @@ import {
   type WriteFields,
 } from './write.ts'
 
-/** Ten years. We refuse stamps further ahead, so that a later write can have a higher one. */
+/**
+ * Stamps more than ten years ahead are refused, so that a later write can always have a higher
+ * stamp.
+ */
 const FURTHEST_AHEAD_MS = 10 * 365 * 86_400_000
 
-/** The part of the free room that operators and HTTP clients may fill by deleting absent keys. */
+/** The share of the free room that operators and HTTP clients may fill by deleting absent keys. */
 const BLIND_SHARE = 1 / 16
 
 export type TakeOutcome =
   | 'taken'
-  /** We have or had this write, or a later one of its key. */
+  /** We have or had this write, or a later write of the same key. */
   | 'known'
-  /** It is new to us, but came without its value. */
+  /** The write is new to us, but arrived without its value. */
   | 'value-missing'
-  /** We once had it, and its key is gone. */
+  /** We have received this write before, and its key has been deleted since. */
   | 'deleted'
-  /** It came without its value, and loses against a write of ours that may still be undone. */
+  /**
+   * The write arrived without its value, and loses against a local write that may still be undone.
+   */
   | 'unsettled'
-  /** Its stamp is more than ten years ahead. */
+  /** The write's stamp is more than ten years ahead. */
   | 'clock'
   | 'full'
 
@@ -42,13 +47,16 @@ export interface StateListener {
   full(isFull: boolean): void
 }
 
-/** The memory that a host allows, beside `maxBytes`. */
+/** The memory limits that the host application sets, in addition to `maxBytes`. */
 export interface MemoryLimit {
   /** How many more bytes the entries may take now. */
   readonly room: number
-  /** Beyond this many, tombstones are forgotten as early as in a full store. */
+  /** Beyond this number of tombstones, the oldest are forgotten as early as in a full store. */
   readonly tombstones: number
-  /** Keys with this prefix have room of their own, so that they and the others cannot crowd each other out. */
+  /**
+   * Keys with this prefix have a separate budget, so that they and the other keys cannot crowd each
+   * other out.
+   */
   readonly reserve?: { readonly prefix: string; readonly room: number }
 }
 
@@ -62,22 +70,39 @@ export interface UnsavedChanges {
 
 const NO_LIMIT: MemoryLimit = { room: Infinity, tombstones: Infinity }
 
-/** The entries of a replica, and how writes and time (that of `clock.ts`) change them. */
+/**
+ * Holds the entries of a replica, and applies writes, expiry and eviction to them. Every `time`
+ * argument is the replica's time from `clock.ts`.
+ */
 export class ReplicaState {
   readonly settings: KvSettings
-  /** The latest write of each key, including deleted and expired ones. Bound: `maxBytes`. */
+  /**
+   * The latest write of each key, including deleted and expired keys. The total size is limited by
+   * `maxBytes`.
+   */
   readonly entries = new HashTree()
-  /** The keys with a value. A store that never lists them does without. */
+  /**
+   * The sorted index of the keys that have a value. It is undefined in a store that never lists its
+   * keys.
+   */
   keys: KeyIndex | undefined = new KeyIndex()
   readonly history = new ReplicaHistory()
   self: Origin
   number = 0
   readonly ownWrites: OwnWrites = new OwnWrites(this)
-  /** The latest time for which we have let a value expire, or forgotten a key to make room. */
+  /**
+   * The latest time up to which we have expired values or evicted tombstones. If it lies in the
+   * future, our clock was ahead.
+   */
   discardedUntil = 0
-  /** When we last had everything that a peer had. After a start, the latest stored stamp. */
+  /**
+   * The last time at which we had all of some peer's writes. After a start, it is the latest stored
+   * stamp.
+   */
   caughtUpAt = 0
-  /** Without the entries of the reserve. */
+  /**
+   * The size of the entries, without the keys that have a separate budget (`MemoryLimit.reserve`).
+   */
   bytes = 0
   readonly reserved = { bytes: 0, entries: 0 }
   tombstones = 0
@@ -89,10 +114,13 @@ export class ReplicaState {
   /** The changed entries that are in no batch yet. */
   private unsaved = new Map<string, Write | undefined>()
   private readonly retention: Retention
-  /** Most writes have few origins; sharing them saves memory. Bound: `limits.origins`. */
+  /**
+   * One shared object for each origin, by id, which saves memory. At most `kvLimits.origins` are
+   * kept.
+   */
   private readonly origins = new Map<string, Origin>()
   private readonly listener: StateListener
-  /** What the tombstones with `isBlind` take. */
+  /** The total size of the tombstones left by deletes of absent keys. */
   private blindBytes = 0
   private missingRoom = 0
   private missingIn: MemoryLimit['reserve']
@@ -108,7 +136,9 @@ export class ReplicaState {
     return this.entries.size - this.tombstones
   }
 
-  /** Includes what expired keys would give up. */
+  /**
+   * The bytes available for new entries, including the room that evicting expired keys would free.
+   */
   get room(): number {
     const evictable = this.retention.expiredCount * kvLimits.entryOverheadBytes
     return Math.max(0, this.free + evictable)
@@ -127,17 +157,20 @@ export class ReplicaState {
     return write?.hasValue !== true || write.isOver(time) ? undefined : write
   }
 
-  /** Whether a delete of this key needs no room, or fits into the share of deletes of absent keys. */
+  /**
+   * Whether a delete of this key needs no room, or fits into the share for deletes of absent keys.
+   */
   hasRoomToDelete(key: string): boolean {
     const current = this.entries.get(key)
-    // An expired key gives its room up when a value needs it, and a tombstone does not.
+    // An expired key counts as absent, because it can be evicted at any time and a delete's
+    // tombstone cannot.
     if (current !== undefined && (current.hasValue || current.isDelete)) return true
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key)
     return this.blindBytes + bytes <= (this.blindBytes + this.room) * BLIND_SHARE
   }
 
   /**
-   * A write of our own. An undefined `value` deletes the key.
+   * Makes a local write, or deletes the key if `value` is undefined.
    * @param stampTime see `Clock.stampTime`
    * @throws KvError ERR_KV_FULL
    */
@@ -149,18 +182,21 @@ export class ReplicaState {
     stampTime = time,
   ): Write {
     const current = this.entries.get(key)
-    // No other member took what is stamped too far ahead, so it need not be outdone.
+    // The new stamp need not beat a stamp that is too far ahead, because no other member has
+    // accepted that write.
     const floor = current !== undefined && !isTooFarAhead(current, time) ? current : undefined
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key) + (value?.length ?? 0)
     if (!this.makeRoom(key, bytes, current, time)) throw fullError(this.settings.maxBytes)
     const next = stampAfter(floor, stampTime > time + FURTHEST_AHEAD_MS ? time : stampTime)
     const isDelete = value === undefined
-    // A repeated delete is blind only if the delete that it replaces was.
+    // A delete is blind if the key has no value here. A repeated delete is blind only if the delete
+    // that it replaces was.
     const isBlind = isDelete && (current?.isDelete === true ? current.isBlind : !current?.hasValue)
     const stamp = isBlind ? { ms: next.ms, counter: Math.max(next.counter, BLIND_COUNTER) } : next
     return this.commit({ key, stamp, isDelete, expiresAt, value }, time)
   }
 
+  /** Applies a write from another member, unless it is outdated or must be refused. */
   take(write: Write, time: number): TakeOutcome {
     const current = this.entries.get(write.key)
     const isNews =
@@ -171,9 +207,11 @@ export class ReplicaState {
     const isOver = write.isOver(time)
     if (isOver) this.endValue(write)
     else if (!write.hasValue) return 'value-missing'
-    // It stays out of the history, since we may yet be sent the value that it replaced.
+    // A tombstone that is due to be forgotten stays out of the history, since we may still be sent
+    // the value that it replaced.
     if (current === undefined && isOver && this.isForgotten(write, time)) return 'known'
-    // An earlier tombstone changes nothing: the write came after it, and is gone too.
+    // If we have received this write before and the key has no value, the write was removed. That
+    // holds even if the key has an earlier tombstone.
     const isGone = current?.hasValue !== true && this.history.has(write.origin.id, write.number)
     if (!isOver && isGone && (this.mayBeDeleted(write, time) || this.isAhead(write, time)))
       return 'deleted'
@@ -190,11 +228,12 @@ export class ReplicaState {
     this.entries.add(write)
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
-    // 0.6 did not record every expiry that its clock caused.
+    // Update `discardedUntil` from the stored tombstones, because 0.6 did not record every expiry
+    // that its clock caused.
     else this.endValue(write)
   }
 
-  /** Expires and forgets what is due, but at most so many entries. */
+  /** Expires values and forgets tombstones that are due, at most `most` of them. */
   endDue(time: number, most: number): void {
     for (let count = 0; count < most; count++) {
       const write = this.retention.due(time)
@@ -204,10 +243,10 @@ export class ReplicaState {
   }
 
   /**
-   * Our clock was ahead, so some entries expired or were forgotten too early. Nobody else knows
-   * about this. To repair it, we forget entries that lost their value, so that they count as
-   * missing and are sent again. We also clear our history, so that a missing entry does not count
-   * as deleted, not even one of our own. The history then has the entries that remain.
+   * Repairs the state after our clock was ahead, so that some entries expired or were forgotten too
+   * early. The other members do not know about this. We remove the entries that lost their value
+   * too early, so that peers send them again. We also rebuild our history from the remaining
+   * entries, so that a missing entry does not count as deleted, even if we wrote it ourselves.
    */
   undoEarlyEnds(self: Origin, time: number): void {
     this.discardedUntil = 0
@@ -218,21 +257,24 @@ export class ReplicaState {
       const isVoid = isTooFarAhead(write, time)
       if (!write.hasValue && (isVoid || !write.isOver(time))) this.remove(write)
       else if (isVoid) this.write(write.key, write.value, write.expiresAt, time)
-      // Our clock may still be ahead.
+      // Record the remaining expiries again, because our clock may still be ahead.
       if (write.isHeld && !write.hasValue) this.endValue(write)
     }
     this.history.clear()
     for (const { origin, number } of this.entries.values()) this.history.hold(origin.id, number)
   }
 
-  /** Writes a value again with the very next stamp, so that later writes of its key still win. */
+  /**
+   * Writes a value again with the smallest higher stamp, so that later writes of its key still win.
+   */
   rewrite({ key, stamp, expiresAt, value }: Write, time: number): void {
     this.commit({ key, stamp: stampAfter(stamp, 0), isDelete: false, expiresAt, value }, time)
   }
 
   /**
-   * A member of 0.6 or earlier offers a value whose successor has expired, and was forgotten to make
-   * room. It would keep the value for a day. A tombstone with the very next stamp removes it there.
+   * Removes an outdated value from a member on 0.6 or earlier. The write that replaced the value
+   * has expired and been evicted here, so that member would keep the value for a day. An expired
+   * write with the smallest higher stamp removes it there.
    */
   expireAgain(write: Write, time: number): void {
     const { key, keyBytes, stamp } = write
@@ -257,7 +299,10 @@ export class ReplicaState {
     }
   }
 
-  /** Our history has this write, so we could refuse it later. It is held even if there is no room. */
+  /**
+   * Applies a remote write that had lost against a local write that is now undone. It is applied
+   * even if there is no room, because it is already in our history and we might refuse it later.
+   */
   reinstate(write: Write, time: number): void {
     const current = this.entries.get(write.key)
     if (current !== undefined && !write.isLaterThan(current)) return
@@ -281,8 +326,8 @@ export class ReplicaState {
   }
 
   /**
-   * Marks changes that the storage has refused as unsaved again, and undoes all local writes that are
-   * not stored. Returns those writes.
+   * Puts the changes that the storage has refused back among the unsaved changes, and undoes all
+   * local writes that are not stored. Returns the undone writes.
    */
   rollBack(refused: readonly UnsavedChanges[], time: number): readonly OwnWrite[] {
     for (const { entries } of refused) {
@@ -306,28 +351,43 @@ export class ReplicaState {
     return this.isForgotten(write, time) || this.retention.isBehindHorizon(write, time)
   }
 
-  /** Another member's store may be full, and then keeps a tombstone for an hour only. */
+  /**
+   * Whether any member may have deleted this value and forgotten the tombstone. A full store keeps
+   * a tombstone for only an hour.
+   */
   mayBeDeleted(write: Write, time: number): boolean {
     return write.ms + leastTombstoneLifeMs(this.settings) <= time || this.isOld(write, time)
   }
 
-  /** A value with such a stamp can have any age. What replaced it may have expired long ago. */
+  /**
+   * Whether the stamp is over an hour in the future. Such a value can have any age, and the write
+   * that replaced it may have expired long ago.
+   */
   isAhead(write: Write, time: number): boolean {
     return write.ms > time + leastTombstoneLifeMs(this.settings)
   }
 
-  /** Whether we should have had this value long ago, and our history may have forgotten that we did. */
+  /**
+   * Whether this may be a deleted value that is coming back: we should have received it long ago,
+   * and our full history may have forgotten that we did.
+   */
   mayBeReturning(write: Write, time: number): boolean {
     if (!this.history.isFull || write.ms > this.caughtUpAt || write.isOver(time)) return false
     return this.isOld(write, time) && this.live(write.key, time) === undefined
   }
 
-  /** Stored entries are all loaded, even if the limit has been lowered since. */
+  /**
+   * Marks the store as full if the loaded entries exceed `maxBytes`. All stored entries are loaded,
+   * even if the limit has been lowered.
+   */
   checkLimit(): void {
     if (this.bytes > this.settings.maxBytes && this.room === 0) this.refuse(1, undefined)
   }
 
-  /** Room can also come from the host. */
+  /**
+   * Clears the full state once the last refused write would fit. The host can free memory too, so
+   * this is also called periodically.
+   */
   checkRoom(): void {
     if (!this.isFull || this.missingRoom > (this.missingIn?.room ?? this.room)) return
     this.isFull = false
@@ -356,7 +416,10 @@ export class ReplicaState {
     return write
   }
 
-  /** Copies the value, which is a view of a message, and shares the origin. */
+  /**
+   * Prepares a received write to be kept: copies its value out of the message's buffer, and shares
+   * its origin object.
+   */
   private own(write: Write): void {
     write.keepValue()
     const { origin } = write
@@ -373,7 +436,10 @@ export class ReplicaState {
     }
   }
 
-  /** The one place where our clock ends a value, so that `undoEarlyEnds` runs if the clock was wrong. */
+  /**
+   * Drops an expired value and records its expiry time. All expiry goes through here, so that
+   * `undoEarlyEnds` runs if the clock was wrong.
+   */
   private endValue(write: Write): void {
     this.discardedUntil = Math.max(this.discardedUntil, write.expiresAt)
     write.dropValue()
@@ -449,7 +515,10 @@ export class ReplicaState {
     this.listener.unsaved()
   }
 
-  /** A write that needs no more room than before always fits, so a full store can be emptied. */
+  /**
+   * Evicts tombstones until a write fits, and returns whether it does. A write that needs no more
+   * room than the key's current entry always fits, so a full store can be emptied.
+   */
   private makeRoom(key: string, bytes: number, current: Write | undefined, time: number): boolean {
     let added = bytes - (current === undefined ? 0 : cost(current))
     const reserve = this.reserveOf(key)
@@ -460,7 +529,7 @@ export class ReplicaState {
     return true
   }
 
-  /** Forgets one tombstone before its time. Returns false if none may go. */
+  /** Forgets one tombstone early. Returns false if no tombstone may be evicted. */
   private evict(time: number): boolean {
     this.discardedUntil = Math.max(this.discardedUntil, time)
     const tombstone = this.retention.evictable(time)
@@ -485,7 +554,10 @@ export class ReplicaState {
   }
 }
 
-/** The horizon costs nothing, since it has to fit into a full store. */
+/**
+ * Returns the bytes that an entry counts against the limit. The horizon's tombstone counts as 0,
+ * since it has to fit into a full store.
+ */
 function cost(write: Write): number {
   if (isHorizon(write)) return 0
   return kvLimits.entryOverheadBytes + write.keyBytes + write.valueBytes
@@ -499,7 +571,7 @@ function fullError(maxBytes: number): KvError {
   )
 }
 
-/** A stamp of this time, or one just above `floor` if that is later. */
+/** Returns a stamp for this time, or the smallest stamp above `floor` if that is later. */
 function stampAfter(floor: Stamp | undefined, time: number): Stamp {
   const ms = Math.floor(time)
   if (floor === undefined || floor.ms < ms) return { ms, counter: 0 }

@@ -3,20 +3,23 @@ import type { Comparisons } from './comparisons.ts'
 import type { ReplicaCore } from './core.ts'
 import type { ReplicaPeer } from './peers.ts'
 
-/** How often we tell some members what we hold, if nothing changes. */
+/** How often we exchange statuses with a few random peers, even if nothing has changed. */
 const ANNOUNCE_MS = 5_000
 const ANNOUNCED_AT_ONCE = 3
-/** How many members we ask in one round because they may hold more than we do. */
+/**
+ * The maximum number of peers that we ask for a status in one round because they may hold writes
+ * that we lack.
+ */
 const ASKED_AT_ONCE = 8
-/** After a change, we tell one member in each of this many rounds. */
+/** After a change, we send our status to one random peer in each of this many rounds. */
 const ROUNDS_AFTER_CHANGE = 5
-/** If an answer took longer, it says too little about the other member's clock. */
+/** An answer that took longer than this is too imprecise to measure the peer's clock. */
 const MOST_CLOCK_DELAY_MS = 1_000
 
 /**
- * Members tell each other the sum over everything they hold, and the time of their clocks. If two
- * sums differ twice in a row, the members compare. If they differ once, a write may just be on its
- * way.
+ * Members regularly send each other a status, with the sum of their hash tree and the time of their
+ * clock. If two members' sums differ twice in a row, they start a comparison. A single difference
+ * may only mean that a write is in transit.
  */
 export class Statuses {
   private readonly core: ReplicaCore
@@ -57,7 +60,8 @@ export class Statuses {
     const { at, peers, clock, state } = this.core
     peer.sum = status.sum
     const isSame = status.sum === state.entries.total
-    // Only an answer is sure to be recent. Others may have waited for a process that had our name.
+    // Only a status that answers our request is certainly recent. Any other may have been queued
+    // for an earlier process with our name.
     const isUnsure = isSame && !peer.isCaughtUpWith && status.answerTo === 0
     if (status.question > 0 || isUnsure) this.sendStatus(peer, isUnsure, status.question)
     if (isUnsure) return
@@ -77,7 +81,8 @@ export class Statuses {
         const isHistoryNews = status.historySum !== state.history.sum
         if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
       }
-      // Only now, so that a newcomer asks for the history at once. The peer may be about to leave.
+      // Set this flag only after `begin`, so that a new member requests the peer's history at once.
+      // The peer may be about to leave.
       peer.isCaughtUpWith = true
       if (status.sum !== 0) state.caughtUpAt = this.core.time
       return

@@ -1,24 +1,27 @@
 import { Buffer } from 'node:buffer'
 
-/** Orders the writes of a key: the writer's time, and a counter within a millisecond. */
+/**
+ * A stamp orders the writes of a key. It has the writer's time, and a counter for writes within one
+ * millisecond.
+ */
 export interface Stamp {
-  /** Milliseconds since the epoch; 48 bits. */
+  /** The time in milliseconds since the epoch, in 48 bits. */
   readonly ms: number
-  /** 16 bits. */
+  /** The order within the millisecond, in 16 bits. */
   readonly counter: number
 }
 
 export const MAX_MS = 2 ** 48 - 1
 export const MAX_COUNTER = 0xffff
 /**
- * A delete of an absent key gets this counter or a higher one. Every release stores and replicates
- * the stamp, so the mark survives restarts and reaches new members.
+ * The stamp of a delete of an absent key has this counter or a higher one. Every release stores and
+ * replicates stamps, so this mark survives restarts and reaches new members.
  */
 export const BLIND_COUNTER = 0x8000
 
-/** Where a write came from: one process of one member. */
+/** The writer of a write: one process of one member. */
 export interface Origin {
-  /** 16 hexadecimal digits, drawn at random when the process starts. */
+  /** A random id of 16 hexadecimal digits, chosen when the process starts. */
   readonly id: string
   readonly name: string
 }
@@ -29,27 +32,39 @@ export interface WriteFields {
   readonly origin: Origin
   readonly number: number
   readonly isDelete: boolean
-  /** When it expires, in milliseconds since the epoch; 0: never. */
+  /** When the value expires, in milliseconds since the epoch, or 0 if it never does. */
   readonly expiresAt: number
-  /** Undefined for a delete, for an expired write, and if the write was sent without its value. */
+  /**
+   * The value. It is undefined for a delete, for an expired write, and for a write that was sent
+   * without its value.
+   */
   readonly value: Uint8Array | undefined
 }
 
 /** A value as the replica holds it. A small one is packed into a Latin-1 string. */
 export type PackedValue = Uint8Array | string
 
-/** The value as users get it: a plain array that shares its memory with no other value. */
+/**
+ * Returns a value in the form that users get: a plain Uint8Array that shares its memory with no
+ * other value.
+ */
 export function unpack(value: PackedValue): Uint8Array {
   return typeof value === 'string' ? new Uint8Array(Buffer.from(value, 'latin1')) : value
 }
 
-/** A typed array costs about 200 bytes besides its content, and a string 16. */
+/**
+ * Values up to this size are kept as strings. A typed array has about 200 bytes of overhead, and a
+ * string only 16.
+ */
 const MAX_PACKED_BYTES = 512
 const IS_DELETE = 1 << 28
 const IS_HELD = 1 << 29
 const IS_PROVISIONAL = 1 << 30
 
-/** A write of a key. It is the same on every replica, except that its value may be missing. */
+/**
+ * One write or delete of a key. It is the same on every replica, except that its value may be
+ * missing.
+ */
 export class Write implements WriteFields, Stamp {
   key: string
   readonly ms: number
@@ -57,9 +72,12 @@ export class Write implements WriteFields, Stamp {
   readonly number: number
   readonly expiresAt: number
   private content: PackedValue | undefined
-  /** Identifies this write: 48 bits of its key, stamp and origin. */
+  /** The write's identity: a 48-bit hash of its key, stamp and origin. */
   readonly digest: number
-  /** Counter, leaf and three flags share one field, because a replica holds millions of writes. */
+  /**
+   * The counter, the leaf and three flags share this field, because a replica holds millions of
+   * writes.
+   */
   private bits: number
   deadlinePlace = 0
 
@@ -72,7 +90,7 @@ export class Write implements WriteFields, Stamp {
     this.expiresAt = fields.expiresAt
     this.content = fields.value
     this.bits = stamp.counter | (leafOf(key) << 16) | (fields.isDelete ? IS_DELETE : 0)
-    // The digest continues the hash of the key.
+    // `leafOf` has just left the key's hash in `hash`, and the digest continues from it.
     mix(stamp.ms | 0)
     mix(Math.floor(stamp.ms / 2 ** 32))
     mix(stamp.counter)
@@ -84,7 +102,7 @@ export class Write implements WriteFields, Stamp {
     return this.bits & MAX_COUNTER
   }
 
-  /** Its place in the hash tree: 12 bits of its key. */
+  /** The write's leaf in the hash tree: 12 bits of the key's hash. */
   get leaf(): number {
     return (this.bits >> 16) & 0xfff
   }
@@ -101,7 +119,7 @@ export class Write implements WriteFields, Stamp {
     this.bits = isHeld ? this.bits | IS_HELD : this.bits & ~IS_HELD
   }
 
-  /** Whether this is our own write and is not stored yet, so that it may still be undone. */
+  /** Whether this is a local write that is not stored yet, and so may still be undone. */
   get isProvisional(): boolean {
     return (this.bits & IS_PROVISIONAL) !== 0
   }
@@ -119,7 +137,10 @@ export class Write implements WriteFields, Stamp {
     return { ms: this.ms, counter: this.counter }
   }
 
-  /** From when on it leaves its key without a value. */
+  /**
+   * The time from which this write leaves its key without a value: 0 for a delete, and Infinity if
+   * it never expires.
+   */
   get endsAt(): number {
     return this.isDelete ? 0 : this.expiresAt || Infinity
   }
@@ -136,7 +157,7 @@ export class Write implements WriteFields, Stamp {
     return this.content?.length ?? 0
   }
 
-  /** Unpacks a small value into Node's shared pool of buffers, each time that it is read. */
+  /** The value's bytes. A small value is unpacked into Node's shared buffer pool on every read. */
   get value(): Uint8Array | undefined {
     return typeof this.content === 'string' ? Buffer.from(this.content, 'latin1') : this.content
   }
@@ -149,7 +170,10 @@ export class Write implements WriteFields, Stamp {
     return this.content === undefined ? undefined : unpack(this.content)
   }
 
-  /** Copies the value, which is a view of a message or belongs to the caller. */
+  /**
+   * Replaces the value by a copy, because the original is part of a message or belongs to the
+   * caller.
+   */
   keepValue(): void {
     const { content } = this
     if (typeof content !== 'object') return
@@ -168,8 +192,9 @@ export class Write implements WriteFields, Stamp {
   }
 
   /**
-   * The later write of a key wins. If the stamps are equal, the greater origin wins. Copies of one
-   * write differ only if one is forged, and then the one that ends later wins.
+   * Whether this write wins against another write of the same key. The later stamp wins, and then
+   * the greater origin. Two copies of one write differ only if one is forged, and then the copy
+   * that expires later wins.
    */
   isLaterThan(other: Write): boolean {
     const order = this.ms - other.ms || this.counter - other.counter
@@ -194,7 +219,10 @@ function mix(part: number): void {
   hash[1] = high ^ (high >>> 13)
 }
 
-/** Most writes have the origin of the one before, so its digits are parsed once. */
+/**
+ * The most recently parsed origin id. Most writes have the same origin as the previous write, which
+ * saves parsing it again.
+ */
 let parsed = { id: '', high: 0, low: 0 }
 
 function mixOrigin(id: string): void {
@@ -216,10 +244,13 @@ export function leafOf(key: string): number {
   return Math.imul(hash[0] ^ hash[1], 0xc2b2ae35) >>> 20
 }
 
-/** The version that users see. Sorted as text, versions have the same order as the writes. */
+/**
+ * Returns the version string that users see. Sorted as text, versions have the same order as the
+ * writes.
+ */
 export function versionText({ ms, counter, origin }: Write): string {
   const high = ms / 2 ** 32
-  // One call is much faster than `toString(16)`, or than joining pieces.
+  // A single `fromCharCode` call is much faster than `toString(16)` or joining pieces.
   // biome-ignore format: 16 bits on each line
   return String.fromCharCode(
     hex(high, 12), hex(high, 8), hex(high, 4), hex(high, 0),
@@ -231,7 +262,7 @@ export function versionText({ ms, counter, origin }: Write): string {
 
 const DASH = 0x2d
 
-/** The character code of the hexadecimal digit that begins at this bit. */
+/** Returns the character code of the hexadecimal digit that begins at this bit of the value. */
 function hex(value: number, bit: number): number {
   return '0123456789abcdef'.charCodeAt((value >>> bit) & 0xf)
 }

@@ -2,7 +2,7 @@ import { kvLimits } from '../limits.ts'
 import type { Change, Entry } from '../store.ts'
 import { Subscriptions } from './subscriptions.ts'
 
-/** A change of a key. A reset is created for each watcher that needs one. */
+/** A change of one key. Resets are not in the log: each watcher creates its own. */
 export type KeyChange = Exclude<Change, { readonly type: 'reset' }>
 
 /** A change without its cursor, which the log adds. */
@@ -12,7 +12,7 @@ export type ChangeWithoutCursor = KeyChange extends infer One
     : never
   : never
 
-/** A put that is built only when somebody reads it. Most never are. */
+/** A put whose change object is built only when it is read. Most puts are never read. */
 export interface LazyPut {
   readonly type: 'lazy'
   readonly key: string
@@ -21,17 +21,20 @@ export interface LazyPut {
 }
 
 /**
- * The last changes, in order, for watchers. All watchers share this log, and each reads it at its
- * own pace, so a slow one costs nothing. If a watcher is so slow that its next change was dropped,
- * it starts again with the whole state.
+ * The most recent changes, in order, for watchers. All watchers share this log and read it at their
+ * own pace, so a slow watcher costs nothing. If a watcher is so slow that its next change has been
+ * dropped, it starts again with the whole state.
  *
- * Bound: `limits.changes` changes, with `limits.changeBytes` of values.
+ * The log keeps at most `kvLimits.changes` changes, with at most `kvLimits.changeBytes` of values.
  */
 export class ChangeLog {
   readonly subscriptions = new Subscriptions()
-  /** Identifies this process. Cursors of other processes are not valid here. */
+  /**
+   * The id of this process, which is part of each cursor. Cursors from other processes are not
+   * valid here.
+   */
   private readonly instanceId: string
-  /** A ring: see `slotOf`. */
+  /** The changes, in a ring buffer that is indexed by `slotOf`. */
   private readonly changes: (KeyChange | ChangeWithoutCursor | LazyPut | undefined)[] = []
   private first = 0
   private next = 0
@@ -41,7 +44,7 @@ export class ChangeLog {
     this.instanceId = instanceId
   }
 
-  /** Number of the oldest change that can still be read. */
+  /** The number of the oldest change that can still be read. */
   get begin(): number {
     return this.first
   }
@@ -50,12 +53,15 @@ export class ChangeLog {
     return this.next
   }
 
-  /** The cursor for somebody who has read all changes before this number. */
+  /** Returns the cursor for a watcher that has read all changes before this number. */
   cursor(number: number): string {
     return `${this.instanceId}-${number}`
   }
 
-  /** The number that a cursor stands for. Undefined if the watcher cannot resume there. */
+  /**
+   * Returns the change number that a cursor stands for, or undefined if a watcher cannot resume
+   * there.
+   */
   place(cursor: string): number | undefined {
     const match = /^([0-9a-f]+)-([0-9]{1,15})$/.exec(cursor)
     if (match === null || match[1] !== this.instanceId) return undefined
@@ -63,7 +69,7 @@ export class ChangeLog {
     return number >= this.begin && number <= this.end ? number : undefined
   }
 
-  /** Returns the number of the change. */
+  /** Appends a change and returns its number. */
   append(change: ChangeWithoutCursor | LazyPut): number {
     const number = this.next++
     this.changes[slotOf(number)] = change
@@ -73,13 +79,16 @@ export class ChangeLog {
     return number
   }
 
-  /** All readers of a change get the same object. */
+  /**
+   * Returns the change with this number, if the log still has it. All readers get the same object.
+   */
   at(number: number): KeyChange | undefined {
     if (number < this.first || number >= this.next) return undefined
     const kept = this.changes[slotOf(number)]
     if (kept === undefined || 'cursor' in kept) return kept
     const built = kept.type === 'lazy' ? kept.build() : kept
-    // With a spread, Node 20 makes a new hidden class for each of these.
+    // `Object.assign` is used because with a spread, Node 20 creates a new hidden class for each
+    // change.
     const change = Object.assign({}, built, { cursor: this.cursor(number + 1) })
     this.changes[slotOf(number)] = change
     return change
@@ -100,7 +109,10 @@ export class ChangeLog {
   }
 }
 
-/** There is one spare slot, because a change is appended before the oldest is dropped. */
+/**
+ * Returns a change's index in the ring buffer. The ring has one spare slot, because a change is
+ * appended before the oldest is dropped.
+ */
 function slotOf(number: number): number {
   return number % (kvLimits.changes + 1)
 }

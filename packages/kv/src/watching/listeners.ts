@@ -9,15 +9,15 @@ const WARNING_INTERVAL_MS = 60_000
 type QueuedEvent = { [Name in KvEventName]: readonly [Name, KvEventMap[Name]] }[KvEventName]
 
 /**
- * Everybody who wants to know what happens in a store. Listeners run after the current call has
- * ended, so they may call the store. If nobody listens to warnings yet, the last one of each kind
- * waits for the first listener: for example about damage that was found while opening.
+ * Delivers a store's events to its listeners. Listeners run after the current call has returned, so
+ * they may call the store. While there is no listener for warnings, the last warning of each kind
+ * is kept for the first listener. That matters for damage that is found while the store opens.
  */
 export class Listeners {
   readonly changes: ChangeLog
-  /** Takes the warnings about arguments. */
+  /** Receives the warnings about invalid arguments, and reports them as `bad-argument`. */
   readonly mistakes = { warn: (text: string): void => this.report({ code: 'bad-argument', text }) }
-  /** When a listener's failure was last reported, by event. */
+  /** When a listener's failure was last reported, by event name. */
   private readonly failedAt = new Map<KvEventName, number>()
   private readonly emitter = new EventEmitter().setMaxListeners(0)
   private readonly warnings = new StoreWarnings(
@@ -69,7 +69,8 @@ export class Listeners {
   private flush(): void {
     const events = this.queue
     this.queue = []
-    // If no copy of dropped entries could be kept, the process should end before the drop is stored.
+    // An error from a `dropped` listener is rethrown. If that listener could not save a copy of the
+    // entries, the process should end before the drop is stored.
     const uncaught: unknown[] = []
     for (const [name, event] of events) {
       for (const listener of this.emitter.listeners(name)) {
@@ -100,7 +101,7 @@ export class Listeners {
   }
 }
 
-/** Passes on each kind of warning once a minute. Bound: the number of kinds. */
+/** Passes on each kind of warning at most once a minute. It keeps one timestamp for each kind. */
 export class StoreWarnings {
   private readonly warnedAt = new Map<KvWarning['code'], number>()
   private readonly now: () => number

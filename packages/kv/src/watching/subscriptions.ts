@@ -1,18 +1,24 @@
-/** The keys that a watcher asks for. */
+/** The keys that a watcher follows: one key, or all keys with a prefix. */
 export type Selection = { readonly key: string } | { readonly prefix: string }
 
 export function selects(selection: Selection, key: string): boolean {
   return 'key' in selection ? key === selection.key : key.startsWith(selection.prefix)
 }
 
-/** Which changes in the log concern one key or prefix. All its watchers share this. */
+/**
+ * Lists the changes in the log that concern one key or prefix. All watchers of that key or prefix
+ * share the subscription.
+ */
 export class Subscription {
-  /** The number of the first change that was made while it existed. */
+  /** The number of the first change that was made after the subscription was created. */
   readonly since: number
-  /** The number of the latest of its changes that the log has dropped. */
+  /** The number of the latest matching change that the log has dropped. */
   lastDropped = -1
   readonly watchers = new Set<() => void>()
-  /** Ascending. Those before `first` are dropped. */
+  /**
+   * The numbers of the matching changes, ascending. The log has dropped the changes before the
+   * index `first`.
+   */
   private numbers: number[] = []
   private first = 0
 
@@ -20,7 +26,7 @@ export class Subscription {
     this.since = since
   }
 
-  /** The number of its first change at or after that place. */
+  /** Returns the number of the first matching change at or after `place`. */
   next(place: number): number | undefined {
     const { numbers } = this
     let low = this.first
@@ -48,12 +54,12 @@ export class Subscription {
 }
 
 /**
- * Finds the watchers of a changed key without visiting the others. That takes one lookup for the
- * key, and one for each length that watched prefixes have.
+ * Finds the watchers of a changed key without visiting any other watcher. That takes one lookup for
+ * the key, and one for each distinct length of the watched prefixes.
  */
 export class Subscriptions {
   private readonly byKey = new Map<string, Subscription>()
-  /** By the length of the prefix, then by the prefix. */
+  /** The subscriptions to prefixes, by the length of the prefix and then by the prefix. */
   private readonly byPrefix = new Map<number, Map<string, Subscription>>()
 
   /** @param end the number that the next change will have */
@@ -73,7 +79,10 @@ export class Subscriptions {
     if ('prefix' in selection && table.size === 0) this.byPrefix.delete(name.length)
   }
 
-  /** Reports that the log has appended or dropped the change with this number. */
+  /**
+   * Notifies the key's subscriptions that the log has appended or dropped the change with this
+   * number.
+   */
   notify(action: 'appended' | 'dropped', key: string, number: number): void {
     if (this.byKey.size > 0) this.byKey.get(key)?.[action](number)
     if (this.byPrefix.size === 0) return

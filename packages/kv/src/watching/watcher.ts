@@ -10,17 +10,21 @@ interface WatcherSource {
   closed(watcher: Watcher): void
 }
 
-/** Small, because thousands of watchers may hold one each. */
+/**
+ * The number of entries in one page of a snapshot. It is small, because thousands of watchers may
+ * each hold a page.
+ */
 const SNAPSHOT_PAGE = 32
 
 type Result = IteratorResult<Change, undefined>
 
 /**
- * One watcher. It reads the log of changes at its own pace. If it cannot resume where it stopped,
- * it first reads the whole state, and then the log from the moment when that began.
+ * Iterates over the changes of some keys, reading the shared change log at its own pace. If the
+ * watcher cannot resume where it stopped, it first reads a snapshot of the whole state, and then
+ * the log from the moment when the snapshot began.
  *
- * Bound: one page of the state; the log is shared. As with other iterators, `next` may be called
- * again before it has answered; calls are answered in order.
+ * A watcher holds at most one page of the snapshot. As with other iterators, `next` may be called
+ * again before the previous call has resolved, and the calls resolve in order.
  */
 export class Watcher implements AsyncIterableIterator<Change, undefined> {
   private readonly source: WatcherSource
@@ -33,7 +37,9 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
   private closed = false
   private readonly pendingReads: ((result: Result) => void)[] = []
 
-  /** @param since number of the first change to read; undefined to start with the whole state */
+  /**
+   * @param since the number of the first change to read, or undefined to start with the whole state
+   */
   constructor(source: WatcherSource, since: number | undefined, signal: AbortSignal | undefined) {
     this.source = source
     this.signal = signal
@@ -100,7 +106,10 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
     return inSnapshot === undefined ? this.nextChange() : this.snapshotChange(inSnapshot)
   }
 
-  /** Changes of other keys may be dropped at no loss. */
+  /**
+   * Whether the log has dropped a change that this watcher still needed. Dropped changes of other
+   * keys do not matter.
+   */
   private get hasMissedChanges(): boolean {
     const { place, source, subscription } = this
     return place < subscription.since ? place < source.log.begin : place <= subscription.lastDropped
@@ -131,7 +140,10 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
     return { ...putOf(entry), ...this.snapshotPlace() }
   }
 
-  /** Nobody can resume amid the state: this cursor leads to a reset, but for the last entry. */
+  /**
+   * Returns the cursor for an event of the snapshot. A watch cannot resume in the middle of a
+   * snapshot, so every cursor but the last leads to a new reset.
+   */
   private snapshotPlace(): { cursor: string; last?: true } {
     const { log } = this.source
     if (this.page.length > 0) return { cursor: log.cursor(-1) }

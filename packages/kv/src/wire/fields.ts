@@ -1,6 +1,9 @@
 import type { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 
-/** How a value is written. What `read` returns counts only if the reader has not failed. */
+/**
+ * The encoder and decoder of one field. The result of `read` is valid only if the reader has not
+ * failed.
+ */
 export interface Field<Value> {
   readonly write: (writer: ByteWriter, value: Value) => void
   readonly read: (reader: ByteReader) => Value
@@ -34,7 +37,10 @@ export function times<Value>(count: number, { write, read }: Field<Value>): Fiel
   }
 }
 
-/** A count, and then as many values, each of at least `leastBytes`. An impossible count fails. */
+/**
+ * A list, encoded as a count followed by the values. Each value takes at least `leastBytes`, so
+ * reading fails at once if the count is too large for the remaining bytes.
+ */
 export function list<Value>({ write, read }: Field<Value>, leastBytes = 1): Field<Value[]> {
   return {
     write: (writer, values) => {
@@ -50,7 +56,7 @@ export function list<Value>({ write, read }: Field<Value>, leastBytes = 1): Fiel
   }
 }
 
-/** A field at the end of a message, which earlier releases neither send nor expect. */
+/** An optional field at the end of a message. Earlier releases neither send nor expect it. */
 export function optional<Value>({ write, read }: Field<Value>): Field<Value | undefined> {
   return {
     write: (writer, value) => {

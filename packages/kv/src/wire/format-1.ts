@@ -1,4 +1,5 @@
-// Decoders for what the first release stored and sent. Nothing is written in this format any more.
+// Decoders for format 1, which the first release used for its records and messages. Nothing is
+// written in this format any more.
 import { ByteReader } from '@hearsay/memberlist/wire'
 import { kvLimits } from '../limits.ts'
 import type { OriginHistory } from '../replica/history.ts'
@@ -13,7 +14,10 @@ export const FORMAT_1_META = ['self', 'vector'] as const
 const MESSAGE_START = [0xf5, 0x68, 0x6b, 0x76, 1]
 const MAX_RANGES = 4_096
 
-/** A record of format 1 has today's fields, but other flags. */
+/**
+ * Maps the flags of format 1 to the current flags. The other fields of a record are the same in
+ * both formats.
+ */
 const currentFlags = new Map([
   [0, VALUE],
   [1, DELETE],
@@ -22,8 +26,9 @@ const currentFlags = new Map([
 ])
 
 /**
- * Both formats begin with the same version byte. They cannot be confused, though: a delete is the
- * same in both, and any other flags promise fields that the other format's record does not have.
+ * Decodes a record of format 1, or returns undefined. Both formats begin with the same version
+ * byte, but they cannot be confused: a delete is the same in both, and any other flags announce
+ * fields that the other format's record does not have.
  */
 export function decodeFormat1Record(bytes: Uint8Array): Write | undefined {
   const reader = new ByteReader(bytes)
@@ -33,7 +38,10 @@ export function decodeFormat1Record(bytes: Uint8Array): Write | undefined {
   return reader.left > 0 ? undefined : write
 }
 
-/** The version vector says which writes the replica has received, as the history does today. */
+/**
+ * Decodes format 1's version vector, which lists the writes that the replica has received, as the
+ * history does today.
+ */
 export function decodeFormat1Vector(bytes: Uint8Array): OriginHistory[] | undefined {
   const name = text(kvLimits.nameBytes)
   const vector = list(record({ originId, name, purged: uint(), numbers: ranges(MAX_RANGES) }))
@@ -43,7 +51,10 @@ export function decodeFormat1Vector(bytes: Uint8Array): OriginHistory[] | undefi
   return reader.failed ? undefined : origins
 }
 
-/** Returns the name of the member that sent this gossip message, if a store of format 1 did. */
+/**
+ * Returns the sender's name if this gossip message comes from a store of format 1, and otherwise
+ * undefined.
+ */
 export function format1Sender(bytes: Uint8Array): string | undefined {
   if (!MESSAGE_START.every((byte, index) => bytes[index] === byte)) return undefined
   // One byte with the type of the message comes before the name.

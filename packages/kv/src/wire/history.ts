@@ -5,9 +5,11 @@ import { type Field, list, record } from './fields.ts'
 import { originId } from './write.ts'
 
 /**
+ * The encoding of a set of sequence numbers:
+ *
  *     ranges   count uint | count x ( gap uint | length uint )
  *
- * `gap` is the distance from the end of the previous range, or from 0. Only the first one may be 1.
+ * `gap` is the distance from the end of the previous range, or from 0. Only the first gap may be 1.
  * `length` is the number of values in the range, minus one.
  */
 export const ranges = (most: number): Field<NumberRanges> => ({

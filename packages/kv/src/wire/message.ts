@@ -23,35 +23,38 @@ export const WANTS_EVIDENCE = 2 ** 41
 
 const numbers = list(uint())
 
-/** Whether the responder's history can be relied on: see `ReplicaState.self` and `discardedUntil`. */
+/**
+ * The fields that show whether the responder's history can be relied on. See `self` and
+ * `discardedUntil` in `ReplicaState`.
+ */
 const responder = { originId, discardedUntil: uint() }
 export type Responder = { readonly originId: string; readonly discardedUntil: number }
 
 /** The fields of each type of message, in their order on the wire. */
 const bodies = {
-  /** A summary of what a member holds and has ever received, and the time of its clock. */
+  /** Checksums of the sender's entries and of its history, and the time of its clock. */
   status: record({
     sum: uint(),
     historySum: uint(),
     clockMs: uint(),
-    /** The answer repeats this number. 0 asks for no answer. */
+    /** A number that the answer repeats in `answerTo`, or 0 if no answer is wanted. */
     question: uint(),
     answerTo: uint(),
     evidence: optional(record({ endSum: uint() })),
   }),
-  /** The sender's own new writes, or writes that we have fetched. */
+  /** The sender's new local writes, or the writes that the receiver has fetched. */
   push: record({
-    /** Indexes of the writes to confirm once they are stored. */
+    /** The indexes of the writes that the receiver must confirm once it has stored them. */
     toConfirm: numbers,
     writes,
   }),
-  /** The sender has stored these writes, or later ones of their keys. */
+  /** The sender has stored the writes with these digests, or later writes of the same keys. */
   confirm: record({ digests: numbers }),
-  /** Asks for the writes of these keys, with their values. */
+  /** Requests the writes of these keys, with their values. */
   fetch: record({ keys: list(text(kvLimits.keyBytes)) }),
-  /** Starts a comparison: which groups differ? The sums are those of the sender. */
+  /** Starts a comparison. It has the sums of the sender's groups, and asks which groups differ. */
   compare: record({ request: uint(), wantsHistory: flag, sums: times(GROUPS, uint()) }),
-  /** The answer: the sums of the leaves in all groups that differ. */
+  /** The answer to `compare`, with the sums of the leaves in all groups that differ. */
   differences: record({
     request: uint(),
     groups: list(
@@ -59,27 +62,38 @@ const bodies = {
       1 + LEAVES_OF_GROUP,
     ),
     history,
-    /** A small store sends its `writes` for the asker's empty groups at once. */
+    /** A small store also sends its `writes` for the groups that are empty at the requester. */
     evidence: optional(record({ ...responder, writes })),
   }),
-  /** The second request, repeated as needed: these are my writes in these leaves. Which do I lack? */
+  /**
+   * The second request of a comparison, repeated as needed. It lists the digests that the sender
+   * knows in some leaves, and asks for the other writes there.
+   */
   lack: record({
     request: uint(),
     room: uint(),
     leaves: list(record({ leaf: uint(GROUPS * LEAVES_OF_GROUP - 1), digests: numbers }), 2),
   }),
-  /** The answer: the writes that were not among the digests. */
+  /** The answer to `lack`, with the writes whose digests the request did not list. */
   missing: record({
     request: uint(),
-    /** How many leaves this answer covers. Ask for the others again. */
+    /**
+     * How many of the requested leaves this answer covers completely. The others must be requested
+     * again.
+     */
     doneLeaves: uint(),
-    /** False if something was left out because the other side has no room for it. */
+    /** False if a write was left out because the requester has no room for it. */
     isWhole: flag,
     writes,
-    /** `surplus` has the digests of the covered leaves that the responder does not hold. */
+    /**
+     * `surplus` has the requester's digests in the covered leaves that the responder does not hold.
+     */
     evidence: optional(record({ ...responder, surplus: numbers })),
   }),
-  /** The sender once had these writes, and their keys were deleted long ago. Without values. */
+  /**
+   * Reports writes that the sender once had, and whose keys were deleted long ago. The values are
+   * left out.
+   */
   deleted: record({ writes }),
 }
 
@@ -91,6 +105,8 @@ export type MessageOf<Of extends Type> = { readonly type: Of } & Readonly<ValueO
 export type KvMessage = { [Of in Type]: MessageOf<Of> }[Type]
 
 /**
+ * Encodes a message in this layout:
+ *
  *     message   version u8 = 1 | type u8 | body
  */
 export function encodeMessage(message: KvMessage): Uint8Array {
@@ -111,7 +127,10 @@ function sizeHint(message: KvMessage): number {
 
 export type Decoded = { readonly message: KvMessage } | { readonly refusal: RefusalReason }
 
-/** Never throws, whatever the bytes are. */
+/**
+ * Decodes a message, or returns the reason why it is refused. It never throws, whatever the bytes
+ * are.
+ */
 export function decodeMessage(bytes: Uint8Array): Decoded {
   const reader = new ByteReader(bytes)
   if (reader.byte() !== VERSION) return { refusal: 'version' }

@@ -10,9 +10,10 @@ export const EXPIRES = 0x02
 export const VALUE = 0x04
 
 /**
- * The origins in a message. Each is written out where it is first used:
+ * Encodes the origins in a message. An origin is written out at its first use, and later writes refer
+ * to it by its index:
  *
- *     origin   place uint | if the place is a new one: id 8 bytes, name text
+ *     origin   index uint | if the index is new: id 8 bytes, name text
  */
 export class OriginTable {
   private readonly places = new Map<string, number>()
@@ -43,7 +44,10 @@ export class OriginTable {
 
 type Origins = Pick<OriginTable, 'write' | 'decode'>
 
-/** A record is like a message with one origin. Most have that of the record before, so it is kept. */
+/**
+ * Encodes the origin of a stored record, in the same way as the only origin of a message. Most
+ * records have the same origin as the previous record, so the last origin is cached.
+ */
 class RecordOrigins implements Origins {
   private last: { readonly origin: Origin; readonly bytes: Uint8Array } | undefined
 
@@ -77,6 +81,8 @@ export const originId: Field<string> = {
 }
 
 /**
+ * Encodes a write in this layout:
+ *
  *     write   flags u8 (1 delete, 2 expires, 4 has a value) | key text | origin | number uint
  *             | ms uint | counter uint | expires uint, if flagged | value bytes, if flagged
  */
@@ -96,7 +102,10 @@ function writeWrite(writer: ByteWriter, origins: Origins, write: Write): void {
   if (value !== undefined) writer.bytes(value)
 }
 
-/** Undefined if the reader has failed. The value is a view. */
+/**
+ * Reads a write, or returns undefined if the reader has failed. The write's value is a view of the
+ * reader's bytes.
+ */
 export function readWrite(
   reader: ByteReader,
   origins: Origins,
@@ -116,6 +125,8 @@ export function readWrite(
 }
 
 /**
+ * The encoding of a list of writes:
+ *
  *     writes   count uint | count x write
  */
 export const writes: Field<readonly Write[]> = {
@@ -126,6 +137,7 @@ export const writes: Field<readonly Write[]> = {
   },
   read: (reader) => {
     const origins = new OriginTable()
+    // The smallest encoded write takes 7 bytes.
     const count = reader.count(7)
     const read: Write[] = []
     for (let index = 0; index < count && !reader.failed; index++) {
@@ -136,10 +148,10 @@ export const writes: Field<readonly Write[]> = {
   },
 }
 
-/** How many bytes a write takes at most, in addition to key and value. */
+/** The maximum number of bytes that an encoded write takes in addition to its key and value. */
 export const WRITE_HEADER_BYTES = 1 + 2 + 2 + 8 + 2 + kvLimits.nameBytes + 8 + 7 + 3 + 8 + 4
 
-/** A write as we send it unasked: without a large value, which members fetch. */
+/** Returns the write without its value if that is large. Members fetch large values separately. */
 export function withoutLargeValue(write: Write): Write {
   return isLarge(write) ? write.withoutValue() : write
 }
@@ -154,11 +166,11 @@ function isLarge({ valueBytes }: Write): boolean {
 }
 
 /**
- * A write as it is stored:
+ * Encodes a write for the storage:
  *
  *     record   version u8 = 1 | write, as in a message
  *
- * @param writer records that are stored together can share one, and so their memory
+ * @param writer records that are stored together can share a writer, and so share one buffer
  */
 export function encodeRecord(
   write: Write,
