@@ -42,7 +42,7 @@ const expected: (readonly [page: string, what: string, names: string[]])[] = [
   ...calls.map(
     (call) => ['options', `field of ${call}Options`, fieldsOf(toolkit, `${call}Options`)] as const,
   ),
-  ['options', 'option of memberlist', fieldsOf(memberlist, 'MemberlistOptions')],
+  ['options', 'option of memberlist', fieldsOf(memberlist, 'CreateOptions')],
   ['options', 'setting of the store', fieldsOf(kv, 'KvSettings')],
   ['options', 'variable of the toolkit', all(toolkit, /\b(HEARSAY_\w+)/g)],
   [

@@ -22,6 +22,7 @@ export type { LinkWarning } from './links/sockets/link-node.ts'
 export type { LinkSecurity } from './links/sockets/secrets.ts'
 export { type MemberlistMetric, memberlistMetrics } from './metrics.ts'
 export type { Optional } from './optional.ts'
+export type { AbortOptions, BroadcastOptions, TellOptions } from './shell/call-options.ts'
 export type { EventListener, EventName } from './shell/events/emitter.ts'
 export type { MemberlistEvent, MemberlistWarning, WarningCode } from './shell/events/events.ts'
 export type { JoinOptions, JoinOutcome, JoinResult } from './shell/join/join.ts'
@@ -36,7 +37,9 @@ export {
 export type { Target } from './shell/messaging/target.ts'
 export type { MemberEnvironment } from './shell/setup/environment.ts'
 export type {
+  AdvertiseOptions,
   BindOptions,
+  CreateOptions,
   Delegate,
   Logger,
   MemberlistOptions,

@@ -8,7 +8,12 @@ export type {
   UserEvent,
 } from './events.ts'
 export { serfLimits } from './limits.ts'
-export { type QueryOptions, type SerfOptions, serfSettings } from './options.ts'
+export {
+  type QueryOptions,
+  type SerfCreateOptions,
+  type SerfOptions,
+  serfSettings,
+} from './options.ts'
 export type { DropReason } from './protocol/effects.ts'
 export type { SerfMember } from './protocol/membership.ts'
 export type { QueryReply } from './protocol/queries.ts'

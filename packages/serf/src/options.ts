@@ -1,9 +1,9 @@
 import {
   bytesFromText,
+  type CreateOptions,
   type Delegate,
   type Memberlist,
   MemberlistError,
-  type MemberlistOptions,
 } from '@hearsay/memberlist'
 import type { QueryRequest } from './protocol/queries.ts'
 import type { Filter } from './wire/messages.ts'
@@ -28,7 +28,8 @@ export function protocolWarning(version: number): string {
   )
 }
 
-export interface SerfOptions extends Omit<MemberlistOptions, 'meta' | 'delegate'> {
+/** The options of `Serf.create`. */
+export interface SerfCreateOptions extends Omit<CreateOptions, 'meta' | 'delegate'> {
   /** At most 512 bytes when encoded. */
   readonly tags?: Tags | undefined
   /** Whether joining delivers the cluster's recent user events. Default: false. */
@@ -42,6 +43,11 @@ export interface SerfOptions extends Omit<MemberlistOptions, 'meta' | 'delegate'
   readonly delegate?:
     | Pick<Delegate, 'alive' | 'choosePartners' | 'merge' | 'mergeWhen' | 'disableTcpPingsFor'>
     | undefined
+}
+
+/** `SerfCreateOptions` with `secretKey` as bytes only, for code that reads these options. */
+export interface SerfOptions extends SerfCreateOptions {
+  readonly secretKey?: Uint8Array | undefined
 }
 
 export interface QueryOptions {

@@ -28,7 +28,7 @@ import {
   protocolWarning,
   type QueryOptions,
   queryRequest,
-  type SerfOptions,
+  type SerfCreateOptions,
   serfSettings,
 } from './options.ts'
 import type { DropReason } from './protocol/effects.ts'
@@ -69,11 +69,14 @@ export class Serf implements AsyncDisposable {
   private isShutDown = false
 
   /** @throws MemberlistError as `Memberlist.create` */
-  static create(options: SerfOptions = {}): Promise<Serf> {
+  static create(options: SerfCreateOptions = {}): Promise<Serf> {
     return calls.create('Serf.create', arguments, (warn) => Serf.start(options, warn))
   }
 
-  private static async start(given: SerfOptions, warn: (text: string) => void): Promise<Serf> {
+  private static async start(
+    given: SerfCreateOptions,
+    warn: (text: string) => void,
+  ): Promise<Serf> {
     const options = calls.copy('Serf.create', given)
     const { tags = {}, replayEvents = false, saveKeys, ...below } = options
     let meta: Uint8Array
@@ -116,7 +119,7 @@ export class Serf implements AsyncDisposable {
     calls.guard('Serf', Serf.prototype, (serf) => serf.output.mistakes)
   }
 
-  private constructor(list: Memberlist, saveKeys: SerfOptions['saveKeys']) {
+  private constructor(list: Memberlist, saveKeys: SerfCreateOptions['saveKeys']) {
     this.memberlist = list
     this.keys = clusterKeys(list, (name, payload, options) =>
       this.startQuery(name, payload, options),

@@ -14,6 +14,7 @@ import { Keyring } from '../wire/keyring.ts'
 import { messageBudget } from '../wire/packet-security.ts'
 import type { Speaks } from '../wire/speaks.ts'
 import { bytesFromText } from '../wire/text.ts'
+import type { AbortOptions, BroadcastOptions, TellOptions } from './call-options.ts'
 import type { EventListener, EventName } from './events/emitter.ts'
 import type { MemberlistEvent } from './events/events.ts'
 import {
@@ -30,11 +31,11 @@ import type { SavedBy } from './join/seeds.ts'
 import { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
 import { Messages } from './messaging/messages.ts'
-import { checkBytes, checkedAddress, nameOf, type Target } from './messaging/target.ts'
-import { announce, type TellOptions, updateOwnMeta } from './metadata.ts'
+import { bytesOf, checkedAddress, nameOf, type Target } from './messaging/target.ts'
+import { announce, updateOwnMeta } from './metadata.ts'
 import { MemberlistNode } from './node.ts'
 import { defaultMemberEnvironment, type MemberEnvironment } from './setup/environment.ts'
-import type { MemberlistOptions } from './setup/options.ts'
+import type { CreateOptions } from './setup/options.ts'
 import {
   advertised,
   checkMeta,
@@ -73,6 +74,7 @@ export class Memberlist implements AsyncDisposable {
   private readonly joiner: Joiner
   private readonly leaving: Leaving
   private stopped: Promise<void> | undefined
+  private runningJoins = 0
 
   static {
     calls.guard('Keyring', Keyring.prototype)
@@ -102,7 +104,7 @@ export class Memberlist implements AsyncDisposable {
    * - `ERR_TOO_LARGE` if the metadata is too long
    * - `ERR_DELEGATE` if the delegate's `nodeMeta` fails
    */
-  static create(options: MemberlistOptions = {}): Promise<Memberlist> {
+  static create(options: CreateOptions = {}): Promise<Memberlist> {
     const create = (): Promise<Memberlist> => Memberlist.createIn(defaultMemberEnvironment, options)
     return detached(() => calls.create('Memberlist.create', arguments, create))
   }
@@ -110,13 +112,13 @@ export class Memberlist implements AsyncDisposable {
   /** @internal Like `create`, with another clock and source of randomness. */
   static async createIn(
     environment: MemberEnvironment,
-    options: MemberlistOptions,
+    options: CreateOptions,
   ): Promise<Memberlist> {
     let transport: Transport | undefined = options.transport
     try {
       const checked = prepare(options)
       const meta = await startingMeta(options)
-      transport ??= await openTransport(checked)
+      transport ??= await openTransport(checked, options)
       const prepared = fitted(named(checked, transport.local), transport)
       checkMeta(meta, undefined, metaRoom(prepared))
       const advertise = advertised(options, transport.local)
@@ -259,7 +261,22 @@ export class Memberlist implements AsyncDisposable {
     this.checkPresent()
     checkJoinAddresses(addresses)
     if (options.timeoutMs !== undefined) checkTimeout(options.timeoutMs)
-    return await this.joiner.join(addresses, options)
+    this.runningJoins++
+    try {
+      return await this.joiner.join(addresses, options)
+    } finally {
+      this.runningJoins--
+    }
+  }
+
+  /** @internal Whether a call of `join` is still running. Retries in the background do not count. */
+  get isJoining(): boolean {
+    return this.runningJoins > 0
+  }
+
+  /** @internal Whether this member has left or was shut down. */
+  get hasStopped(): boolean {
+    return this.leaving.hasLeft || this.node.isClosed
   }
 
   /** @internal One attempt to `join` an address that discovery lists, unless another cluster has it now. */
@@ -360,28 +377,29 @@ export class Memberlist implements AsyncDisposable {
   /**
    * Queues a message for gossip, and returns at once. In a cluster of n members,
    * `retransmitMultiplier` × ceil(log10(n + 1)) copies go to random members. A message with a
-   * `name` replaces a queued one of that name. Go: `TransmitLimitedQueue.QueueBroadcast`.
+   * `name` replaces a queued one of that name. A string is sent as UTF-8. Go:
+   * `TransmitLimitedQueue.QueueBroadcast`.
    *
    * As in Go, receivers do not pass the message on, so a member may get it several times or never.
    * To spread it further, have each member broadcast a message that it sees for the first time. The
    * delegate's `localState` can bring the rest up to date.
    * @example
    * ```ts
-   * list.broadcast(Buffer.from('load=0.7'), { name: 'load' })
+   * list.broadcast('load=0.7', { name: 'load' })
    * ```
    * @returns `finished` resolves with `sent` when all copies are out, with `replaced`, or with
    * `shed` if the message was dropped, as from a full queue. It never rejects.
    * @throws MemberlistError with the code
    * - `ERR_TOO_LARGE` if the message is longer than `packetBudget`
-   * - `ERR_CONFIG` if it is not a `Uint8Array`
+   * - `ERR_CONFIG` if it is neither a string nor a `Uint8Array`
    * - `ERR_CLOSED` after `shutdown`
    */
   broadcast(
-    bytes: Uint8Array,
-    options: { readonly name?: string | undefined } = {},
+    message: Uint8Array | string,
+    options: BroadcastOptions = {},
   ): { readonly finished: Promise<BroadcastOutcome> } {
     this.node.checkOpen()
-    checkBytes(bytes)
+    const bytes = bytesOf('message', message)
     if (bytes.length > this.packetBudget) {
       throw new MemberlistError(
         'ERR_TOO_LARGE',
@@ -414,25 +432,21 @@ export class Memberlist implements AsyncDisposable {
   /**
    * Sends a message to one member in a packet, and resolves at once. The packet may be lost without
    * an error. A message that is longer than `packetBudget` is sent as by `sendReliable`, and
-   * resolves and fails like that call. Go: `SendBestEffort`.
+   * resolves and fails like that call. A string is sent as UTF-8. Go: `SendBestEffort`.
    * @example
    * ```ts
-   * await list.send('web-2', Buffer.from('hello'))
+   * await list.send('web-2', 'hello')
    * ```
    * @throws MemberlistError with the code
    * - `ERR_UNKNOWN_MEMBER` or `ERR_ADDRESS` if `to` is neither a known member nor a usable address
    * - `ERR_UNREACHABLE` if the packet cannot be sent, for example because there is no route
-   * - `ERR_CONFIG` if the message is not a `Uint8Array`
+   * - `ERR_CONFIG` if the message is neither a string nor a `Uint8Array`
    * - `ERR_ABORTED` if the signal has fired
    * - `ERR_CLOSED` after `shutdown`
    */
-  async send(
-    to: Target,
-    bytes: Uint8Array,
-    options: { readonly signal?: AbortSignal | undefined } = {},
-  ): Promise<void> {
+  async send(to: Target, message: Uint8Array | string, options: AbortOptions = {}): Promise<void> {
     this.node.checkOpen()
-    checkBytes(bytes)
+    const bytes = bytesOf('message', message)
     const endpoint = this.endpointOf(to)
     if (bytes.length > this.packetBudget) {
       await this.messages.send(endpoint, bytes, options.signal)
@@ -450,8 +464,8 @@ export class Memberlist implements AsyncDisposable {
 
   /**
    * Sends a message of up to 20 MiB to one member over TCP. Concurrent messages may arrive in any
-   * order. An answer can arrive before the call resolves, so listen before you send. Go:
-   * `SendReliable`.
+   * order. An answer can arrive before the call resolves, so listen before you send. A string
+   * is sent as UTF-8. Go: `SendReliable`.
    *
    * If both members have `MemberLinks`, a message of up to 16 MiB uses their link, and the call
    * resolves when the receiver confirms it. Otherwise it gets its own connection, and the call
@@ -462,7 +476,7 @@ export class Memberlist implements AsyncDisposable {
    * sure, have the receiver answer.
    * @example
    * ```ts
-   * await list.sendReliable('web-2', Buffer.from('reload'), { signal: AbortSignal.timeout(2_000) })
+   * await list.sendReliable('web-2', 'reload', { signal: AbortSignal.timeout(2_000) })
    * ```
    * @throws MemberlistError with the code
    * - `ERR_UNREACHABLE` if the connection fails, `ERR_TIMEOUT` if the member is too slow for
@@ -471,15 +485,15 @@ export class Memberlist implements AsyncDisposable {
    * - `ERR_OVERLOAD` if too many calls are unfinished (`limits.userStreams`)
    * - `ERR_PROTOCOL` if the member refuses the message, for example because it has another key
    * - `ERR_UNKNOWN_MEMBER` or `ERR_ADDRESS` if `to` is neither a known member nor a usable address
-   * - `ERR_TOO_LARGE` or `ERR_CONFIG` if the message is too long, or not a `Uint8Array`
+   * - `ERR_TOO_LARGE` or `ERR_CONFIG` if the message is too long, or of another type
    */
   async sendReliable(
     to: Target,
-    bytes: Uint8Array,
-    options: { readonly signal?: AbortSignal | undefined } = {},
+    message: Uint8Array | string,
+    options: AbortOptions = {},
   ): Promise<void> {
     this.node.checkOpen()
-    checkBytes(bytes)
+    const bytes = bytesOf('message', message)
     await this.messages.send(this.endpointOf(to), bytes, options.signal)
   }
 
@@ -499,7 +513,7 @@ export class Memberlist implements AsyncDisposable {
    */
   async ping(
     to: string | Member,
-    options: { readonly signal?: AbortSignal | undefined } = {},
+    options: AbortOptions = {},
   ): Promise<{ readonly roundTripMs: number; readonly payload: Uint8Array }> {
     this.node.checkOpen()
     if (options.signal?.aborted) throw abortedError(options.signal, `Pinging ${nameOf(to)}`)
@@ -519,10 +533,11 @@ export class Memberlist implements AsyncDisposable {
 
   /**
    * Replaces this member's metadata, which the others see as an `update` event. Resolves when this
-   * member has finished gossiping the change, or at once if it is alone. Go: `UpdateNode`.
+   * member has finished gossiping the change, or at once if it is alone. A string is encoded as
+   * UTF-8. Go: `UpdateNode`.
    * @example
    * ```ts
-   * await list.updateMeta(Buffer.from('role=primary'))
+   * await list.updateMeta('role=primary')
    * ```
    * @throws MemberlistError with the code
    * - `ERR_TOO_LARGE` if the metadata is too long (`limits.metaBytes`), or `ERR_CONFIG` if an
@@ -531,9 +546,9 @@ export class Memberlist implements AsyncDisposable {
    *   change still spreads, unless the signal had fired before the call
    * - `ERR_CLOSED` after `leave` or `shutdown`
    */
-  async updateMeta(bytes: Uint8Array, options: TellOptions = {}): Promise<void> {
+  async updateMeta(meta: Uint8Array | string, options: TellOptions = {}): Promise<void> {
     this.checkPresent()
-    await updateOwnMeta(this.node, bytes, options)
+    await updateOwnMeta(this.node, bytesOf('meta', meta), options)
   }
 
   /**
@@ -555,7 +570,7 @@ export class Memberlist implements AsyncDisposable {
    * gets that time as its argument. A task that fails causes the warning `callback-failed`.
    * @example
    * ```ts
-   * list.beforeLeave(() => list.sendReliable('web-2', Buffer.from('take over')))
+   * list.beforeLeave(() => list.sendReliable('web-2', 'take over'))
    * ```
    * @returns a function that removes the task
    */
@@ -636,7 +651,7 @@ export class Memberlist implements AsyncDisposable {
    * @example
    * ```ts
    * list.on('fail', ({ member }) => console.log(`${member.name} has failed`))
-   * list.on('message', ({ bytes, from }) => console.log(from?.name, bytes.length))
+   * list.on('message', ({ bytes, from }) => console.log(from?.name, Buffer.from(bytes).toString()))
    * ```
    */
   on<Type extends EventName>(name: Type, listener: EventListener<Type>): this {
@@ -672,9 +687,7 @@ export class Memberlist implements AsyncDisposable {
    * }
    * ```
    */
-  events(
-    options: { readonly signal?: AbortSignal | undefined } = {},
-  ): AsyncIterableIterator<MemberlistEvent> {
+  events(options: AbortOptions = {}): AsyncIterableIterator<MemberlistEvent> {
     return this.node.events.iterate(options.signal)
   }
 

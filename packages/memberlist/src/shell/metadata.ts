@@ -1,15 +1,11 @@
 import type { Optional } from '../optional.ts'
 import { abortedError, untilAborted } from '../transport/errors.ts'
 import { joinMeta, type Speaks } from '../wire/speaks.ts'
+import type { TellOptions } from './call-options.ts'
 import { untilGossiped } from './gossiped.ts'
 import type { MemberlistNode } from './node.ts'
 import { checkMeta, metaRoom } from './setup/preparation.ts'
 import { checkTimeout } from './timeout.ts'
-
-export interface TellOptions {
-  readonly timeoutMs?: number | undefined
-  readonly signal?: AbortSignal | undefined
-}
 
 /** Changes our metadata, and waits until that was gossiped. */
 export async function updateOwnMeta(

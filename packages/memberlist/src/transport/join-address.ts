@@ -16,7 +16,7 @@ export interface JoinAddress {
  * Reads an address to join:
  *
  *     [name "/"] host [":" port]        host, host:7946, db-3/10.0.0.2, db-3/host:7946
- *     [name "/"] "[" IPv6 "]" [":" port]
+ *     [name "/"] "[" host "]" [":" port]    for IPv6, but any host is allowed, as in Go
  *     [name "/"] IPv6                   without brackets there is no room for a port
  *     [name "/"] "_" service "._tcp." domain    the port stands in the SRV record
  *
@@ -47,9 +47,7 @@ function splitPort(text: string, rest: string): { host: string; port: number | u
     const bracket = rest.indexOf(']')
     const host = rest.slice(1, bracket)
     const after = rest.slice(bracket + 1)
-    if (bracket < 0 || !host.includes(':')) {
-      throw malformed(text, 'brackets go around an IPv6 address')
-    }
+    if (bracket < 0) throw malformed(text, 'the closing bracket is missing')
     if (after === '') return { host, port: undefined }
     if (!after.startsWith(':')) throw malformed(text, 'only a port can follow the bracket')
     return { host, port: parsePort(text, after.slice(1)) }

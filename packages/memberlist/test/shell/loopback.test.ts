@@ -56,6 +56,18 @@ async function until(list: Memberlist, holds: (event?: MemberlistEvent) => boole
   throw new Error(`${list.local.name} was shut down before it came about`)
 }
 
+it('a member that advertises an IPv6 address without bind.host is reachable there', async () => {
+  needs('IPv6')
+  const seed = await start('seed', { bind: { host: '::1', port: 0 } })
+  const list = await start('other', { bind: { port: 0 }, advertise: { host: '::1' } })
+  await list.join([addressOf(seed)])
+  await until(seed, () => seed.members.length === 2)
+  const received = until(list, (event) => event?.type === 'message')
+  await seed.sendReliable('other', 'hello')
+  await received
+  expect(list.bound.host).toBe('::')
+})
+
 describe.each([
   ['in the clear', {}],
   ['encrypted, with a label', { secretKey: noise(32), label: 'blue' }],

@@ -294,14 +294,14 @@ describe('a message to one member', () => {
     await silent.close()
   })
 
-  it('is refused unless it is bytes, and so is an address that is none', async () => {
+  it('is refused unless it is bytes or a string, and so is an invalid address', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
-    const wrongs: unknown[] = ['text', new Uint16Array(2), new ArrayBuffer(2), undefined]
+    const wrongs: unknown[] = [7, new Uint16Array(2), new ArrayBuffer(2), undefined]
     for (const wrong of wrongs) {
       const given = wrong as Uint8Array
       const error = await failure('ERR_CONFIG', () => a.broadcast(given))
-      expect(error.message).toContain('it must be a Uint8Array')
+      expect(error.message).toContain('it must be a string or a Uint8Array')
       await failure('ERR_CONFIG', () => a.send('a', given))
       await failure('ERR_CONFIG', () => a.sendReliable('a', given))
     }

@@ -92,7 +92,7 @@ describe('options are checked before a socket is opened', () => {
     ['a label of 256 bytes', { label: 'x'.repeat(256) }, 'ERR_CONFIG', 'at most 255 bytes'],
     ['a label that is no text', { label: 7 }, 'ERR_CONFIG', 'label is 7; it must be at most 255'],
     ['metadata of 513 bytes', { meta: new Uint8Array(513) }, 'ERR_TOO_LARGE', '513 bytes; 512'],
-    ['metadata that is no bytes', { meta: 'text' }, 'ERR_CONFIG', 'meta is "text"; it must be'],
+    ['metadata that is a number', { meta: 7 }, 'ERR_CONFIG', 'meta is 7; it must be'],
     ['a key of 15 bytes', { secretKey: new Uint8Array(15) }, 'ERR_KEY', 'A key of 15 bytes'],
     ['a key of 33 bytes', { secretKey: new Uint8Array(33) }, 'ERR_KEY', 'A key of 33 bytes'],
     ['a key that is no bytes', { secretKey: 'c2VjcmV0' }, 'ERR_KEY', 'secretKey must be'],

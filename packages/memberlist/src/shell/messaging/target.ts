@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer'
 import { badSetting } from '../../config.ts'
 import { endpointText } from '../../transport/address.ts'
 import { addressError, isDialable } from '../../transport/errors.ts'
@@ -23,11 +24,13 @@ export function checkedAddress(to: Endpoint, requireNodeNames: boolean): Endpoin
 }
 
 /**
- * Refuses text and arrays of larger numbers, which would be sent as other bytes than the caller
- * means.
+ * Encodes a string as UTF-8, and returns bytes as they are. It refuses other values, such as a
+ * `Uint16Array`, which would be sent as other bytes than the caller means.
+ * @param name of the argument, for the error message
  * @throws MemberlistError ERR_CONFIG
  */
-export function checkBytes(bytes: Uint8Array): void {
-  if (bytes instanceof Uint8Array) return
-  throw badSetting('bytes', bytes, 'a Uint8Array, such as new TextEncoder().encode(text)')
+export function bytesOf(name: string, given: Uint8Array | string): Uint8Array {
+  if (given instanceof Uint8Array) return given
+  if (typeof given === 'string') return Buffer.from(given)
+  throw badSetting(name, given, 'a string or a Uint8Array')
 }

@@ -57,36 +57,89 @@ export interface Logger {
   error(data: object, message: string): void
 }
 
+/** The address that a member listens on. */
 export interface BindOptions {
-  /** An IP address of this machine, `0.0.0.0` or `::`. Default `0.0.0.0`, as Go. */
+  /**
+   * An IP address of this machine, or `0.0.0.0` or `::` for all of them. Default: `0.0.0.0`, or `::`
+   * if `advertise.host` is an IPv6 address.
+   */
   readonly host?: string | undefined
-  /** UDP and TCP port. 0: any that is free for both. Default: the first free one from 7946. */
+  /**
+   * The port for both UDP and TCP. With 0, the system picks a free one. Default: the first free
+   * port from 7946 upwards.
+   */
   readonly port?: number | undefined
 }
 
-export interface MemberlistOptions extends Optional<Settings> {
-  /** Unique in the cluster; 1 to 255 bytes of UTF-8. Default: host name and port, as in `web-7946`. */
+/** The address at which other members reach this one. Set it behind NAT or a published port. */
+export interface AdvertiseOptions {
+  /**
+   * An IP address. Default: the address that the member listens on. If it listens on all addresses,
+   * it picks one of this machine's, and prefers a private one.
+   */
+  readonly host?: string | undefined
+  /** The port for both UDP and TCP. Default: the port that the member listens on. */
+  readonly port?: number | undefined
+}
+
+/** The options of `Memberlist.create`. */
+export interface CreateOptions extends Optional<Settings> {
+  /**
+   * The member's name, which must be unique in the cluster: 1 to 255 bytes of UTF-8. Default: the
+   * host name and the port, as in `web-7946`.
+   */
   readonly name?: string | undefined
+  /**
+   * The IP address and port to listen on. Default: all IPv4 addresses, and the first free port from
+   * 7946 upwards.
+   */
   readonly bind?: BindOptions | undefined
-  /** The address that others use. Default: the bound address; for a wildcard, the first private one. */
-  readonly advertise?: BindOptions | undefined
-  /** Metadata that all members can read; at most 512 bytes. */
-  readonly meta?: Uint8Array | undefined
-  /** Keeps clusters apart: members with different labels ignore each other. At most 255 bytes. */
+  /**
+   * The IP address and port at which other members reach this one. Default: those that it listens
+   * on. If it listens on all addresses, it picks one of this machine's, and prefers a private one.
+   */
+  readonly advertise?: AdvertiseOptions | undefined
+  /**
+   * Metadata that all members can read, of at most 512 bytes. A string is encoded as UTF-8.
+   * Default: the result of the delegate's `nodeMeta`, or none.
+   */
+  readonly meta?: Uint8Array | string | undefined
+  /**
+   * The cluster's name, of at most 255 bytes. Members with different labels ignore each other.
+   * Default: no label.
+   */
   readonly label?: string | undefined
-  /** Gossip key of 16, 24 or 32 bytes. With `keyring`, it becomes the primary key. */
-  readonly secretKey?: Uint8Array | undefined
-  /** Keys that can be added, used and removed at any time. */
+  /**
+   * The key that encrypts all traffic: 16, 24 or 32 bytes, or their base64, as from
+   * `openssl rand -base64 32`. With `keyring`, it becomes the primary key. Default: no encryption,
+   * so anybody who can reach the port can join.
+   */
+  readonly secretKey?: Uint8Array | string | undefined
+  /**
+   * Several keys, which you can rotate while the member runs. Default: a keyring with only
+   * `secretKey`, or none without a key.
+   */
   readonly keyring?: Keyring | undefined
-  /** Networks (`10.0.0.0/8`) that members may have their addresses in. Default: all. */
+  /** The networks, such as `10.0.0.0/8`, in which members may have their addresses. Default: all. */
   readonly cidrsAllowed?: readonly string[] | undefined
+  /** Your hooks, for example to add state to a push/pull or to refuse a member. Default: none. */
   readonly delegate?: Delegate | undefined
+  /**
+   * Receives the member's log, including its warnings. pino and `console` both fit. Default: none,
+   * so listen for the event `warning`.
+   */
   readonly logger?: Logger | undefined
-  /** Resolves names in join addresses. Default: the resolver of the machine. */
+  /** Looks up the DNS names among the join addresses. Default: this machine's resolver. */
   readonly resolver?: Resolver | undefined
   /**
-   * A network other than UDP and TCP, already bound; `bind` is then ignored. The member starts the
-   * transport, and closes it when it shuts down or cannot start.
+   * A network of your own, already bound, so `bind` is ignored. The member starts the transport,
+   * and closes it when it shuts down or cannot start. Default: UDP and TCP.
    */
   readonly transport?: Transport | undefined
+}
+
+/** `CreateOptions` with `meta` and `secretKey` as bytes only, for code that reads these options. */
+export interface MemberlistOptions extends CreateOptions {
+  readonly meta?: Uint8Array | undefined
+  readonly secretKey?: Uint8Array | undefined
 }

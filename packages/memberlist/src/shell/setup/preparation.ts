@@ -3,7 +3,7 @@ import { shown, shownData } from '../../arguments/secrets.ts'
 import { badSetting, resolveSettings, type Settings } from '../../config.ts'
 import { MemberlistError } from '../../errors.ts'
 import { limits } from '../../limits.ts'
-import { canonicalHost, isWildcardHost } from '../../transport/address.ts'
+import { canonicalHost, isIPv6Host, isWildcardHost } from '../../transport/address.ts'
 import { advertiseHost } from '../../transport/advertise.ts'
 import { isPortUnavailable } from '../../transport/bind.ts'
 import { Networks } from '../../transport/networks.ts'
@@ -14,7 +14,9 @@ import { messageBudget, type PacketSecurity } from '../../wire/packet-security.t
 import { copyBytes, EMPTY } from '../../wire/span.ts'
 import { SPEAKS_BYTES, type Speaks } from '../../wire/speaks.ts'
 import { bytesFromText } from '../../wire/text.ts'
-import type { BindOptions, MemberlistOptions } from './options.ts'
+import { bytesOf } from '../messaging/target.ts'
+import type { BindOptions, CreateOptions } from './options.ts'
+import { keyBytes } from './secret-key.ts'
 
 /** Options that were checked. Nothing is open yet. */
 interface Checked {
@@ -40,13 +42,13 @@ export const DEFAULT_PORT = 7946
  * Checks everything that can be checked before a socket is opened.
  * @throws MemberlistError ERR_CONFIG, ERR_KEY, ERR_ADDRESS, which name option, value and range
  */
-export function prepare(options: MemberlistOptions): Checked {
+export function prepare(options: CreateOptions): Checked {
   const settings = resolveSettings(options)
   const { name } = options
   if (name !== undefined) checkName(name)
-  checkMeta(options.meta ?? EMPTY)
-  const bind = checkEndpoint('bind', options.bind === undefined ? {} : options.bind, '0.0.0.0')
-  checkAdvertise(options.advertise)
+  checkMeta(bytesOf('meta', options.meta ?? EMPTY))
+  const anyHost = isIPv6Host(checkAdvertise(options.advertise)) ? '::' : '0.0.0.0'
+  const bind = checkEndpoint('bind', options.bind === undefined ? {} : options.bind, anyHost)
   checkMergeWhen(options.delegate?.mergeWhen)
   const security = prepareSecurity(options, settings)
   checkRoom(security, settings)
@@ -66,7 +68,7 @@ export function named(checked: Checked, bound: Endpoint): Prepared {
 }
 
 /** The port of join addresses without one: our own, as in Go, unless that was chosen at random. */
-export function joinPort({ bind, transport }: MemberlistOptions): number {
+export function joinPort({ bind, transport }: CreateOptions): number {
   return bind?.port || (transport?.local.port ?? DEFAULT_PORT)
 }
 
@@ -123,7 +125,7 @@ export function metaRoom({
  * @throws MemberlistError ERR_CONFIG if we are bound to all interfaces and none has a usable
  * address
  */
-export function advertised(options: MemberlistOptions, bound: Endpoint): Endpoint {
+export function advertised(options: CreateOptions, bound: Endpoint): Endpoint {
   const port = options.advertise?.port ?? bound.port
   const given = options.advertise?.host
   const host = given === undefined ? advertiseHost(bound.host) : canonicalHost(given)
@@ -138,7 +140,7 @@ export function advertised(options: MemberlistOptions, bound: Endpoint): Endpoin
   return { host, port: port === 0 ? bound.port : port }
 }
 
-function prepareSecurity(options: MemberlistOptions, settings: Settings): PacketSecurity {
+function prepareSecurity(options: CreateOptions, settings: Settings): PacketSecurity {
   const { label = '' } = options
   return {
     label: checkText('label', label, 0, limits.labelBytes, `at most ${limits.labelBytes}`),
@@ -152,21 +154,15 @@ function prepareSecurity(options: MemberlistOptions, settings: Settings): Packet
 }
 
 /** Keys are secret, so no error message contains their value. */
-function prepareKeyring({ keyring, secretKey }: MemberlistOptions): Keyring | undefined {
+function prepareKeyring({ keyring, secretKey }: CreateOptions): Keyring | undefined {
   if (keyring !== undefined && !(keyring instanceof Keyring)) {
     throw badSetting('keyring', typeof keyring, 'a Keyring')
   }
   if (secretKey === undefined) return keyring
-  if (!(secretKey instanceof Uint8Array)) {
-    throw new MemberlistError(
-      'ERR_KEY',
-      'secretKey must be a Uint8Array of 16, 24 or 32 bytes; decode its base64 before passing it.',
-      { data: { name: 'secretKey', expected: [16, 24, 32] } },
-    )
-  }
-  if (keyring === undefined) return new Keyring([secretKey])
-  keyring.add(secretKey)
-  keyring.use(secretKey)
+  const key = keyBytes(secretKey)
+  if (keyring === undefined) return new Keyring([key])
+  keyring.add(key)
+  keyring.use(key)
   return keyring
 }
 
@@ -213,11 +209,11 @@ function checkText(
   throw badSetting(option, given, `${expected} bytes of text`)
 }
 
-/** A wildcard is no address that others could reach. */
-function checkAdvertise(advertise: MemberlistOptions['advertise']): void {
-  if (advertise === undefined) return
+/** Refuses a wildcard, which no other member could reach. Returns the host in canonical form. */
+function checkAdvertise(advertise: CreateOptions['advertise'] = {}): string {
   const { host } = checkEndpoint('advertise', advertise, '127.0.0.1')
   if (isWildcardHost(host)) throw noAddress('advertise.host', host)
+  return host
 }
 
 /** With a misspelt value, `merge` would silently not be called. */
@@ -256,8 +252,19 @@ function noAddress(option: string, host: string): MemberlistError {
 /** How many ports are tried, from the default one on, before we take any free port. */
 const PORTS_TRIED = 64
 
-/** At the port that the application has chosen, or else the first free one. */
-export async function openTransport({ bind, settings }: Checked): Promise<Transport> {
+export async function openTransport(checked: Checked, options: CreateOptions): Promise<Transport> {
+  try {
+    return await bindTransport(checked)
+  } catch (error) {
+    // A machine without IPv6 can advertise the IPv6 address of a gateway that translates for it.
+    const lacksIPv6 = error instanceof MemberlistError && error.data['reason'] === 'EAFNOSUPPORT'
+    if (!lacksIPv6 || options.bind?.host !== undefined) throw error
+    return await bindTransport({ ...checked, bind: { ...checked.bind, host: '0.0.0.0' } })
+  }
+}
+
+/** Listens on the port that the application has chosen, or else on the first free one. */
+async function bindTransport({ bind, settings }: Checked): Promise<Transport> {
   const open = (port: number): Promise<Transport> =>
     UdpTcpTransport.open({
       host: bind.host,
@@ -277,8 +284,8 @@ export async function openTransport({ bind, settings }: Checked): Promise<Transp
 }
 
 /** @throws MemberlistError ERR_DELEGATE, ERR_TOO_LARGE, ERR_CONFIG */
-export async function startingMeta({ meta, delegate }: MemberlistOptions): Promise<Uint8Array> {
-  if (meta !== undefined) return copyBytes(meta)
+export async function startingMeta({ meta, delegate }: CreateOptions): Promise<Uint8Array> {
+  if (meta !== undefined) return copyBytes(bytesOf('meta', meta))
   if (delegate?.nodeMeta === undefined) return EMPTY
   let given: Uint8Array
   try {

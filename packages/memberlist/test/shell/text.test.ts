@@ -1,0 +1,103 @@
+import { inspect } from 'node:util'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Memberlist, MemberlistError, UdpTcpTransport } from '../../src/index.ts'
+import { VirtualCluster } from './virtual-cluster.ts'
+
+function newCluster() {
+  const cluster = new VirtualCluster()
+  onTestFinished(() => cluster[Symbol.asyncDispose]())
+  return cluster
+}
+
+const hex = (bytes) => Buffer.from(bytes).toString('hex')
+
+describe('A string as a message or as metadata', () => {
+  it.each(['send', 'sendReliable', 'broadcast'])('arrives from %s as UTF-8', async (call) => {
+    const cluster = newCluster()
+    const [a, b] = await cluster.startAll(['a', 'b'])
+    const [received, warnings] = [new Set(), []]
+    a.on('warning', ({ text }) => warnings.push(text))
+    b.on('message', ({ bytes }) => received.add(hex(bytes)))
+    await cluster.finish(call === 'broadcast' ? a.broadcast('é中').finished : a[call]('b', 'é中'))
+    await cluster.until(() => received.size > 0)
+    expect([...received]).toEqual(['c3a9e4b8ad'])
+    expect(warnings).toEqual([])
+  })
+
+  it('reaches other members from the option meta and from updateMeta', async () => {
+    const cluster = newCluster()
+    const [a, b] = await cluster.startAll(['a', 'b'], { meta: 'é' })
+    expect(hex(b.member('a').meta)).toBe('c3a9')
+    await cluster.finish(a.updateMeta('中'))
+    expect(hex(b.member('a').meta)).toBe('e4b8ad')
+  })
+
+  it('counts against the limits in bytes, not in characters', async () => {
+    const cluster = newCluster()
+    const tooLarge = { code: 'ERR_TOO_LARGE', data: { bytes: 514 } }
+    await expect(cluster.start('a', { meta: 'é'.repeat(257) })).rejects.toMatchObject(tooLarge)
+    const list = await cluster.start('b', { meta: 'é'.repeat(256) })
+    await expect(list.updateMeta('é'.repeat(257))).rejects.toMatchObject(tooLarge)
+    expect(() => list.broadcast('é'.repeat(list.packetBudget - 1))).toThrow('fits no packet')
+  })
+})
+
+describe('A string as secretKey', () => {
+  const keyOf = (length) => Buffer.from(Array.from({ length }, (_, index) => 251 - 5 * index))
+  const base64 = keyOf(32).toString('base64')
+
+  it.each([16, 24, 32])('is read as the base64 of %i bytes', async (length) => {
+    const secretKey = `${keyOf(length).toString('base64')}\n`
+    const list = await newCluster().start('a', { secretKey })
+    expect(hex(list.keyring.primary)).toBe(hex(keyOf(length)))
+  })
+
+  it.each([
+    ['a passphrase of 16 characters', 'sixteencharacter'],
+    ['a passphrase of 22 letters', 'correcthorsebatterysta'],
+    ['a passphrase with spaces', 'correct horse battery staple and four'],
+    ['a key in hexadecimal', hex(keyOf(16))],
+    ['base64 with an invalid character', `${base64.slice(0, 9)}!${base64.slice(9)}`],
+    ['the base64 of 20 bytes', keyOf(20).toString('base64')],
+  ])('is refused without being printed if it is %s', async (_, secretKey) => {
+    const error = await newCluster()
+      .start('a', { secretKey })
+      .catch((thrown) => thrown)
+    expect(error.code).toBe('ERR_KEY')
+    expect(inspect(error, { depth: 9 })).not.toContain(secretKey.slice(0, 8))
+  })
+
+  it('is refused if it is empty, instead of turning encryption off', async () => {
+    const starting = newCluster().start('a', { secretKey: '' })
+    await expect(starting).rejects.toMatchObject({ code: 'ERR_KEY' })
+  })
+})
+
+describe('A member that advertises an IPv6 address', () => {
+  /** Returns the hosts that it tries to bind, on a machine that has no IPv6. */
+  async function hostsTried(bind) {
+    const hosts = []
+    const open = UdpTcpTransport.open.bind(UdpTcpTransport)
+    const spy = vi.spyOn(UdpTcpTransport, 'open').mockImplementation(({ host }) => {
+      hosts.push(host)
+      if (host !== '::') return open({ host: '127.0.0.1', port: 0 })
+      const data = { reason: 'EAFNOSUPPORT' }
+      return Promise.reject(new MemberlistError('ERR_BIND', 'There is no IPv6.', { data }))
+    })
+    onTestFinished(() => spy.mockRestore())
+    await Memberlist.create({ bind, advertise: { host: 'fd00::1' } }).then(
+      (list) => list.shutdown(),
+      (error) => hosts.push(error.code),
+    )
+    return hosts
+  }
+
+  it.each([
+    [undefined, ['::', '0.0.0.0']],
+    [{ port: 7000 }, ['::', '0.0.0.0']],
+    [{ host: '0.0.0.0' }, ['0.0.0.0']],
+    [{ host: '::' }, ['::', 'ERR_BIND']],
+  ])('with bind %j tries %j on a machine without IPv6', async (bind, hosts) => {
+    expect(await hostsTried(bind)).toEqual(hosts)
+  })
+})
