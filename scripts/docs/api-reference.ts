@@ -38,7 +38,7 @@ function entryPointsOf(folder: string): [file: string, name: string][] {
 const mainExports: Readonly<Record<string, readonly string[] | undefined>> = {
   '@hearsay/memberlist': ['Memberlist'],
   '@hearsay/memberlist/transport': ['openTcpTransport', 'openTlsTransport'],
-  '@hearsay/kv': ['openNativeStore', 'KeyValueStore'],
+  '@hearsay/kv': ['openNativeStore', 'KvStore'],
   '@hearsay/serf': ['Serf'],
   '@hearsay/simulator': ['simulate'],
   hearsay: ['joinCluster', 'Cluster'],

@@ -18,7 +18,7 @@ import { calls as toolkit } from '../../packages/toolkit/src/common/calls.genera
 /** By reason. A type's name stands for all its methods, and `*` for any text. */
 const exempt = {
   'hearsay calls it, or a custom transport, storage or coordinator does': `Delegate
-    KeyValueStore.delegate Storage *MemoryStorage LinkAnswer PartnerChoice StreamConnection
+    KvStore.delegate Storage *MemoryStorage LinkAnswer PartnerChoice StreamConnection
     TransportHandler TcpTransport UdpTcpTransport.(close|dial|drain|sendPacket|start)
     MemoryNetwork.(at|later|packetFate|reaches|release) transport:*Streams createCounters
     Observer Coordinator* Discovery LeaseStore StoreRegistry TestCoordinator.connect`,
@@ -33,6 +33,7 @@ const exempt = {
     summarize usableBytes valueText workerFile transportChecks leaseStoreChecks new.Keyring`,
   'it takes no arguments, or any number of them': `*Check.run ObjectLife InjectCluster
     MemoryNetwork.(heal|partition) TestNetwork.partition TestCoordinator.cutOff`,
+  'KvStore has the same calls': 'KeyValueStore',
   'TestNetwork.join reads the same options, and opens no socket':
     'joinCluster HearsayModule.forRoot',
 }
@@ -83,7 +84,7 @@ const instances = {
   Cluster: () => cluster(),
   ClusterKeys: async () => (await serfMember()).keys,
   Keyring: () => new Keyring([new Uint8Array(32), new Uint8Array(16)]),
-  KeyValueStore: async () => closing(await openNativeStore()),
+  KvStore: async () => closing(await openNativeStore()),
   Limiter: async () => (await cluster()).limiter('a', { limit: 9, windowMs: 9 }),
   MemberLinks: async () => closing(await MemberLinks.open(await list(), { port: 0 })),
   Memberlist: async () => closing(await Memberlist.create(await inMemory())),

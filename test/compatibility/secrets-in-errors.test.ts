@@ -130,7 +130,7 @@ it('no method shows a secret in any of its options', async () => {
   await using store = await openNativeStore()
   const cluster = await network.join({ logger: { info() {}, warn: console.warn } })
   const instances = {
-    KeyValueStore: store,
+    KvStore: store,
     Memberlist: await start(Memberlist),
     Serf: await start(Serf),
     Cluster: cluster,

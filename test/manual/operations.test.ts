@@ -34,7 +34,10 @@ const ownWarnings: Readonly<Record<Exclude<WarningCode, RejectionReason>, true>>
 function storeWarnings(): string[] {
   const [, codes = ''] =
     /interface KvWarning \{\s*readonly code:([^/]+)/.exec(read('packages/kv/src/store.ts')) ?? []
-  return [...codes.matchAll(/'([\w-]+)'/g)].map(([, code]) => `kv-${code}`)
+  // The agent logs a blocked link once, under the member's code.
+  return [...codes.matchAll(/'([\w-]+)'/g)].map(([, code]) =>
+    code === 'links-blocked' ? code : `kv-${code}`,
+  )
 }
 
 /** Names of metrics as `/metrics` has them. */

@@ -26,9 +26,16 @@ export function checkPrefix(prefix: string): void {
   if (prefix !== '') checkKey(prefix)
 }
 
+/** Encodes a string as UTF-8, and checks the size in bytes. */
+export function valueBytes(value: Uint8Array | string): Uint8Array {
+  const bytes = typeof value === 'string' ? Buffer.from(value) : value
+  checkValue(bytes)
+  return bytes
+}
+
 export function checkValue(value: Uint8Array): void {
   if (!(value instanceof Uint8Array)) {
-    throw new KvError('ERR_KV_OPTION', 'A value is a Uint8Array. Encode text with TextEncoder.')
+    throw new KvError('ERR_KV_OPTION', 'A value is a string or a Uint8Array. Encode other data, for example with JSON.stringify.')
   }
   if (value.length <= kvLimits.valueBytes) return
   throw new KvError(

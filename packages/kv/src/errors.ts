@@ -19,6 +19,8 @@ export const kvErrorCodes = [
   /** The disk refuses writes. Nothing changed. The store takes writes again when the disk does. */
   'ERR_KV_STORAGE',
   'ERR_KV_CLOSED',
+  /** `ready` has timed out. `data.awaited` names the members whose keys are not copied yet. */
+  'ERR_KV_TIMEOUT',
   /** This store's wire format cannot do that. Nothing changed. */
   'ERR_KV_UNSUPPORTED',
   /** @deprecated It is never thrown: a wrong clock no longer refuses a write. */

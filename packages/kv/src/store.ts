@@ -62,6 +62,16 @@ export interface ListOptions {
   readonly after?: string | undefined
 }
 
+export interface ReadyOptions {
+  /** How long to wait before the call rejects, in milliseconds. Default: 60,000. */
+  readonly timeoutMs?: number | undefined
+  /** Rejects the call when it fires. Default: none. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** `copied`: this member has the keys of all other members. `alone`: no other member has appeared. */
+export type ReadyResult = 'copied' | 'alone'
+
 export interface KeyPage {
   /** Sorted by the bytes of the keys' UTF-8. */
   readonly entries: readonly EntryHead[]
@@ -134,6 +144,7 @@ export interface KvWarning {
     | 'kept'
     | 'unsent'
     | 'missed'
+    | 'links-blocked'
     | 'callback-failed'
     | 'bad-argument'
   /** What happened, and what to do. */
@@ -307,4 +318,59 @@ export interface KeyValueStore extends AsyncDisposable {
   off<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): this
 
   stats(): KvStats
+}
+
+/**
+ * The store that `openNativeStore` and `openGoExampleStore` return: a map that all members of a
+ * cluster share. Use this type for your variables and parameters.
+ */
+export interface KvStore extends KeyValueStore, AsyncDisposable {
+  /**
+   * Waits until this member has the cluster's keys. Call it after `attach` and `join`, and before
+   * you rely on a key being absent, as `ifAbsent` does.
+   *
+   * It resolves with `copied` once it has copied the keys of every member that it knows. If there
+   * is no other member, or none has any keys, it first waits 6 s, because a running cluster needs a
+   * few seconds to find a restarted seed. That wait lasts six probe intervals if those are longer.
+   * It then resolves with `alone` if there is still no other member.
+   *
+   * `alone` does not prove that no cluster exists: the network may be down, or the key wrong.
+   * @example
+   * ```ts
+   * if ((await store.ready()) === 'alone') console.log('This is the first member.')
+   * ```
+   * @throws KvError with the code
+   * - `ERR_KV_TIMEOUT` after `timeoutMs`, for example if a member cannot be reached, or if the only
+   *   other member went away in the middle of the copy. You can call `ready` again
+   * - `ERR_KV_FULL` if the keys do not fit into `maxBytes`
+   * - `ERR_KV_ABORTED` if the signal fires
+   * - `ERR_KV_CLOSED` if the store is closed, or its member leaves or shuts down
+   * - `ERR_KV_OPTION` if the store is not attached, or `timeoutMs` is invalid
+   */
+  ready(options?: ReadyOptions): Promise<ReadyResult>
+
+  /**
+   * Writes a key. A string is stored as UTF-8, and a value may have up to 16 MiB. The call resolves
+   * when this member has stored the write, and `acks` other members have too. It copies the value,
+   * so you can reuse a buffer right away.
+   * @example
+   * ```ts
+   * await store.put('config/timeout', '30s', { acks: 1 })
+   * ```
+   * @throws KvError with the code
+   * - `ERR_KV_CONDITION` if `ifAbsent` or `ifVersion` is not met
+   * - `ERR_KV_ACKS` if too few members confirm in time. The key is written all the same
+   * - `ERR_KV_FULL`, `ERR_KV_OVERLOAD` or `ERR_KV_STORAGE` if the store cannot take the write now
+   * - `ERR_KV_KEY`, `ERR_KV_TOO_LARGE`, `ERR_KV_OPTION` or `ERR_KV_UNSUPPORTED` if an argument is
+   *   invalid
+   * - `ERR_KV_ABORTED` if the signal fires, or `ERR_KV_CLOSED` after `close`
+   */
+  put(key: string, value: Uint8Array | string, options?: WriteOptions): Promise<WriteResult>
+
+  /**
+   * Closes the store, as `await using` does. It refuses further writes, waits up to 3 s until the
+   * other members have the earlier ones, closes the storage, and ends all watches. The memberlist
+   * keeps running. A second call waits for the first.
+   */
+  close(): Promise<void>
 }

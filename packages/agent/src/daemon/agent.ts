@@ -230,8 +230,8 @@ export class Agent implements AgentServices, Disposable {
     })
     this.store.on('warning', ({ code, text }) => {
       if (code === 'damaged') this.completeness.damaged()
-      // A full store is reported by an event of its own.
-      if (code !== 'full') this.warn(`kv-${code}`, text)
+      // A full store has an event of its own, and the member already warns of a blocked link.
+      if (code !== 'full' && code !== 'links-blocked') this.warn(`kv-${code}`, text)
     })
   }
 

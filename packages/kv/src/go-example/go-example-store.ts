@@ -9,9 +9,10 @@ import { newCounters } from '../replica/core.ts'
 import { checkSettings, type KvSettings } from '../settings.ts'
 import { closingOnFailure } from '../storage/closing-on-failure.ts'
 import type { Storage } from '../storage/storage.ts'
-import type { Entry, KeyValueStore, KvStats, WriteOptions, WriteResult } from '../store.ts'
+import type { Entry, KvStats, KvStore, WriteOptions, WriteResult } from '../store.ts'
 import { BaseStore, type EntryPage } from '../stores/base-store.ts'
 import type { Sender } from '../stores/departure.ts'
+import type { CopyProgress } from '../stores/readiness.ts'
 import { checkExampleKey, checkOptions, checkText } from './checks.ts'
 import {
   decodeState,
@@ -40,7 +41,7 @@ export interface GoExampleStoreOptions extends Optional<Pick<KvSettings, 'maxByt
  */
 export async function openGoExampleStore(
   options: GoExampleStoreOptions = {},
-): Promise<KeyValueStore> {
+): Promise<KvStore> {
   const { storage, ...given } = calls.copy('openGoExampleStore', options)
   return await closingOnFailure(storage, async () => {
     const replica = new ExampleReplica(checkSettings(given).maxBytes, storage)
@@ -58,7 +59,7 @@ export async function openGoExampleStore(
  * key is written again, and a key that was deleted while a member was away comes back with it.
  * Versions are those of this replica only.
  */
-class GoExampleStore extends BaseStore implements KeyValueStore {
+class GoExampleStore extends BaseStore implements KvStore {
   readonly wire = 'go-example'
   readonly delegate: Delegate = {
     // The example merges only the state of a join, so periodic push/pulls need not carry it.
@@ -70,12 +71,14 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
   private readonly replica: ExampleReplica
   private readonly counters = newCounters()
   private memberlist: Memberlist | undefined
+  /** Whether the state of a join has arrived, and this store has had room for all of it. */
+  private hasCopied = false
   private spreader: Spreader | undefined
   /** Resolves when the latest write was stored and given to the spreader, or has failed. */
   private lastWrite: Promise<void> = Promise.resolve()
 
   static {
-    calls.guard('KeyValueStore', GoExampleStore.prototype, (store) => store.listeners.mistakes)
+    calls.guard('KvStore', GoExampleStore.prototype, (store) => store.listeners.mistakes)
   }
 
   constructor(replica: ExampleReplica) {
@@ -140,7 +143,19 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
     })
   }
 
-  protected async close(): Promise<void> {
+  /** This protocol copies keys only during a join, and from one member. */
+  protected copyProgress(): CopyProgress {
+    const { isFull, items } = this.replica
+    const others = this.spreader?.others() ?? []
+    return {
+      peers: others.length,
+      awaited: this.hasCopied ? [] : others.map(({ name }) => name),
+      hasOlderEntries: items.size > this.ownStats.writes,
+      isFull,
+    }
+  }
+
+  protected async stop(): Promise<void> {
     this.memberlist?.off('message', this.received)
     await this.replica.saver.close()
   }
@@ -222,6 +237,8 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
       this.malformed('The state of a member')
       return
     }
+    const { refused } = this.counters
+    const refusedBefore = refused.full + refused.overload
     for (const [key, value] of theirs) {
       const ours = this.replica.items.get(key)?.value
       const order = ours === undefined ? -1 : Buffer.compare(ours, Buffer.from(value))
@@ -230,6 +247,7 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
       const text = order < 0 ? value : Buffer.from(ours).toString()
       this.send({ action: 'add', key, value: text })
     }
+    this.hasCopied = refused.full + refused.overload === refusedBefore
   }
 
   private take({ action, key, value }: Update, origin: string): void {

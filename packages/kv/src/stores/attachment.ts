@@ -24,6 +24,7 @@ export async function attach(
   driver: ReplicaDriver,
   list: Memberlist,
   given: StoreLinks | undefined,
+  warnOfBlockedLink: (text: string) => void,
 ): Promise<() => Promise<void>> {
   const links: StoreLinks & Partial<AsyncDisposable> = given ?? (await MemberLinks.open(list))
   const closeOwn = async (): Promise<void> => {
@@ -52,6 +53,12 @@ export async function attach(
     if (event.type === 'join' || event.type === 'update') seen(event.member)
     if (event.type === 'fail' || event.type === 'leave' || event.type === 'forget') {
       driver.absent(event.member.name)
+    }
+    if (event.type === 'warning' && event.code === 'links-blocked') {
+      const member = list.members.find(
+        ({ host, speaks }) => speaks?.map && host === event.host && speaks.links?.port === event.port,
+      )
+      if (member) warnOfBlockedLink(`Keys are not replicated with ${member.name}. ${event.text}`)
     }
   }
   for (const member of list.members) seen(member)

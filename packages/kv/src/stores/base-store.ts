@@ -1,5 +1,5 @@
 import type { Memberlist } from '@hearsay/memberlist'
-import { checkPrefix, checkRange, checkValue } from '../checks.ts'
+import { checkPrefix, checkRange, valueBytes } from '../checks.ts'
 import type { Saver } from '../driver/saver.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
@@ -11,6 +11,8 @@ import type {
   KvEventName,
   KvStats,
   ListOptions,
+  ReadyOptions,
+  ReadyResult,
   StoreLinks,
   WatchOptions,
   WriteOptions,
@@ -19,6 +21,7 @@ import type {
 import type { Listeners } from '../watching/listeners.ts'
 import { Watcher } from '../watching/watcher.ts'
 import { Departure, type Sender } from './departure.ts'
+import { type CopyProgress, Readiness } from './readiness.ts'
 
 export interface EntryPage {
   readonly entries: Entry[]
@@ -47,6 +50,7 @@ export abstract class BaseStore implements AsyncDisposable {
   private readonly writesRefused: Record<string, number> = {}
   private attaching: Promise<void> | undefined
   private departure: Departure | undefined
+  private readiness: Readiness | undefined
   private closing: Promise<void> | undefined
 
   constructor(listeners: Listeners, saver: Pick<Saver<never>, 'refusal' | 'stored'>) {
@@ -68,17 +72,25 @@ export abstract class BaseStore implements AsyncDisposable {
         writes: () => this.counts.writes,
         warn: (text) => this.listeners.warn('unsent', text),
       })
+      this.readiness = new Readiness(list, {
+        progress: () => this.copyProgress(),
+        checkOpen: () => this.checkOpen(),
+      })
     })
     await this.attaching
   }
 
+  async ready(options: ReadyOptions = {}): Promise<ReadyResult> {
+    this.checkOpen()
+    await this.attaching
+    if (this.readiness !== undefined) return await this.readiness.wait(options)
+    throw new KvError('ERR_KV_OPTION', 'Call store.attach(list) before store.ready().')
+  }
+
   abstract get(key: string): Entry | undefined
 
-  put(key: string, value: Uint8Array, options: WriteOptions = {}): Promise<WriteResult> {
-    return this.counted(() => {
-      checkValue(value)
-      return this.write(key, value, options)
-    })
+  put(key: string, value: Uint8Array | string, options: WriteOptions = {}): Promise<WriteResult> {
+    return this.counted(() => this.write(key, valueBytes(value), options))
   }
 
   delete(key: string, options: WriteOptions = {}): Promise<WriteResult> {
@@ -142,16 +154,19 @@ export abstract class BaseStore implements AsyncDisposable {
     await this.departure?.send(timeoutMs)
   }
 
-  /** Sends and stores what waits, then stops. The memberlist continues. */
-  [Symbol.asyncDispose](): Promise<void> {
+  close(): Promise<void> {
     this.closing ??= this.end()
     return this.closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
   }
 
   private async end(): Promise<void> {
     await this.attaching?.catch(() => undefined)
     await this.departure?.close()
-    await this.close()
+    await this.stop()
     for (const watcher of [...this.watchers]) watcher.close()
   }
 
@@ -173,7 +188,10 @@ export abstract class BaseStore implements AsyncDisposable {
 
   protected abstract connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender>
 
-  protected abstract close(): Promise<void>
+  protected abstract copyProgress(): CopyProgress
+
+  /** Stops replicating and closes the storage. It runs after the last writes were handed over. */
+  protected abstract stop(): Promise<void>
 
   /** At most `most` entries after that key, in the order of their keys' bytes. */
   protected abstract page(prefix: string, after: string | undefined, most: number): EntryPage

@@ -1,8 +1,8 @@
 import type { Memberlist } from '@hearsay/memberlist'
+import { namesText } from './names-text.ts'
 
 /** How long a store that is closed before its member leaves waits for the others. */
 const CLOSE_MS = 3_000
-const NAMED_MEMBERS = 5
 
 /** How a store brings its writes to the other members. */
 export interface Sender {
@@ -82,10 +82,9 @@ export class Departure {
     }
     clearTimeout(timer)
     if (lacking.length === 0) return
-    const more = lacking.length > NAMED_MEMBERS ? ` and ${lacking.length - NAMED_MEMBERS} more` : ''
     const waitedMs = deadline.isOver ? timeoutMs : performance.now() - startedAt
     this.store.warn(
-      `Some writes may not have reached ${lacking.slice(0, NAMED_MEMBERS).join(', ')}${more} ` +
+      `Some writes may not have reached ${namesText(lacking)} ` +
         `within ${Math.round(waitedMs)} ms. Check the network, or give leave() a longer timeoutMs.`,
     )
   }

@@ -16,6 +16,7 @@ import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
 import type { ReplicaEvent } from '../replica/effects.ts'
 import type { KeyIndex } from '../replica/key-index.ts'
+import type { ReplicaPeer } from '../replica/peers.ts'
 import type { Replica } from '../replica/replica.ts'
 import { versionText, type Write } from '../replica/write.ts'
 import { checkSettings, type KvSettings } from '../settings.ts'
@@ -25,6 +26,7 @@ import type {
   Entry,
   KeyValueStore,
   KvStats,
+  KvStore,
   Spread,
   StoreLinks,
   WriteOptions,
@@ -35,6 +37,7 @@ import { attach } from './attachment.ts'
 import { BaseStore, type EntryPage } from './base-store.ts'
 import type { Sender } from './departure.ts'
 import { entryOf, type PackedEntry, packedEntryOf, WrittenPut } from './entries.ts'
+import type { CopyProgress } from './readiness.ts'
 import { UnreadableMembers } from './unreadable-members.ts'
 
 export interface NativeStoreOptions extends Optional<KvSettings> {
@@ -52,11 +55,13 @@ export interface NativeStoreOptions extends Optional<KvSettings> {
  * const store = await openNativeStore({ maxBytes: 64 * 1024 * 1024 })
  * const list = await Memberlist.create({ delegate: store.delegate })
  * await store.attach(list)
- * await store.put('greeting', new TextEncoder().encode('hello'))
+ * await list.join(['10.0.0.1'])
+ * await store.ready()
+ * await store.put('greeting', 'hello')
  * ```
  * @throws KvError ERR_KV_OPTION, ERR_KV_STORAGE
  */
-export async function openNativeStore(options: NativeStoreOptions = {}): Promise<KeyValueStore> {
+export async function openNativeStore(options: NativeStoreOptions = {}): Promise<KvStore> {
   const { storage, ...given } = calls.copy('openNativeStore', options)
   const driver = await closingOnFailure(storage, () =>
     ReplicaDriver.open(checkSettings(given), storage),
@@ -103,12 +108,15 @@ export async function handOverKeys(store: KeyValueStore, timeoutMs: number): Pro
 /** Whether it has caught up with each present member at least once. */
 export function hasCopiedPeers(store: KeyValueStore): boolean {
   const peers = store instanceof NativeStore ? store.driver.replica.peers.speakers : []
-  return peers.every((peer) => peer.isCaughtUpWith || peer.wasCaughtUpWith)
+  return peers.every(isCopied)
 }
 
-/** Sets `ReplicaDriver.onSourceLost`. */
+/** Writes that the peer has made since the first complete copy do not count. */
+const isCopied = (peer: ReplicaPeer): boolean => peer.isCaughtUpWith || peer.wasCaughtUpWith
+
+/** Sets the listener for a member that goes away while it may have keys that this store lacks. */
 export function onSourceLost(store: KeyValueStore, listener: (member: string) => void): void {
-  if (store instanceof NativeStore) store.driver.onSourceLost = listener
+  if (store instanceof NativeStore) store.onSourceLost = listener
 }
 
 /**
@@ -117,17 +125,21 @@ export function onSourceLost(store: KeyValueStore, listener: (member: string) =>
  *   put ──▶ Replica ──▶ storage, in batches ──▶ stored: the promise resolves, and the write is sent
  *   get ◀── Replica ◀── what other members push, or send in answer to our requests
  */
-export class NativeStore extends BaseStore implements KeyValueStore {
+export class NativeStore extends BaseStore implements KvStore {
   readonly wire = 'native'
   readonly delegate: Delegate = {}
   readonly driver: ReplicaDriver
+  onSourceLost: ((member: string) => void) | undefined
   private readonly replica: Replica
   private readonly ackWaiters: AckWaiters
   private unreadable: UnreadableMembers | undefined
+  /** The last member that went away in the middle of a copy. It matters only until `hasCopied`. */
+  private lostSource: string | undefined
+  private hasCopied = false
   private detach: (() => Promise<void>) | undefined
 
   static {
-    calls.guard('KeyValueStore', NativeStore.prototype, (store) => store.listeners.mistakes)
+    calls.guard('KvStore', NativeStore.prototype, (store) => store.listeners.mistakes)
   }
 
   /** @param life identifies this process in the cursors of watchers */
@@ -140,6 +152,10 @@ export class NativeStore extends BaseStore implements KeyValueStore {
       happened: (event) => this.happened(event),
       refusalChanged: (refusal) => this.listeners.refusalChanged(refusal),
     })
+    driver.onSourceLost = (member) => {
+      this.lostSource = member
+      this.onSourceLost?.(member)
+    }
     if (driver.damage !== undefined) this.listeners.warn('damaged', driver.damage)
   }
 
@@ -211,7 +227,9 @@ export class NativeStore extends BaseStore implements KeyValueStore {
 
   protected async connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender> {
     this.unreadable = new UnreadableMembers(list, (text) => this.listeners.warn('malformed', text))
-    this.detach = await attach(this.driver, list, links)
+    this.detach = await attach(this.driver, list, links, (text) =>
+      this.listeners.warn('links-blocked', text),
+    )
     return {
       isRelayed: true,
       peers: () => this.replica.peers.speakers.map(({ name }) => name),
@@ -219,7 +237,20 @@ export class NativeStore extends BaseStore implements KeyValueStore {
     }
   }
 
-  protected async close(): Promise<void> {
+  protected copyProgress(): CopyProgress {
+    const { peers, state } = this.replica
+    const { speakers } = peers
+    const awaited = speakers.filter((peer) => !isCopied(peer)).map(({ name }) => name)
+    const hasOlderEntries = state.entries.size > this.ownStats.writes
+    if (awaited.length === 0) {
+      this.hasCopied ||= speakers.length > 0 && hasOlderEntries
+      // No other member has completed the copy, so the keys of the lost one are still missing.
+      if (!this.hasCopied && this.lostSource !== undefined) awaited.push(this.lostSource)
+    }
+    return { peers: speakers.length, awaited, hasOlderEntries, isFull: state.isFull }
+  }
+
+  protected async stop(): Promise<void> {
     this.unreadable?.close()
     await this.detach?.()
     await this.driver.close()

@@ -1,0 +1,103 @@
+// A member that has just started lacks the cluster's keys, so a write with `ifAbsent` would replace
+// them. `store.ready()` waits until that is over. Seeing no other member proves nothing at first: a
+// restarted seed often knows only its own address, and the others need a few seconds to find it.
+
+import type { Memberlist } from '@hearsay/memberlist'
+import { checkRange } from '../checks.ts'
+import { KvError } from '../errors.ts'
+import type { ReadyOptions, ReadyResult } from '../store.ts'
+import { namesText } from './names-text.ts'
+
+const DEFAULT_TIMEOUT_MS = 60_000
+/** For ten minutes, a cluster tries the address of a missing seed at least every 2 s. */
+const SEARCH_MS = 6_000
+/** A seed that restarts before the others miss it is found by their probes. */
+const SEARCH_PROBES = 6
+const POLL_MS = 20
+/** A blocked process cannot answer the others, so a longer gap between polls counts as only this. */
+const LONGEST_GAP_MS = 500
+
+/** How far a store has got with copying the keys of the other members. */
+export interface CopyProgress {
+  /** The number of other members that have a store. */
+  readonly peers: number
+  /** The members whose keys have not been copied completely. */
+  readonly awaited: readonly string[]
+  /** Whether the store holds any entry besides those that this process has written. */
+  readonly hasOlderEntries: boolean
+  readonly isFull: boolean
+}
+
+interface Store {
+  progress(): CopyProgress
+  /** @throws KvError ERR_KV_CLOSED */
+  checkOpen(): void
+}
+
+/** Implements `ready` for a store that is attached to a memberlist. */
+export class Readiness {
+  private readonly list: Memberlist
+  private readonly store: Store
+  /** For how long calls have waited with nothing to copy, so that other members could appear. */
+  private searchedMs = 0
+  private polledAt: number | undefined
+
+  constructor(list: Memberlist, store: Store) {
+    this.list = list
+    this.store = store
+  }
+
+  async wait({ timeoutMs = DEFAULT_TIMEOUT_MS, signal }: ReadyOptions): Promise<ReadyResult> {
+    checkRange('timeoutMs', timeoutMs, 0, Number.MAX_SAFE_INTEGER)
+    const deadline = performance.now() + timeoutMs
+    for (;;) {
+      this.checkRunning(signal)
+      const progress = this.store.progress()
+      const result = this.poll(progress)
+      if (result !== undefined) return result
+      if (performance.now() >= deadline) throw timeoutError(timeoutMs, progress.awaited)
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+    }
+  }
+
+  private checkRunning(signal: AbortSignal | undefined): void {
+    this.store.checkOpen()
+    if (this.list.hasStopped) {
+      throw new KvError('ERR_KV_CLOSED', "The store's member has left or was shut down.")
+    }
+    if (signal?.aborted !== true) return
+    throw new KvError('ERR_KV_ABORTED', 'Waiting for the store was aborted.', {}, signal.reason)
+  }
+
+  /** Returns undefined while the caller has to wait. @throws KvError ERR_KV_FULL */
+  private poll({ peers, awaited, hasOlderEntries, isFull }: CopyProgress): ReadyResult | undefined {
+    const now = performance.now()
+    const gapMs = Math.min(now - (this.polledAt ?? now), LONGEST_GAP_MS)
+    this.polledAt = now
+    if (awaited.length > 0) {
+      if (isFull) throw fullError(awaited)
+      return undefined
+    }
+    // Peers without entries may have just restarted too, and be waiting for the same cluster.
+    if (peers > 0 && hasOlderEntries) return 'copied'
+    this.searchedMs += gapMs
+    const neededMs = Math.max(SEARCH_MS, SEARCH_PROBES * this.list.settings.probeIntervalMs)
+    if (this.searchedMs < neededMs || this.list.isJoining) return undefined
+    return peers > 0 ? 'copied' : 'alone'
+  }
+}
+
+function timeoutError(timeoutMs: number, awaited: readonly string[]): KvError {
+  const reason =
+    awaited.length === 0
+      ? 'it is still waiting for other members to appear. Allow more time.'
+      : `it has not copied all keys of ${namesText(awaited)}. Check that those members run and ` +
+        'that their ports are open, or allow more time.'
+  const text = `The store was not ready within ${timeoutMs} ms: ${reason}`
+  return new KvError('ERR_KV_TIMEOUT', text, { timeoutMs, awaited })
+}
+
+function fullError(awaited: readonly string[]): KvError {
+  const text = `The store is full, so it cannot copy the keys of ${namesText(awaited)}. Raise maxBytes.`
+  return new KvError('ERR_KV_FULL', text, { awaited })
+}
