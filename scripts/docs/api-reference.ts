@@ -7,7 +7,9 @@ import {
   type DeclarationReflection,
   normalizePath,
   PageEvent,
+  type ProjectReflection,
   ReflectionGroup,
+  ReflectionKind,
   type TypeDocOptions,
 } from 'typedoc'
 import type { PluginOptions } from 'typedoc-plugin-markdown'
@@ -60,6 +62,15 @@ function putMainExportsFirst(page: DeclarationReflection): void {
     group.children = group.children.filter((each) => !main.children.includes(each))
   }
   page.groups = [main, ...others].filter(({ children }) => children.length > 0)
+}
+
+/** TypeDoc calls a destructured parameter `__namedParameters`. Ours are named after their type. */
+function nameDestructuredParameters(project: ProjectReflection): void {
+  for (const each of project.getReflectionsByKind(ReflectionKind.Parameter)) {
+    if (each.name !== '__namedParameters' || !each.isParameter()) continue
+    const type = each.type?.type === 'reference' ? each.type.name : 'Options'
+    each.name = (/[A-Z][a-z]+$/.exec(type)?.[0] ?? 'options').toLowerCase()
+  }
 }
 
 const markdown: PluginOptions = {
@@ -117,6 +128,7 @@ export async function writeApiReference(out: string = apiFolder): Promise<void> 
   for (const each of entryPoints) each.displayName = names.get(each.sourceFile.fileName) ?? ''
   const project = app.converter.convert(entryPoints)
   for (const page of project.children ?? []) putMainExportsFirst(page)
+  nameDestructuredParameters(project)
   await app.generateOutputs(project)
   if (app.logger.hasErrors()) throw new Error('TypeDoc could not write the API reference.')
 }

@@ -5,7 +5,9 @@ import { documentPaths, withBounds } from './bounds.ts'
 import { flagsDocument, withAgentFlags } from './flags-table.ts'
 import { writeScenarioSchema } from './scenario-schema.ts'
 import { tuningDocuments, withSettingsTable } from './settings-table.ts'
+import { settingsType, settingsTypeFile } from './settings-type.ts'
 
+writeFileSync(settingsTypeFile, settingsType())
 for (const [document, language] of tuningDocuments) {
   const path = new URL(`../../${document}`, import.meta.url)
   writeFileSync(path, withSettingsTable(readFileSync(path, 'utf8'), language))

@@ -47,6 +47,6 @@ function range({ min, max }: SettingDefinition, language: Language): string {
   return `${shown(min)} ${language === 'zh' ? '至' : 'to'} ${shown(max)}`
 }
 
-function shown(value: number | boolean | undefined): string {
+export function shown(value: number | boolean | undefined): string {
   return typeof value === 'number' ? value.toLocaleString('en') : String(value)
 }

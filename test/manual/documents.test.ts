@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { commands } from '../../packages/agent/src/cli/commands/all.ts'
 import { documentPaths, halfSourced, withBounds } from '../../scripts/docs/bounds.ts'
 import { tuningDocuments, withSettingsTable } from '../../scripts/docs/settings-table.ts'
+import { settingsType, settingsTypeFile } from '../../scripts/docs/settings-type.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -126,6 +127,10 @@ describe('A bound in a document', () => {
       'up to 16,384 KiB<!--kv.valueBytes--> each',
     )
   })
+})
+
+it('the type Settings has the current text and default of each setting (npm run docs)', () => {
+  expect(readFileSync(settingsTypeFile, 'utf8')).toBe(settingsType())
 })
 
 describe.each(tuningDocuments)('%s', (path, language) => {

@@ -35,7 +35,10 @@ export function valueBytes(value: Uint8Array | string): Uint8Array {
 
 export function checkValue(value: Uint8Array): void {
   if (!(value instanceof Uint8Array)) {
-    throw new KvError('ERR_KV_OPTION', 'A value is a string or a Uint8Array. Encode other data, for example with JSON.stringify.')
+    throw new KvError(
+      'ERR_KV_OPTION',
+      'A value is a string or a Uint8Array. Encode other data, for example with JSON.stringify.',
+    )
   }
   if (value.length <= kvLimits.valueBytes) return
   throw new KvError(

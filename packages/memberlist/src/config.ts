@@ -2,6 +2,7 @@ import { shown, shownData } from './arguments/secrets.ts'
 import { calls } from './calls.generated.ts'
 import { MemberlistError } from './errors.ts'
 import type { Optional } from './optional.ts'
+import type { Settings } from './settings.generated.ts'
 
 /** What is known of one numeric or boolean setting: it validates, and it is the documentation. */
 export interface SettingDefinition {
@@ -286,16 +287,7 @@ export const settingDefinitions = {
 
 export type SettingName = keyof typeof settingDefinitions
 
-/** All settings with a value each. */
-export type Settings = {
-  readonly [Name in Exclude<
-    SettingName,
-    'crashWatch'
-  >]: (typeof settingDefinitions)[Name]['default'] extends boolean ? boolean : number
-} & {
-  /** Optional, because programs that list every setting were written without it. On by default. */
-  readonly crashWatch?: boolean
-}
+export type { Settings }
 
 /** For hosts on one network: Go's `DefaultLANConfig`. */
 export function lan(): Settings {

@@ -39,9 +39,7 @@ export interface GoExampleStoreOptions extends Optional<Pick<KvSettings, 'maxByt
  * Values are text, and there are no `acks`, `ttlMs` and `trace` on this wire (ERR_KV_UNSUPPORTED).
  * @throws KvError ERR_KV_OPTION, ERR_KV_STORAGE
  */
-export async function openGoExampleStore(
-  options: GoExampleStoreOptions = {},
-): Promise<KvStore> {
+export async function openGoExampleStore(options: GoExampleStoreOptions = {}): Promise<KvStore> {
   const { storage, ...given } = calls.copy('openGoExampleStore', options)
   return await closingOnFailure(storage, async () => {
     const replica = new ExampleReplica(checkSettings(given).maxBytes, storage)

@@ -56,7 +56,8 @@ export async function attach(
     }
     if (event.type === 'warning' && event.code === 'links-blocked') {
       const member = list.members.find(
-        ({ host, speaks }) => speaks?.map && host === event.host && speaks.links?.port === event.port,
+        ({ host, speaks }) =>
+          speaks?.map && host === event.host && speaks.links?.port === event.port,
       )
       if (member) warnOfBlockedLink(`Keys are not replicated with ${member.name}. ${event.text}`)
     }
