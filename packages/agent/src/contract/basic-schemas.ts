@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { wholeNumber } from '../configuration/flag.ts'
 import { Refusal } from '../configuration/refusal.ts'
 
 /** All schemas of bodies and answers, by their names in the OpenAPI document. */
@@ -31,6 +32,7 @@ export const presence = z
   .enum(['', 'true', 'false', '1', '0'])
   .optional()
   .transform((given) => given !== undefined && given !== 'false' && given !== '0')
+  .meta({ type: 'boolean', enum: undefined })
 
 /** A text that means what it means as a flag: `30s`, for one. */
 export function flagText<Value>(read: (text: string) => Value) {
@@ -44,4 +46,9 @@ export function flagText<Value>(read: (text: string) => Value) {
       return z.NEVER
     }
   })
+}
+
+/** An optional query parameter that is a whole number in this range. */
+export function wholeNumberText(minimum: number, maximum: number) {
+  return flagText(wholeNumber(minimum, maximum)).meta({ type: 'integer', minimum, maximum })
 }

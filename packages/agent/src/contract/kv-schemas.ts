@@ -1,7 +1,6 @@
 import { kvLimits } from '@hearsay/kv'
 import { z } from 'zod'
 import { readDuration } from '../configuration/duration.ts'
-import { wholeNumber } from '../configuration/flag.ts'
 import {
   bytesSchema,
   count,
@@ -11,6 +10,7 @@ import {
   object,
   presence,
   text,
+  wholeNumberText,
 } from './basic-schemas.ts'
 import { httpLimits } from './limits.ts'
 
@@ -65,7 +65,8 @@ export const kvImportSchema = object('KvImport', {
       z.object({
         key,
         base64: text.describe('The value'),
-        expiresAt: instant.optional(),
+        // The checksum covers this text, so a generated client must not parse and reformat it.
+        expiresAt: instant.meta({ format: undefined }).optional(),
         crc32: z.int().describe('Of the value, the key, a line feed and `expiresAt`, in turn'),
       }),
     )
@@ -137,9 +138,7 @@ export const kvReadQuery = z.strictObject({
 
 export const kvListQuery = z.strictObject({
   prefix: text.optional().describe('Only keys that begin with it'),
-  limit: flagText(wholeNumber(1, kvLimits.pageEntries)).describe(
-    'Entries in one answer; default 100',
-  ),
+  limit: wholeNumberText(1, kvLimits.pageEntries).describe('Entries in one answer; default 100'),
   after: text.optional().describe('Only keys that come after this one'),
   watch: presence.describe('Changes of these keys as server-sent events'),
   since,
@@ -149,9 +148,7 @@ export const kvExportQuery = kvListQuery.pick({ prefix: true, after: true })
 
 const writeQuery = {
   key: keyParameter,
-  acks: flagText(wholeNumber(0, 1_024)).describe(
-    'Answer when so many other members hold the write',
-  ),
+  acks: wholeNumberText(0, 1_024).describe('Answer when so many other members hold the write'),
   timeout: flagText(readDuration(1, kvLimits.askMs)).describe(
     'How long to wait for them; default 2s',
   ),
@@ -162,9 +159,13 @@ export const kvPutQuery = z.strictObject({
   ttl: flagText(readDuration(1, kvLimits.ttlMs)).describe(
     'Forget the key after this time, such as 30s or 24h',
   ),
-  expires: instant
+  expires: text
+    // An unencoded `+` arrives as a space, and Python writes an offset without its colon.
+    .overwrite((given) => given.replace(' ', '+').replace(/([+-]\d\d)(\d\d)$/, '$1:$2'))
+    .pipe(z.iso.datetime({ offset: true }))
     .optional()
-    .describe('Instead of `ttl`: forget the key at this time; ISO 8601, UTC'),
+    .meta({ format: 'date-time' })
+    .describe('Instead of `ttl`: the key expires at this time, in ISO 8601 with Z or an offset'),
   ...writeQuery,
 })
 

@@ -43,7 +43,7 @@ export const historyQuery = z.strictObject({
     .describe('Only rows newer than that, in seconds since the epoch'),
 })
 
-const spreadMemberSchema = z.strictObject({
+const spreadMemberSchema = object('SpreadMember', {
   name: text,
   afterMs: z.number().describe('From the write until its acknowledgement was here'),
 })

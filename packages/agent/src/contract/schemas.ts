@@ -52,7 +52,7 @@ export type MemberJson = z.infer<typeof memberSchema>
 
 export const membersSchema = named('Members', z.array(memberSchema))
 
-const joinErrorSchema = z.strictObject({ address: text, code: text, detail: text })
+const joinErrorSchema = object('JoinError', { address: text, code: text, detail: text })
 
 export const joinedSchema = object('Joined', {
   addresses: z.array(text).describe('What was tried'),
@@ -140,7 +140,7 @@ export const keyRequestSchema = object('KeyRequest', {
 
 const keySchema = z.strictObject({
   id: text.describe('First 8 bytes of the SHA-256 of the key, in hexadecimal'),
-  bytes: z.union([z.literal(16), z.literal(24), z.literal(32)]),
+  bytes: z.literal([16, 24, 32]).meta({ type: 'integer' }),
   primary: z.boolean(),
   key: text.optional().describe('The key in base64, with `?reveal` only'),
 })

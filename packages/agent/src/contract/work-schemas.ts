@@ -1,8 +1,8 @@
 import { kvLimits } from '@hearsay/kv'
 import { z } from 'zod'
 import { readDuration } from '../configuration/duration.ts'
-import { someOf, wholeNumber } from '../configuration/flag.ts'
-import { count, flagText, instant, object, text } from './basic-schemas.ts'
+import { someOf } from '../configuration/flag.ts'
+import { count, flagText, instant, object, text, wholeNumberText } from './basic-schemas.ts'
 import { dataSchema } from './topic-schemas.ts'
 
 // The commands load this file, so it repeats two lists instead of loading the toolkit for them.
@@ -17,7 +17,7 @@ const silent = z
 const timeout = flagText(readDuration(1, 3_600_000)).describe(
   'How long to wait for a member that does not answer; default 2s',
 )
-const limit = flagText(wholeNumber(1, maxRows)).describe('The most rows of a list; default 1000')
+const limit = wholeNumberText(1, maxRows).describe('The most rows of a list; default 1000')
 const key = text.optional().describe('The key, if it is not in the path')
 
 export const overviewQuery = z.strictObject({

@@ -121,6 +121,17 @@ describe('A key', () => {
     expect(read.headers.get('hearsay-expires-at')).toBe('2026-01-02T03:04:06.500Z')
   })
 
+  test.each([
+    '2031-06-01T12:00:00Z',
+    '2031-06-01T12:00:00%2B00:00',
+    '2031-06-01T20:00:00+08:00',
+    '2031-06-01T07:00:00.000000-0500',
+  ])('written with ?expires=%s expires at noon UTC', async (time) => {
+    const api = apiOf()
+    await put(api, `a?expires=${time}`, 'x')
+    expect(api.store.asked).toMatchObject([{ expiresAt: Date.UTC(2031, 5, 1, 12) }])
+  })
+
   test('waits for other members, is followed as it spreads', async () => {
     const api = apiOf()
     api.store.holders = ['b', 'c']
@@ -145,6 +156,8 @@ describe('A key', () => {
     'timeout=0s',
     'timeout=31s',
     'tll=30s',
+    'expires=2031-06-01T12:00:00',
+    'expires=2031-06-01',
   ])('is not written with a query of %s', async (query) => {
     const api = apiOf()
     const response = await put(api, `a?${query}`, 'x')
@@ -158,20 +171,22 @@ describe('A condition', () => {
   const write = (api: Api, method: string, headers: Record<string, string>) =>
     api.call(method, '/v1/kv/a', { headers, ...(method === 'PUT' && { body: 'new' }) })
 
-  test.each([{ 'if-match': '"v1"' }, { 'if-match': '"v0", "v1"' }, { 'if-match': '*' }])(
-    'that holds (%j) lets the write through, compared by the store',
-    async (headers) => {
-      const api = apiOf()
-      await put(api, 'a', 'old')
-      expect((await write(api, 'PUT', headers)).status).toBe(200)
-      expect(api.store.asked.at(-1)).toEqual({ key: 'a', value: 'new', ifVersion: 'v1' })
-    },
-  )
+  test.each([
+    { 'if-match': '"v1"' },
+    { 'if-match': 'v1' },
+    { 'if-match': '"v0", "v1"' },
+    { 'if-match': '*' },
+  ])('that holds (%j) lets the write through, compared by the store', async (headers) => {
+    const api = apiOf()
+    await put(api, 'a', 'old')
+    expect((await write(api, 'PUT', headers)).status).toBe(200)
+    expect(api.store.asked.at(-1)).toEqual({ key: 'a', value: 'new', ifVersion: 'v1' })
+  })
 
   test.each([
     { 'if-match': '"v0"' },
     { 'if-match': 'W/"v1"' },
-    { 'if-match': 'v1' },
+    { 'if-match': 'v' },
     { 'if-none-match': '*' },
   ])('that does not (%j) changes nothing', async (headers) => {
     const api = apiOf()

@@ -56,6 +56,22 @@ describe('The description of the API', () => {
     ])
   })
 
+  test('declares values as binary, messages as JSON, and the conditional headers', async () => {
+    const { paths } = await documentOf()
+    const content = { 'application/octet-stream': { schema: { format: 'binary' } } }
+    expect(paths['/v1/kv/{key}']).toMatchObject({
+      put: { requestBody: { content } },
+      get: { responses: { 200: { content } } },
+    })
+    for (const path of ['/v1/topics/{name}', '/v1/ask/{name}']) {
+      expect(paths[path]).toHaveProperty(['post', 'requestBody', 'content', 'application/json'])
+    }
+    const headers = paths['/v1/kv/{key}']?.['put']?.parameters.filter(
+      (each) => each.in === 'header',
+    )
+    expect(headers?.map(({ name }) => name)).toEqual(['If-Match', 'If-None-Match'])
+  })
+
   test('asks for the token where the API does', async () => {
     const { paths } = await documentOf('t')
     expect(paths['/v1/members']?.['get']?.security).toEqual([{ token: [] }])

@@ -30,6 +30,11 @@ const changes = {
   json: kvChangeSchema,
   contentType: 'text/event-stream',
 }
+const resumeHeader = {
+  'Last-Event-ID': 'With `watch`: resume after the change that has this id',
+}
+const ifMatch = { 'If-Match': 'The version that the key must have, or * if it only has to exist' }
+const etag = { ETag: 'The version of the key, in quotes' }
 const conditionProblem = {
   412: 'The key is not as If-Match or If-None-Match want it; nothing was changed',
 }
@@ -43,6 +48,7 @@ const writeProblems = {
 const writeAnswer = {
   description: 'Written, durably where there is a data directory',
   json: kvWrittenSchema,
+  headers: etag,
 }
 
 export function kvRoutes(agent: AgentServices): Route[] {
@@ -56,7 +62,22 @@ export function kvRoutes(agent: AgentServices): Route[] {
       call: 'GET /v1/kv/{key...}',
       summary: 'The value of a key on this member; ETag is its version',
       query: kvReadQuery,
-      answer: { description: 'The bytes of the value', contentType: 'application/octet-stream' },
+      headers: {
+        ...ifMatch,
+        'If-None-Match': 'The agent answers 304 if the key still has this version',
+        ...resumeHeader,
+      },
+      answer: {
+        description: 'The bytes of the value',
+        contentType: 'application/octet-stream',
+        headers: {
+          ...etag,
+          'Hearsay-Origin': 'The member that accepted the write, percent-encoded',
+          'Hearsay-Modified-At': 'When the value was written, in ISO 8601',
+          'Hearsay-Expires-At': 'When the key expires, in ISO 8601',
+          'Hearsay-Incomplete': 'Set if this member has not copied all keys from the others yet',
+        },
+      },
       otherAnswers: [
         changes,
         { status: 304, description: 'If-None-Match has its version', contentType: null },
@@ -73,6 +94,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
       call: 'PUT /v1/kv/{key...}',
       summary: 'Write a key; If-Match and If-None-Match: * compare with this member before',
       query: kvPutQuery,
+      headers: { ...ifMatch, 'If-None-Match': 'With *, the key is written only if it is missing' },
       body: { maxBytes: kvLimits.valueBytes },
       answer: writeAnswer,
       problems: {
@@ -99,6 +121,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
       call: 'DELETE /v1/kv/{key...}',
       summary: 'Delete a key; If-Match compares with this member before',
       query: kvDeleteQuery,
+      headers: ifMatch,
       answer: writeAnswer,
       problems: {
         404: 'There was no such key on this member; without a condition, an earlier write that is still on its way is deleted',
@@ -129,6 +152,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
       call: 'GET /v1/kv',
       summary: 'Keys on this member, by their bytes, without the values',
       query: kvListQuery,
+      headers: resumeHeader,
       answer: { description: 'So many of them', json: kvListSchema },
       otherAnswers: [changes],
       handle: (input): KvListJson | StreamReply => {

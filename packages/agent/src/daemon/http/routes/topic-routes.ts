@@ -31,7 +31,7 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
       call: 'POST /v1/topics/{name...}',
       summary:
         'Publish the body to every process that subscribes: JSON; with the type application/x-ndjson a message a line; with application/octet-stream the bytes',
-      body: { maxBytes: linkLimits.publicationBytes },
+      body: { maxBytes: linkLimits.publicationBytes, isAnyJson: true },
       answer: { description: 'It is published', json: publishedSchema },
       problems: { 400: 'The body is not JSON, or the name is none. Nothing was published' },
       handle: async ({ parameters: { name = '' }, bytes, client }) => {
@@ -46,6 +46,7 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
       call: 'GET /v1/topics/{name...}',
       summary:
         'Subscribe: each message as a server-sent event, and an event `gap` where some may be missing',
+      headers: { 'Last-Event-ID': 'With any value, the stream begins with a `gap` event' },
       answer: {
         description: 'A stream, each `data` of which is a message or a gap',
         json: topicEventSchema,
@@ -63,7 +64,7 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
       summary:
         'Ask one member, and get what its handler returns. The body is what it is asked with: JSON, nothing, or bytes with the type application/octet-stream',
       query: askQuery,
-      body: { maxBytes: linkLimits.requestBytes },
+      body: { maxBytes: linkLimits.requestBytes, isAnyJson: true, isOptional: true },
       answer: { description: 'What the handler returned', json: dataSchema },
       otherAnswers: [
         { description: 'The same, where that is bytes', contentType: 'application/octet-stream' },

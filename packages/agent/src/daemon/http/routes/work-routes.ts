@@ -141,7 +141,7 @@ function mapRoutes(inspector: AgentServices['inspector']): Route[] {
       summary: 'Set a key of a map to the JSON in the body',
       query: mapSetQuery,
       // The value travels in one request, together with its key.
-      body: { maxBytes: kvLimits.valueBytes - 4_096 },
+      body: { maxBytes: kvLimits.valueBytes - 4_096, isAnyJson: true },
       answer: { description: 'It is set', json: mapChangeSchema },
       problems: { 400: 'The body is not JSON. Nothing was changed' },
       handle: async (input) => {

@@ -1,10 +1,14 @@
 import { z } from 'zod'
 import { shapeNames } from '../../../contract/basic-schemas.ts'
 import { problemSchema } from '../../../contract/schemas.ts'
+import { dataSchema } from '../../../contract/topic-schemas.ts'
 import { version } from '../../../version.ts'
 import type { Answer, Route } from './route.ts'
 
 type Json = Record<string, unknown>
+
+const textSchema = { type: 'string' }
+const binarySchema = { type: 'string', format: 'binary' }
 
 /** The OpenAPI 3.1 document, generated from the schemas that check the requests. */
 export function openApiDocument(routes: readonly Route[], hasToken: boolean): Json {
@@ -44,12 +48,25 @@ function components(isMeant: (shape: z.ZodType) => boolean, mayGrow: boolean): J
   const converted = z.toJSONSchema(registry, {
     uri: (id) => `#/components/schemas/${id}`,
     override: ({ jsonSchema }) => {
-      if (mayGrow) delete jsonSchema.additionalProperties
+      if (mayGrow && jsonSchema.additionalProperties === false)
+        delete jsonSchema.additionalProperties
+      adaptToGenerators(jsonSchema)
     },
   })
   return Object.fromEntries(
     Object.entries(converted.schemas).map(([name, { $schema, $id, ...schema }]) => [name, schema]),
   )
+}
+
+/** Rewrites details of zod's output that generators of clients misunderstand. */
+function adaptToGenerators(schema: Json): void {
+  // A generated client would match the pattern against a date that it has parsed already.
+  if (schema['format'] === 'date-time') delete schema['pattern']
+  if (schema['maximum'] !== Number.MAX_SAFE_INTEGER) return
+  // Without this format, typed languages get 32 bits.
+  schema['format'] = 'int64'
+  delete schema['maximum']
+  if (schema['minimum'] === Number.MIN_SAFE_INTEGER) delete schema['minimum']
 }
 
 function operation(route: Route, hasToken: boolean): Json {
@@ -58,7 +75,7 @@ function operation(route: Route, hasToken: boolean): Json {
     summary: route.summary,
     operationId: operationId(route),
     ...(hasToken && { security: route.open === true ? [] : [{ token: [] }] }),
-    parameters: [...pathParameters(route.path), ...queryParameters(route.query)],
+    parameters: [...pathParameters(route), ...queryParameters(route), ...headerParameters(route)],
     ...(route.body !== undefined && { requestBody: requestBody(route.body) }),
     responses: responses([
       answer,
@@ -70,13 +87,21 @@ function operation(route: Route, hasToken: boolean): Json {
 }
 
 function responses(answers: readonly Answer[]): Json {
-  const made: Record<string, { description: string; content?: Json }> = {}
+  const made: Record<string, { description: string; content?: Json; headers?: Json }> = {}
   for (const answer of answers) {
     const status = String(answer.status ?? 200)
     const earlier = made[status]
     const description = [earlier?.description, answer.description].filter(Boolean).join('; or: ')
     const all = { ...earlier?.content, ...content(answer) }
-    made[status] = { description, ...(Object.keys(all).length > 0 && { content: all }) }
+    const headers = Object.entries(answer.headers ?? {}).map(([name, meaning]) => {
+      return [name, { description: meaning, schema: textSchema }] as const
+    })
+    made[status] = {
+      ...earlier,
+      description,
+      ...(Object.keys(all).length > 0 && { content: all }),
+      ...(headers.length > 0 && { headers: Object.fromEntries(headers) }),
+    }
   }
   return made
 }
@@ -99,17 +124,24 @@ function reference(schema: z.ZodType): Json {
 
 function content({ json, contentType = 'application/json' }: Answer): Json {
   if (contentType === null) return {}
-  return {
-    [contentType]: { schema: json === undefined ? { type: 'string' } : reference(json) },
-  }
+  if (json !== undefined) return { [contentType]: { schema: reference(json) } }
+  if (contentType.startsWith('text/')) return { [contentType]: { schema: textSchema } }
+  // Some generators drop a response whose type they do not know, so we name the general type too.
+  const binary = { schema: binarySchema }
+  return { [contentType]: binary, 'application/octet-stream': binary }
 }
 
 function requestBody(body: NonNullable<Route['body']>): Json {
+  if ('json' in body) {
+    return { required: true, content: { 'application/json': { schema: reference(body.json) } } }
+  }
+  // Only one type is declared. Given bytes as well as any JSON, openapi-python-client's code throws.
   const content =
-    'json' in body
-      ? { 'application/json': { schema: reference(body.json) } }
-      : { 'application/octet-stream': { schema: { type: 'string', maxLength: body.maxBytes } } }
-  return { required: true, content }
+    body.isAnyJson === true
+      ? { 'application/json': { schema: reference(dataSchema) } }
+      : { 'application/octet-stream': { schema: binarySchema } }
+  const description = `At most ${body.maxBytes} bytes`
+  return { description, required: body.isOptional !== true, content }
 }
 
 /** OpenAPI cannot describe a parameter with slashes. Written as `%2F` they always work. */
@@ -117,17 +149,28 @@ function plainPath(path: string): string {
   return path.replace('...}', '}')
 }
 
-function pathParameters(path: string): Json[] {
-  return [...plainPath(path).matchAll(/\{([^}]+)\}/g)].map(([, name]) => {
-    return { name, in: 'path', required: true, schema: { type: 'string' } }
-  })
+function pathNames(path: string): string[] {
+  return Array.from(plainPath(path).matchAll(/\{([^}]+)\}/g), ([, name = '']) => name)
 }
 
-function queryParameters(query: z.ZodType | undefined): Json[] {
+function pathParameters({ path }: Route): Json[] {
+  return pathNames(path).map((name) => ({ name, in: 'path', required: true, schema: textSchema }))
+}
+
+/** Leaves out `?key=`, the alternative to `{key}` in the path: generators would rename both. */
+function queryParameters({ path, query }: Route): Json[] {
   if (query === undefined) return []
-  const { properties = {} } = z.toJSONSchema(query, { io: 'input' })
-  return Object.entries(properties).map(([name, schema]) => {
-    const { description, ...rest } = schema as Json
-    return { name, in: 'query', schema: rest, ...(description !== undefined && { description }) }
+  const { properties = {}, required = [] } = z.toJSONSchema(query, { io: 'input' })
+  return Object.entries(properties)
+    .filter(([name]) => !pathNames(path).includes(name))
+    .map(([name, converted]) => {
+      const { description, ...schema } = converted as Json
+      return { name, in: 'query', required: required.includes(name), description, schema }
+    })
+}
+
+function headerParameters({ headers = {} }: Route): Json[] {
+  return Object.entries(headers).map(([name, description]) => {
+    return { name, in: 'header', description, schema: textSchema }
   })
 }

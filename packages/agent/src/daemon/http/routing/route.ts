@@ -17,6 +17,8 @@ export interface RouteDefinition<Query extends z.ZodType, Body extends z.ZodType
   /** A GET that changes something, so HEAD requests and prefetches are refused. */
   readonly writes?: boolean
   readonly query?: Query
+  /** The request headers that the handler reads, each with its description. */
+  readonly headers?: Readonly<Record<string, string>>
   /** The schema of a JSON body, or the limit for one of plain bytes. */
   readonly body?: BodyDefinition<Body>
   readonly answer: Answer
@@ -29,7 +31,12 @@ export interface RouteDefinition<Query extends z.ZodType, Body extends z.ZodType
 
 type BodyDefinition<Body> =
   | { readonly json: Body; readonly maxBytes?: number }
-  | { readonly maxBytes: number }
+  | {
+      readonly maxBytes: number
+      /** Whether the handler itself parses the bytes as any JSON value. */
+      readonly isAnyJson?: boolean
+      readonly isOptional?: boolean
+    }
 
 export interface Answer {
   readonly status?: number | 'default'
@@ -37,6 +44,8 @@ export interface Answer {
   readonly json?: z.ZodType
   /** The content type of any other answer, which the handler returns as a Reply. Null: no body. */
   readonly contentType?: string | null
+  /** The response headers that matter to a client, each with its description. */
+  readonly headers?: Readonly<Record<string, string>>
 }
 
 export interface RouteInput<Query, Body> {

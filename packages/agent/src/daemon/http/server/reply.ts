@@ -61,16 +61,18 @@ export function entityTag(version: string): string {
   return `"${version}"`
 }
 
-/** Whether the header, a list of entity tags or `*`, has that version. */
+/**
+ * Whether the header, a list of entity tags or `*`, matches that version. A tag may lack its quotes,
+ * because our JSON responses give versions without them.
+ */
 export function hasTag(
   header: string | undefined,
   version: string | undefined,
   weak?: 'weak too',
 ): boolean {
   if (header === undefined || version === undefined) return false
-  const tag = entityTag(version)
-  const tags = header.split(',').map((each) => each.trim())
-  return tags.some((each) => each === '*' || each === tag || (weak && each === `W/${tag}`))
+  const matching = ['*', version, entityTag(version), ...(weak ? [`W/${entityTag(version)}`] : [])]
+  return header.split(',').some((each) => matching.includes(each.trim()))
 }
 
 /** On every answer: browsers must not guess the type, and no other page may embed it. */
