@@ -144,7 +144,7 @@ describe('The event log', () => {
   test('has nothing after the last event', () => {
     const log = logOf()
     const last = fill(log, 3).at(-1)
-    expect(log.after(last?.id ?? '')).toEqual({ missed: false, events: [] })
+    expect(log.after(last?.id ?? '')).toEqual({ position: last?.id, missed: false, events: [] })
   })
 
   test('keeps so many events, and tells a reader who missed some', () => {

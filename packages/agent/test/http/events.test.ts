@@ -13,7 +13,7 @@ describe('The event stream', () => {
     const api = apiOf()
     const { response, frame } = await open(api)
     expect(response.headers.get('content-type')).toBe('text/event-stream')
-    expect(await frame()).toBe('retry: 1000')
+    expect(await frame()).toMatch(/^retry: 1000\nid: \S+$/)
     health(api, 1)
     expect(dataOf(await frame())).toMatchObject({
       event: 'health',
@@ -35,6 +35,19 @@ describe('The event stream', () => {
     await second.frame()
     expect(dataOf(await second.frame())).toMatchObject({ score: 2 })
     expect(dataOf(await second.frame())).toMatchObject({ score: 3 })
+  })
+
+  test.each([
+    ['no id', {}, { score: 1_100 }],
+    ['an id of another run', { 'last-event-id': 'other-7' }, { code: 'events-missed' }],
+  ])('opened with %s gives a position that resumes at the same place', async (_, given, next) => {
+    const api = apiOf()
+    for (let score = 0; score < 1_100; score++) health(api, score)
+    const position = idOf(await (await open(api, given)).frame())
+    health(api, 1_100)
+    const { frame } = await open(api, { 'last-event-id': position })
+    expect(idOf(await frame())).toBe(position)
+    expect(dataOf(await frame())).toMatchObject(next)
   })
 
   test('begins with all that is kept when that is asked for', async () => {

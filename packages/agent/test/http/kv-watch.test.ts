@@ -10,7 +10,7 @@ type Api = ReturnType<typeof apiOf>
 
 async function watching(api: Api, path: string, headers: Record<string, string> = {}) {
   const stream = await open(api, headers, path)
-  expect(await stream.frame()).toBe('retry: 1000')
+  expect(await stream.frame()).toBe('retry: 1000\nid: 0')
   return stream
 }
 

@@ -7,8 +7,7 @@ const bytes = { 'content-type': 'application/octet-stream' }
 
 async function readerOf(api: ReturnType<typeof apiOf>, headers: Record<string, string> = {}) {
   const reader = await open(api, headers, '/v1/topics/room/1')
-  expect(await reader.frame()).toBe('retry: 1000')
-  expect(await reader.frame()).toBe('id: 0')
+  expect(await reader.frame()).toBe('retry: 1000\nid: 0')
   return reader
 }
 

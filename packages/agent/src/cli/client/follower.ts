@@ -43,6 +43,7 @@ export async function* follow(
     try {
       for await (const event of readEvents(stream)) {
         lastId = event.id ?? lastId
+        if (event.data === '') continue
         yield event
         if (isLast(event.data)) return
       }
@@ -83,7 +84,10 @@ const maxLineLength = 32 * 1_048_576
 /** An agent that hangs, or whose machine is gone, does not end the connection. */
 const MAX_SILENCE_MS = 3 * httpLimits.heartbeatMs
 
-/** The events of a server-sent event stream, as they come. Ends when the stream ends, or is silent. */
+/**
+ * Yields the events of a server-sent event stream, until the stream ends or falls silent. An agent
+ * opens a stream with its position, which is yielded as an event with an id and empty data.
+ */
 export async function* readEvents(
   incoming: IncomingMessage,
   silenceMs = MAX_SILENCE_MS,
@@ -91,11 +95,13 @@ export async function* readEvents(
   const events: ReceivedEvent[] = []
   const parser = createParser({
     maxBufferSize: maxLineLength,
-    onEvent: ({ id, data }) => events.push({ id, data }),
+    onEvent: ({ id, data }) => events.push({ id, data: data.trimStart() }),
     onError: (error) => {
       if (error.type === 'max-buffer-size-exceeded') throw error
     },
   })
+  // The parser reports an id only together with data, so we give the first block an empty data line.
+  parser.feed('data:\n')
   incoming.setEncoding('utf8')
   incoming.setTimeout(silenceMs, () => incoming.destroy())
   for await (const chunk of incoming) {

@@ -80,7 +80,8 @@ export const kvWatch = clientCommand({
     }
     const query = { prefix, watch: '' }
     const path = key === undefined ? `/v1/kv${queryText(query)}` : keyPath(key, query)
-    const followed = { path, lastId: since ?? (replay ? '0' : undefined) }
+    // Agents before 0.10 give no opening position. The id 0 then resumes with the whole state.
+    const followed = { path, lastId: since ?? (replay ? '0' : undefined), idAfterwards: '0' }
     let shown = 0
     for await (const { data, id } of follow(client, followed, reconnect, interrupted)) {
       const change = JSON.parse(data) as KvChangeJson

@@ -58,16 +58,23 @@ export class EventLog {
   }
 
   /**
-   * The events after the one with that id, or all if the id is unknown or of another run. `missed`:
-   * some of them are no longer kept.
+   * The events after the one with that id. An id that is invalid or from another run gives all
+   * events, and no id gives none. `missed` is true if some of the events are no longer kept.
+   * `position` is an id of this run that stands for the same place.
    */
-  after(id: string): { readonly missed: boolean; readonly events: readonly LoggedEvent[] } {
+  after(id: string | undefined): {
+    readonly position: string
+    readonly missed: boolean
+    readonly events: readonly LoggedEvent[]
+  } {
+    const seen = id === undefined ? this.last : this.numberOf(id)
+    const dropped = this.last - this.kept.length
+    const events = this.kept.slice(Math.max(0, seen - dropped))
+    return { position: `${this.life}-${seen}`, missed: seen < dropped, events }
+  }
+
+  private numberOf(id: string): number {
     const [life, text = ''] = id.split('-')
-    const first = this.last - this.kept.length + 1
-    if (life !== this.life || !/^\d{1,15}$/.test(text)) {
-      return { missed: first > 1, events: [...this.kept] }
-    }
-    const wanted = Number(text) + 1
-    return { missed: wanted < first, events: this.kept.slice(Math.max(0, wanted - first)) }
+    return life === this.life && /^\d{1,15}$/.test(text) ? Number(text) : 0
   }
 }

@@ -67,6 +67,7 @@ export function clusterRoutes(agent: AgentServices): Route[] {
       call: 'GET /v1/events',
       summary: 'What happens, as server-sent events; Last-Event-ID goes on where a reader was',
       query: eventsQuery,
+      headers: { 'Last-Event-ID': 'Resume after the event that has this id' },
       answer: {
         description: 'A stream, each `data` of which is an event',
         json: eventSchema,
@@ -85,11 +86,10 @@ function eventStream(
   lastId: string | undefined,
 ): StreamReply {
   return streams.reply((reader) => {
-    if (lastId !== undefined) {
-      const { missed, events } = log.after(lastId)
-      // In one frame, because the log may hold more than may wait for a reader.
-      reader.send((missed ? gap() : '') + events.map(({ id, json }) => frame(id, json)).join(''))
-    }
+    const { position, missed, events } = log.after(lastId)
+    reader.openAt(position)
+    // In one frame, because the log may hold more than may wait for a reader.
+    reader.send((missed ? gap() : '') + events.map(({ id, json }) => frame(id, json)).join(''))
     return log.listen(({ id, json, event }) => {
       reader.send(frame(id, json))
       if (event === 'left') reader.end()

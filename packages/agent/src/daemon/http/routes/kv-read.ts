@@ -1,5 +1,5 @@
 import { type Change, type KeyValueStore, KvError, type WriteOptions } from '@hearsay/kv'
-import { getPacked } from '@hearsay/kv/internal'
+import { cursorOf, getPacked } from '@hearsay/kv/internal'
 import { bytesJson } from '../../../contract/bytes-json.ts'
 import { type KvChangeJson, maxWatchedValueBytes } from '../../../contract/kv-schemas.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
@@ -84,6 +84,7 @@ export function watchStream(
     const since = client.header('last-event-id') ?? query.since
     const from = since === undefined ? {} : { since }
     const watched = store.watch({ ...what, ...from, signal: gone.signal })
+    reader.openAt(cursorOf(watched))
     const send = async () => {
       try {
         for await (const change of watched) {

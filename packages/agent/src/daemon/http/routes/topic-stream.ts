@@ -31,7 +31,7 @@ export function topicStream(
   return streams.reply((reader) => {
     let misses = false
     // Browsers that come back then say that they were here before.
-    reader.send('id: 0\n\n')
+    reader.openAt('0')
     const tellGap = (gap: Omit<Extract<TopicEventJson, { event: 'gap' }>, 'event'>): void => {
       reader.send(frame(undefined, jsonDataText({ event: 'gap', ...gap }), 'gap'))
     }

@@ -102,7 +102,8 @@ export function frame(id: string | undefined, json: string, type?: string): stri
 class EventReader {
   private readonly outgoing: ServerResponse
   /** Frames from before the head. */
-  private early: (Buffer | string)[] | undefined = ['retry: 1000\n\n']
+  private early: (Buffer | string)[] | undefined = []
+  private opening = 'retry: 1000\n'
   private heartbeat: NodeJS.Timeout | undefined
   private readonly gone = new AbortController()
   private readonly shareBytes: () => number
@@ -113,10 +114,18 @@ class EventReader {
     this.shareBytes = shareBytes
   }
 
+  /**
+   * Sets the id from which the client resumes if it is disconnected before its first event. The id
+   * is sent without data, so a browser's EventSource keeps it, but no client sees an event.
+   */
+  openAt(position: string): void {
+    this.opening += `id: ${position}\n`
+  }
+
   /** @param release called once, when the reader is gone */
   begin(more: Readonly<Record<string, string>>, release: () => void): void {
     this.outgoing.writeHead(200, headerList([headers, more, constantHeaders], 200))
-    this.outgoing.write(this.early?.join('') ?? '')
+    this.outgoing.write(`${this.opening}\n${this.early?.join('') ?? ''}`)
     this.early = undefined
     this.outgoing.once('close', () => this.end())
     if (this.isGone) {
