@@ -126,7 +126,11 @@ describe('Large values that are asked for one after the other on one connection'
 
 describe('What is no request is answered as a problem:', () => {
   test.each([
-    [400, 'a URL that is not ASCII', 'GET /get?key=\u00e9 HTTP/1.1\r\nHost: localhost\r\n\r\n'],
+    [
+      400,
+      'a control character in the URL',
+      'GET /get?key=\u0001 HTTP/1.1\r\nHost: localhost\r\n\r\n',
+    ],
     [
       431,
       'endless headers',
@@ -200,6 +204,20 @@ describe('The HTTP server', () => {
     const { bound } = await listen()
     expect(await exchange(bound.port, text)).toMatch(/^HTTP\/1\.1 (400|403) /)
   })
+
+  test.each([
+    ['GET /readyz', 200],
+    ['HEAD /healthz', 200],
+    ['GET /v1/self', 403],
+    ['GET /add?key=a', 403],
+  ])(
+    'answers %s without a Host header with %i, also after a health check',
+    async (call, status) => {
+      const { port } = (await listen()).bound
+      await exchange(port, 'GET /healthz HTTP/1.0\r\n\r\n')
+      expect(await exchange(port, `${call} HTTP/1.0\r\n\r\n`)).toMatch(`HTTP/1.1 ${status} `)
+    },
+  )
 
   test('refuses headers over 16 KiB', async () => {
     const { bound } = await listen()

@@ -29,7 +29,7 @@ export function createGuard(token: string | undefined, crossOrigin: CrossOrigin)
   let goodHost: string | undefined
   return (head, { open, writes }) => {
     const given = head.header('host') ?? ''
-    if (expected === undefined && given !== goodHost) {
+    if (expected === undefined && given !== goodHost && !isHostlessHealthCheck(head)) {
       checkHost(given)
       goodHost = given
     }
@@ -40,6 +40,15 @@ export function createGuard(token: string | undefined, crossOrigin: CrossOrigin)
     const authorization = (head.header('authorization') ?? '').replace(/^bearer +/i, 'Bearer ')
     if (!timingSafeEqual(digest(authorization), expected)) throw unauthorized(authorization)
   }
+}
+
+export function isHealthCheck({ method, path }: RequestHead): boolean {
+  return (path === '/healthz' || path === '/readyz') && (method === 'GET' || method === 'HEAD')
+}
+
+/** HAProxy's default check has no Host header. It cannot be a web page: browsers always send one. */
+function isHostlessHealthCheck(head: RequestHead): boolean {
+  return head.header('host') === undefined && isHealthCheck(head)
 }
 
 function digest(text: string): Buffer {

@@ -2,7 +2,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import { httpLimits } from '../../contract/limits.ts'
 import { HttpProblem } from '../../contract/problem.ts'
 import type { ReadinessReason } from '../../contract/schemas.ts'
-import { CrossOrigin, createGuard, type Guard } from './guard.ts'
+import { CrossOrigin, createGuard, type Guard, isHealthCheck } from './guard.ts'
 import { HttpExchange } from './server/exchange.ts'
 import { problemOf, problemReply } from './server/problem-reply.ts'
 import { jsonReply, type Reply, write } from './server/reply.ts'
@@ -47,10 +47,10 @@ export class StartingApp {
   }
 
   private replyOrHold(exchange: HttpExchange): Reply | undefined {
-    const { incoming, method, outgoing, path } = exchange
+    const { incoming, outgoing, path } = exchange
     const percent = Math.floor(100 * this.loaded)
     const text = `This member is loading its keys from disk, and has done ${percent} %. Wait a moment.`
-    if (['/healthz', '/readyz'].includes(path) && ['GET', 'HEAD'].includes(method)) {
+    if (isHealthCheck(exchange)) {
       this.guard(exchange, { open: true, writes: false })
       if (path === '/healthz') return jsonReply({ status: 'ok', loadedPercent: percent })
       const reasons: ReadinessReason[] = [{ code: 'loading', text }]

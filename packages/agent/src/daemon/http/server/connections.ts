@@ -44,6 +44,10 @@ export class Connections {
     if (this.open.size > this.max) longest?.socket.destroy()
   }
 
+  forget(socket: Duplex): void {
+    this.open.delete(socket)
+  }
+
   began(socket: Duplex, answer: ServerResponse): void {
     const connection = this.open.get(socket) ?? this.countAgain(socket)
     if (connection === undefined) return

@@ -6,6 +6,7 @@ import type { Pipeline } from './pipeline.ts'
 
 export interface RequestHead {
   readonly method: string
+  readonly path: string
   readonly header: (name: string) => string | undefined
 }
 

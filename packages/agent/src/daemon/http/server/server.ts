@@ -1,10 +1,12 @@
 import { createServer, type RequestListener, type Server } from 'node:http'
+import type { Duplex } from 'node:stream'
 import type { Endpoint } from '@hearsay/memberlist'
 import { listen, systemClock } from '@hearsay/memberlist/internal'
 import { beginDelay, Servers } from 'hearsay/internal'
 import { httpLimits } from '../../../contract/limits.ts'
 import { Connections } from './connections.ts'
 import { answerUnreadable } from './unreadable.ts'
+import { EncodedConnection } from './utf8-url.ts'
 
 type Bound = 'connections' | 'headersMs' | 'requestMs' | 'stuckAnswerMs' | 'checkIntervalMs'
 
@@ -44,11 +46,13 @@ export class HttpServer implements AsyncDisposable {
     const port = await listen(server, at.host, at.port, bounds.connections)
     const connections = new Connections(bounds.connections)
     server.on('connection', (socket) => connections.opened(socket))
-    // Requests before the unreadable bytes are answered at the end of this turn, and go first.
-    server.on('clientError', (error, socket) =>
-      setImmediate(() => answerUnreadable(error, socket, connections.latest(socket))),
-    )
+    server.on('clientError', parseErrorListener(server, connections))
     server.on('request', (incoming, outgoing) => {
+      if (incoming.socket instanceof EncodedConnection) {
+        // A pipelined request would never get its response, so it must not take effect.
+        if (connections.latest(incoming.socket) !== undefined) return
+        outgoing.setHeader('connection', 'close')
+      }
       connections.began(incoming.socket, outgoing)
       answer(incoming, outgoing)
     })
@@ -71,5 +75,28 @@ export class HttpServer implements AsyncDisposable {
     const cut = setTimeout(() => this.server.closeAllConnections(), 500)
     await closed
     clearTimeout(cut)
+  }
+}
+
+/** Parses a request with UTF-8 in its URL again, and refuses every other request that Node cannot read. */
+function parseErrorListener(server: Server, connections: Connections) {
+  const failed = new WeakSet<Duplex>()
+  const takenOver = new WeakSet<Duplex>()
+  return (error: Error, socket: Duplex): void => {
+    if (takenOver.has(socket)) return
+    // A failed parser repeats its error for each later chunk, which must never become a request.
+    const isFirstError = !failed.has(socket)
+    failed.add(socket)
+    // Two parsers must not write their responses to one socket at the same time.
+    const isIdle = connections.latest(socket)?.writableFinished !== false
+    const encoded = isFirstError && isIdle ? EncodedConnection.takeOver(socket, error) : undefined
+    if (encoded === undefined) {
+      // Requests before the unreadable bytes are answered at the end of this turn, and go first.
+      setImmediate(() => answerUnreadable(error, socket, connections.latest(socket)))
+      return
+    }
+    takenOver.add(socket)
+    connections.forget(socket)
+    server.emit('connection', encoded)
   }
 }

@@ -31,9 +31,13 @@ function problemFor(code: string | undefined): HttpProblem {
       return new HttpProblem('ERR_TOO_LARGE', 'The headers of the request are too large.', more)
     }
     case 'HPE_INVALID_URL':
-      return new HttpProblem('ERR_REQUEST', 'The URL holds characters that none may hold.', {
-        hint: 'Percent-encode what is not ASCII; curl does it with -G --data-urlencode key=…',
-      })
+      return new HttpProblem(
+        'ERR_REQUEST',
+        'The URL contains bytes that must be percent-encoded.',
+        {
+          hint: 'Percent-encode control characters and non-ASCII bytes. With curl, use -G --data-urlencode key=…',
+        },
+      )
     default:
       return new HttpProblem('ERR_REQUEST', 'What came is no HTTP request.')
   }

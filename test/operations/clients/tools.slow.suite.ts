@@ -1,0 +1,47 @@
+// Widely used HTTP tools, with their plainest settings, against an agent without a token.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import {
+  freePort,
+  installDebian,
+  run,
+  startAgent,
+  startServer,
+  temporaryFolder,
+} from '../../support/index.ts'
+
+it("HAProxy's check without a Host header tells a ready agent from an unready one", async () => {
+  const haproxy = await installDebian('haproxy')
+  const agent = await startAgent(['--shutdown-delay', '60s'])
+  const port = await freePort()
+  const file = join(temporaryFolder(), 'haproxy.cfg')
+  writeFileSync(
+    file,
+    `global
+  log stdout format raw local0
+listen agents
+  mode http
+  log global
+  bind 127.0.0.1:${port}
+  option httpchk GET /readyz
+  option log-health-checks
+  server agent ${agent.http} check inter 200ms fall 1
+  timeout check 30s
+`,
+  )
+  const balancer = await startServer([haproxy, '-db', '-f', file], port)
+  await expect.poll(() => balancer.output).toMatch(/code: \d+/)
+  expect(balancer.output).toMatch(/succeeded.* code: 200/)
+  expect((await fetch(`http://127.0.0.1:${port}/v1/self`)).status).toBe(200)
+
+  agent.signal('SIGTERM')
+  await balancer.printed(/failed.* code: 503/)
+})
+
+it('curl stores and reads text that it does not percent-encode, on one connection', async () => {
+  const curl = await installDebian('curl')
+  const { url } = await startAgent()
+  const urls = [`${url}/add?key=问候&val=你好`, `${url}/get?key=问候`, `${url}/v1/kv/问候`]
+  expect(await run([curl, '--silent', '--show-error', '--fail', ...urls])).toBe('你好你好')
+})
