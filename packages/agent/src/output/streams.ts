@@ -17,7 +17,10 @@ export function sizeOf({ columns, rows }: Sink) {
 }
 
 export interface Surroundings {
-  readonly stdin: Readable & { readonly isTTY?: boolean | undefined }
+  readonly stdin: Readable & {
+    readonly isTTY?: boolean | undefined
+    setRawMode?(isRaw: boolean): unknown
+  }
   readonly stdout: Sink
   readonly stderr: Sink
   readonly environment: Readonly<Record<string, string | undefined>>

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { createServer } from 'node:net'
+import { PassThrough } from 'node:stream'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
 import type { FakeCluster } from '../fakes/fake-cluster.ts'
@@ -162,6 +163,18 @@ describe('hearsay top', () => {
     const lines = surroundings.stdout.text.split('\n')
     expect(lines[0]).toContain('✗ bob crashed.')
     expect(lines.find((line) => line.startsWith(' bob'))).toMatch(/✗ failed .* 0 of 1/)
+  })
+
+  test.each(['q', '\u0003'])('quits at the key %j, and restores the terminal', async (key) => {
+    const { environment } = await withCrashed()
+    const modes: boolean[] = []
+    const setRawMode = (isRaw: boolean) => modes.push(isRaw)
+    const stdin = Object.assign(new PassThrough(), { isTTY: true, setRawMode })
+    const surroundings = fakeSurroundings({ environment, terminal: { columns: 100, rows: 30 } })
+    stdin.write(key)
+    const { exitCode, stdout } = await run(['top', '--interval', '1h'], { ...surroundings, stdin })
+    expect([exitCode, modes]).toEqual([0, [true, false]])
+    expect(stdout).toContain('Press q to quit.')
   })
 
   test('ends with 3 when the agent is gone and no person reads it', { tags: 'slow' }, async () => {

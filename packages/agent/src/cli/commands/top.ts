@@ -6,15 +6,17 @@ import { defaulted } from '../../configuration/flag.ts'
 import { viewSchema } from '../../contract/diagnosis-schemas.ts'
 import { memberSchema } from '../../contract/schemas.ts'
 import { CommandFailure } from '../../failure.ts'
+import { Keyboard } from '../../output/keyboard.ts'
 import { printable } from '../../output/printable.ts'
 import { Screen } from '../../output/screen.ts'
+import { ApiClient } from '../client/api-client.ts'
 import { type TopInput, topLines } from '../views/top-frame.ts'
 import { type ClientInvocation, clientCommand } from './command.ts'
 import { withClientFlags } from './suggested-commands.ts'
 
 export const top = clientCommand({
   description:
-    'Like `hearsay doctor`, but live. If stdout is not a terminal, it prints the answer of GET /v1/view again and again, until no agent answers.',
+    'Like `hearsay doctor`, but live. Press q to quit. If stdout is not a terminal, it prints the answer of GET /v1/view again and again, until no agent answers.',
   flags: {
     timeout: timeoutFlag('8s'),
     interval: defaulted('TIME', 'time between two looks', readDuration(500, 3_600_000), '1s'),
@@ -26,21 +28,30 @@ export const top = clientCommand({
   streams: () => true,
   run: async (invocation) => {
     const { output, values } = invocation
-    const { interrupted, stdout } = invocation.surroundings
+    const { interrupted, stdin, stdout } = invocation.surroundings
     // If no agent answers at the start, it fails like every other command.
     let latest = await look(invocation)
     const screen = output.format === 'table' && output.isTerminal ? new Screen(stdout) : undefined
+    const quit = new AbortController()
+    const ended = AbortSignal.any([interrupted, quit.signal])
+    const hasKeys = screen !== undefined && stdin.isTTY === true
+    const keyboard = hasKeys ? new Keyboard(stdin, () => quit.abort()) : undefined
+    const footer = ['', ` ${output.paint('dim', `Press ${hasKeys ? 'q' : 'Ctrl-C'} to quit.`)}`]
+    // This client's calls end when the user quits, even if the agent hangs.
+    const client = new ApiClient(values, ended)
     let trouble: string | undefined
     try {
-      while (!interrupted.aborted) {
-        const told = trouble === undefined ? [] : [` ${output.paint('red', trouble)}`]
+      while (!ended.aborted) {
         if (screen !== undefined) {
-          screen.draw([...told, ...topLines(latest, screen.size, output.paint)])
+          const header = trouble === undefined ? [] : [` ${output.paint('red', trouble)}`]
+          const { columns, rows } = screen.size
+          const size = { columns, rows: rows - header.length - footer.length }
+          screen.draw([...header, ...topLines(latest, size, output.paint), ...footer])
         } else if (output.format !== 'table') output.json(latest.view)
         else output.lines(topLines(latest, { columns: 120, rows: 1_000 }, output.paint))
-        await sleep(values.interval, undefined, { signal: interrupted })
+        await sleep(values.interval, undefined, { signal: ended })
         try {
-          latest = await look(invocation)
+          latest = await look({ ...invocation, client })
           trouble = undefined
         } catch (error) {
           // Elsewhere an old view would look like a new one.
@@ -49,8 +60,9 @@ export const top = clientCommand({
         }
       }
     } catch (error) {
-      if (!interrupted.aborted) throw error
+      if (!ended.aborted) throw error
     } finally {
+      keyboard?.close()
       screen?.close()
     }
   },
