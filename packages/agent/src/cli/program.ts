@@ -67,17 +67,17 @@ function createProgram(
     const group = plainCommand(name, surroundings).summary(summary).description(sentence(summary))
     parents.set(name, group.addHelpText('after', `\n${exampleLines(examples)}`))
   }
-  for (const { name, summary } of commands) {
+  for (const { name, summary, heading } of commands) {
     const words = name.split(' ')
     const group = words.length > 1 ? (words[0] ?? '') : ''
     const parent = parents.get(group) ?? program
     if (groups[group] !== undefined && !program.commands.includes(parent))
-      program.addCommand(parent)
+      program.addCommand(parent.helpGroup(heading))
     const made = plainCommand(words.at(-1) ?? name, surroundings).summary(summary)
     const specification = asked.find((each) => each.name === name)
     if (specification !== undefined) complete(made, specification, given, run)
     // A command may hold others, too: `sim` and `sim list`.
-    if (words.length === 1) parents.set(name, made)
+    if (words.length === 1) parents.set(name, made.helpGroup(heading))
     parent.addCommand(made)
   }
   return program
@@ -169,7 +169,7 @@ function helpText(flag: Flag<unknown>): string {
 }
 
 async function runCommand(
-  specification: AnyCommand,
+  specification: NamedCommand,
   commandLine: Given,
   operands: readonly string[],
   surroundings: Surroundings,
@@ -177,13 +177,16 @@ async function runCommand(
   const { flags, run, streams } = specification
   const environment = cleanEnvironment(surroundings.environment)
   const path = commandLine['config']?.at(-1) ?? environment['HEARSAY_CONFIG'] ?? ''
-  // A variable or setting that this command does not know may belong to another command.
+  // A variable or setting that this command does not know may belong to another command. Loading
+  // all commands is slow, so we do it only to check a file, or for `agent`, which warns of variables.
   const own = flagNames([specification])
-  const isEnough = path === '' && strangeVariables(environment, own.keys()).length === 0
-  const known = isEnough ? own : flagNames(await loadCommands())
+  const hasStrangeVariables = strangeVariables(environment, own.keys()).length > 0
+  const isAgent = specification.name === 'agent'
+  const needsAll = path !== '' || (isAgent && hasStrangeVariables)
+  const known = needsAll ? flagNames(await loadCommands()) : own
   const file = path === '' ? undefined : { path, given: readConfigurationFile(path, known) }
   const given = resolveFlags(flags, { commandLine, environment, file })
-  const notes = [...given.notes, ...strangeVariables(environment, known.keys())]
+  const notes = [...given.notes, ...(isAgent ? strangeVariables(environment, known.keys()) : [])]
   const resolved = { ...given, notes }
   const { values } = resolved
   const kind = streams?.(values) === true ? 'stream' : 'answer'

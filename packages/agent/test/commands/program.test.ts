@@ -89,6 +89,17 @@ describe('The program', () => {
     expect(await run(['help'])).toEqual(await run(['--help']))
   })
 
+  test('lists every command under a heading, with at most six under each', async () => {
+    const { stdout } = await run(['--help'])
+    const sections = stdout
+      .split('\n\n')
+      .filter((text) => /^[A-Z].*:\n/.test(text) && !/^(Options|Examples):/.test(text))
+      .map((text) => text.match(/(?<=^ {2})[a-z]+/gm) ?? [])
+    const names = new Set(commands.map(({ name }) => name.split(' ')[0]))
+    expect(sections.flat()).toEqual([...names])
+    expect(Math.max(...sections.map(({ length }) => length))).toBeLessThanOrEqual(6)
+  })
+
   test('documents its exit codes', async () => {
     expect((await run(['--help'])).stdout).toContain('Exit codes: 0 done; 1 failed; 2 bad usage')
   })

@@ -14,77 +14,96 @@ const membership: File = () => import('./membership.ts')
 const keys: File = () => import('./keys.ts')
 const sim: File = () => import('./sim.ts')
 
+type Section = Readonly<Record<string, readonly [summary: string, file: File]>>
+
 /**
- * Every command, in the order of the help: what the list says about it, and the file that exports it,
- * `kv get` as `kvGet`. Files are loaded when their commands run: `hearsay members` does not need the
- * simulator.
+ * Every command under its heading, in the order of the help. Each has a summary, and the file that
+ * exports it (`kv get` as `kvGet`). A file is loaded only when one of its commands runs, so that
+ * `hearsay members` does not load the simulator.
  */
-const all: Readonly<Record<string, readonly [summary: string, file: File]>> = {
-  agent: ['run a member of a cluster, with an HTTP API', () => import('./agent.ts')],
-  cluster: [
-    'run several agents on this machine and show what they do',
-    () => import('./cluster.ts'),
-  ],
-  members: ['list the members that an agent knows', () => import('./members.ts')],
-  doctor: [
-    'say what is wrong in the cluster, and what to do about it',
-    () => import('./doctor.ts'),
-  ],
-  top: ['watch the cluster live: what is wrong, and who sees whom', () => import('./top.ts')],
-  locks: ['list who holds each lock, since when, and how many wait', work],
-  jobs: ['list the last runs of jobs, and where singletons run', work],
-  objects: ['list where objects live, and which are stuck', work],
-  'limit get': ['show how much a client has used of a rate limit', limit],
-  'limit reset': ['give a client its whole rate limit back', limit],
-  'map list': ['list the keys and values of a map', map],
-  'map get': ['print one value of a map', map],
-  'map set': ['set a key of a map', map],
-  'map del': ['delete a key of a map', map],
-  topics: ['list the busiest topics, with their messages a second', work],
-  pub: ['publish a message on a topic', topics],
-  sub: ['subscribe to a topic and print its messages', topics],
-  ask: ['ask a process and print its answer', topics],
-  'kv get': ['print the value of a key', () => import('./kv-get.ts')],
-  'kv put': ['write a key', kvWrite],
-  'kv del': ['delete a key', kvWrite],
-  'kv list': ['list keys, without their values', kvRead],
-  'kv watch': ['print changes of one key, some keys, or all', kvRead],
-  'kv export': ['save all keys to a file', kvBackup],
-  'kv import': ['write the keys of an exported file', kvBackup],
-  events: ['print what happens in the cluster, as it happens', () => import('./events.ts')],
-  ping: ['ping a member from an agent, and print the round trip', messages],
-  join: ['make an agent join other members', membership],
-  forget: ['say that a failed member is gone for good', membership],
-  leave: ['make an agent say goodbye to the cluster and end', membership],
-  broadcast: ['gossip a message to some of the members', messages],
-  send: ['send a message to one member', messages],
-  'keys list': ['list the gossip keys of an agent by their ids', keys],
-  'keys add': ['add a gossip key that decrypts', keys],
-  'keys use': ['encrypt with a gossip key from now on', keys],
-  'keys remove': ['remove a gossip key that no longer encrypts', keys],
-  keygen: ['make a gossip key', () => import('./keygen.ts')],
-  inspect: ['explain packets: captures, hex or files', () => import('./inspect.ts')],
-  sim: ['simulate a cluster: what will these settings do with N members?', sim],
-  'sim list': ['list the scenarios, and the question that each answers', sim],
-  'sim replay': ['repeat runs exactly, and show what led to a failed check', sim],
-  completion: [
-    'print a completion script for a shell',
-    async () => {
-      const { completionOf } = await import('./completion.ts')
-      return { completion: completionOf(loadCommands, groups) }
-    },
-  ],
+const sections: Readonly<Record<string, Section>> = {
+  'Run agents:': {
+    agent: ['run a member of a cluster, with an HTTP API', () => import('./agent.ts')],
+    cluster: [
+      'run several agents on this machine and show what they do',
+      () => import('./cluster.ts'),
+    ],
+    join: ['make an agent join other members', membership],
+    leave: ['make an agent say goodbye to the cluster and end', membership],
+    forget: ['say that a failed member is gone for good', membership],
+  },
+  'See the cluster and find problems:': {
+    members: ['list the members that an agent knows', () => import('./members.ts')],
+    doctor: [
+      'say what is wrong in the cluster, and what to do about it',
+      () => import('./doctor.ts'),
+    ],
+    top: ['watch the cluster live: what is wrong, and who sees whom', () => import('./top.ts')],
+    events: ['print what happens in the cluster, as it happens', () => import('./events.ts')],
+    ping: ['ping a member from an agent, and print the round trip', messages],
+    inspect: ['explain packets: captures, hex or files', () => import('./inspect.ts')],
+  },
+  'Keys and values:': {
+    'kv get': ['print the value of a key', () => import('./kv-get.ts')],
+    'kv put': ['write a key', kvWrite],
+    'kv del': ['delete a key', kvWrite],
+    'kv list': ['list keys, without their values', kvRead],
+    'kv watch': ['print changes of one key, some keys, or all', kvRead],
+    'kv export': ['save all keys to a file', kvBackup],
+    'kv import': ['write the keys of an exported file', kvBackup],
+  },
+  'Look into an application:': {
+    locks: ['list who holds each lock, since when, and how many wait', work],
+    jobs: ['list the last runs of jobs, and where singletons run', work],
+    objects: ['list where objects live, and which are stuck', work],
+    'limit get': ['show how much a client has used of a rate limit', limit],
+    'limit reset': ['give a client its whole rate limit back', limit],
+    'map list': ['list the keys and values of a map', map],
+    'map get': ['print one value of a map', map],
+    'map set': ['set a key of a map', map],
+    'map del': ['delete a key of a map', map],
+    topics: ['list the busiest topics, with their messages a second', work],
+  },
+  'Send and receive messages:': {
+    pub: ['publish a message on a topic', topics],
+    sub: ['subscribe to a topic and print its messages', topics],
+    ask: ['ask a process and print its answer', topics],
+    broadcast: ['gossip a message to some of the members', messages],
+    send: ['send a message to one member', messages],
+  },
+  'Encrypt gossip:': {
+    'keys list': ['list the gossip keys of an agent by their ids', keys],
+    'keys add': ['add a gossip key that decrypts', keys],
+    'keys use': ['encrypt with a gossip key from now on', keys],
+    'keys remove': ['remove a gossip key that no longer encrypts', keys],
+    keygen: ['make a gossip key', () => import('./keygen.ts')],
+  },
+  'Other tools:': {
+    sim: ['simulate a cluster: what will these settings do with N members?', sim],
+    'sim list': ['list the scenarios, and the question that each answers', sim],
+    'sim replay': ['repeat runs exactly, and show what led to a failed check', sim],
+    completion: [
+      'print a completion script for a shell',
+      async () => {
+        const { completionOf } = await import('./completion.ts')
+        return { completion: completionOf(loadCommands, groups) }
+      },
+    ],
+  },
 }
 
-export const commands = Object.entries(all).map(([name, [summary]]) => ({ name, summary }))
+export const commands = Object.entries(sections).flatMap(([heading, section]) =>
+  Object.entries(section).map(([name, [summary, file]]) => ({ name, summary, heading, file })),
+)
 
 /** The commands that a command line may mean, or all of them. */
 export async function loadCommands(words?: readonly string[]): Promise<NamedCommand[]> {
   const [first = '', second = ''] = words ?? []
   const exact = `${first} ${second}`
+  const isExact = commands.some(({ name }) => name === exact)
   const isMeant = (name: string): boolean =>
-    exact in all ? name === first || name === exact : name.split(' ')[0] === first
-  const loaded = Object.entries(all).map(async ([name, [summary, file]]) => {
+    isExact ? name === first || name === exact : name.split(' ')[0] === first
+  const loaded = commands.map(async ({ name, summary, file }) => {
     if (words !== undefined && !isMeant(name)) return []
     const exported = name.replace(/ (\w)/, (_, letter: string) => letter.toUpperCase())
     const command = (await file())[exported]
