@@ -62,6 +62,8 @@ function components(isMeant: (shape: z.ZodType) => boolean, mayGrow: boolean): J
 function adaptToGenerators(schema: Json): void {
   // A generated client would match the pattern against a date that it has parsed already.
   if (schema['format'] === 'date-time') delete schema['pattern']
+  // OpenAPI Generator would compare the value with the text "true".
+  if (schema['type'] === 'boolean') delete schema['const']
   if (schema['maximum'] !== Number.MAX_SAFE_INTEGER) return
   // Without this format, typed languages get 32 bits.
   schema['format'] = 'int64'
