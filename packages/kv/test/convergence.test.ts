@@ -16,7 +16,7 @@ import {
   wrongClock,
 } from './steps.ts'
 
-/** `KV_RUNS` and `KV_SEED` in the environment look further than the suite does. */
+/** Set `KV_RUNS` and `KV_SEED` in the environment to try more or other random cases. */
 const { KV_RUNS, KV_SEED } = process.env
 const RUNS = {
   numRuns: Number(KV_RUNS ?? 60),
@@ -42,7 +42,7 @@ function endsTheSame(
 const seed = fc.integer()
 const disks = fc.integer({ min: 0, max: 2 ** NODES - 1 })
 
-it('all replicas end with the same bytes, and with all that was acknowledged, whatever comes down on them', () => {
+it('replicas converge and keep every acknowledged write under random faults', () => {
   const steps = fc.array(step, { minLength: 5, maxLength: 60 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) => endsTheSame(...drawn)),
@@ -50,7 +50,7 @@ it('all replicas end with the same bytes, and with all that was acknowledged, wh
   )
 })
 
-it('members that were away for longer than a tombstone lives bring nothing back, and lose nothing', () => {
+it('replicas neither restore deleted keys nor lose keys when members were away for longer than tombstones last', () => {
   const steps = fc.array(absence, { minLength: 8, maxLength: 40 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) => endsTheSame(...drawn)),
@@ -58,7 +58,7 @@ it('members that were away for longer than a tombstone lives bring nothing back,
   )
 })
 
-it('one clock that is hours or days off costs nothing that another member has, keys with a time to live included', () => {
+it('replicas lose no key that another member has, even an expiring one, when one clock is hours or days off', () => {
   const steps = fc.array(wrongClock, { minLength: 5, maxLength: 60 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) => endsTheSame(...drawn)),
@@ -66,7 +66,7 @@ it('one clock that is hours or days off costs nothing that another member has, k
   )
 })
 
-it('disks that are rolled back, or copied from one member to another, cost nothing that another disk has', () => {
+it('replicas lose no key that another disk has when disks are rolled back or copied between members', () => {
   const steps = fc.array(restored, { minLength: 5, maxLength: 60 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) => endsTheSame(...drawn)),
@@ -74,7 +74,7 @@ it('disks that are rolled back, or copied from one member to another, cost nothi
   )
 })
 
-it('disks that are full for a while cost nothing that was acknowledged, and keep nothing that was refused', () => {
+it('replicas keep acknowledged writes and discard refused writes when disks are full for a while', () => {
   const steps = fc.array(full, { minLength: 5, maxLength: 60 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) => endsTheSame(...drawn)),
@@ -82,7 +82,7 @@ it('disks that are full for a while cost nothing that was acknowledged, and keep
   )
 })
 
-it('a member that lies about what was written, deleted and when, harms no write of the last day', () => {
+it('replicas keep the writes of the last day when a member lies about its history, deletions and clock', () => {
   const steps = fc.array(lying, { minLength: 5, maxLength: 60 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) =>

@@ -60,7 +60,7 @@ const empty = { disk: 'empty', version: 'today', isNoticed: false, diesAt: [], a
 /** Situations that few seeds reach. Each fails without the guard that is there for it. */
 // biome-ignore format: a line for each phase of a plan
 export const GUARDED: Readonly<Record<string, Plan>> = {
-  'the source of a copy restarts empty': plan([
+  'a member restarts empty while another is copying from it': plan([
     twenty, skip(), stop(a), stop(c), wait(8_000),
     { do: 'stop', member: b, how: 'kill', at: { event: 'message', count: 10 }, back: empty },
     start(c), wait(20_000),
@@ -74,16 +74,16 @@ export const GUARDED: Readonly<Record<string, Plan>> = {
   'the clock of one of two members is set back': plan([
     put(a, 'k0', 2_000), wait(), clock(a, -20_000), put(a),
   ]),
-  'a value with a stamp in the future is replaced by one that expires': plan([
+  'a value with a stamp in the future is replaced by a value that expires': plan([
     expireFutureStamp, skip(),
   ]),
-  'such a value is replaced in a full store': plan([
+  'a value with a stamp in the future is replaced in a full store': plan([
     expireFutureStamp, limit(b), skip(3 * HOUR_MS),
   ], { faults: ['eviction'] }),
-  'a member loses a key while such a value is overwritten many times': plan([
+  'a member loses a key while a value with a stamp in the future is overwritten many times': plan([
     put(b, 'k1'), stampInFuture,
   ], { faults: ['lost-entries'], seed: 3 }),
-  'a member loses such a value and keeps its history': plan([
+  'a member loses a value with a stamp in the future and keeps its history': plan([
     clock(a, 365 * DAY_MS), put(a, 'k1'), wait(),
   ], { faults: ['lost-entries'], seed: 3 }),
 }

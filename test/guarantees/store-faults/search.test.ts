@@ -31,7 +31,7 @@ it.for([
     /stops \(kill\) at: (differences|lack|missing)/,
   ],
 ] as const)(
-  'finds that 0.6 loses keys at a healthy member if another %s',
+  'the fault search finds that 0.6 loses keys at a healthy member if another member %s',
   async ([, fault, cause]) => {
     const trace = (await firstLoss(fault))?.trace.join('\n')
     expect(trace).toMatch(cause)
@@ -40,7 +40,7 @@ it.for([
 )
 
 it.for(Object.entries(EXCUSED))(
-  'needs the excuse "%s" for its pinned plan',
+  'the checker needs the excuse "%s" for the plan that is pinned to it',
   async ([excuse, plan]) => {
     const { excuses, violations } = await runPlan(plan, pinnedBuilds)
     expect(violations).toEqual([])
@@ -48,17 +48,20 @@ it.for(Object.entries(EXCUSED))(
   },
 )
 
-it.for(Object.entries(GUARDED))('finds nothing wrong or to excuse if %s', async ([, plan]) => {
-  expect(await runPlan(plan, pinnedBuilds)).toMatchObject({ violations: [], excuses: [] })
-})
+it.for(Object.entries(GUARDED))(
+  'the checker finds no violation and needs no excuse if %s',
+  async ([, plan]) => {
+    expect(await runPlan(plan, pinnedBuilds)).toMatchObject({ violations: [], excuses: [] })
+  },
+)
 
-it('finds that a newcomer of 0.7 brings back a key that a full member deleted, unlike one of today', async () => {
+it('the checker finds that a new member on 0.7 restores a key that a full member deleted, and that the current release does not', async () => {
   const { violations } = await runPlan(STALE_COPY.release, pinnedBuilds)
   expect(violations.at(0)?.kind).toBe('returned')
   expect((await runPlan(STALE_COPY.today, pinnedBuilds)).violations).toEqual([])
 })
 
-it('replays a seed exactly, with or without a trace', async () => {
+it('the fault search replays a seed exactly, with or without a trace', async () => {
   const plan = drawPlan(7)
   const traced = await runPlan(plan, builds, 'details')
   expect((await runPlan(plan, builds)).steps).toBe(traced.steps)

@@ -34,15 +34,15 @@ function text(store: KeyValueStore, key: string): string | undefined {
   return entry && Buffer.from(entry.value).toString()
 }
 
-/** Both sides of a join, as a push/pull has it: each reads what the other had before. */
+/** Simulates the push/pull of a join: each store merges the state that the other had beforehand. */
 function join(one: KeyValueStore, two: KeyValueStore): void {
   const states = [one, two].map(({ delegate }) => delegate.localState?.(true) as Uint8Array)
   void one.delegate.mergeRemoteState?.(states[1] ?? Buffer.of(), true)
   void two.delegate.mergeRemoteState?.(states[0] ?? Buffer.of(), true)
 }
 
-describe('a write', () => {
-  test('of a large value reaches the others while a member is frozen, and that one later', async () => {
+describe('A write to the Go example store', () => {
+  test('reaches the other members while one member is frozen, and reaches that member once it resumes', async () => {
     const { one, stores, twoList } = await cluster('one', 'two', 'three')
     const held = () => stores.map((store) => text(store, 'large')?.[0])
     let thaw = (): void => undefined
@@ -60,20 +60,23 @@ describe('a write', () => {
     ['alive', 2],
     ['failed', 2],
     ['left', 0],
-  ])('that fails on its way is reported unless the member has left: %s', async (state, missed) => {
-    const { one, oneList, twoList } = await cluster('one', 'two')
-    const warnings: KvEventMap['warning'][] = []
-    one.on('warning', (warning) => warnings.push(warning))
-    twoList.state = state
-    oneList.sendReliable = () => Promise.reject(new Error('The stream broke.'))
-    for (const key of 'ab') await put(one, key, 'x'.repeat(3_000))
-    await nextTurn()
-    const warning = { code: 'missed', text: expect.stringMatching(/^two may .*The stream broke/) }
-    expect(one.stats().missed).toBe(missed)
-    expect(warnings).toEqual(missed > 0 ? [warning] : [])
-  })
+  ])(
+    'is reported as missed if its stream fails, unless the member has left (member state: %s)',
+    async (state, missed) => {
+      const { one, oneList, twoList } = await cluster('one', 'two')
+      const warnings: KvEventMap['warning'][] = []
+      one.on('warning', (warning) => warnings.push(warning))
+      twoList.state = state
+      oneList.sendReliable = () => Promise.reject(new Error('The stream broke.'))
+      for (const key of 'ab') await put(one, key, 'x'.repeat(3_000))
+      await nextTurn()
+      const warning = { code: 'missed', text: expect.stringMatching(/^two may .*The stream broke/) }
+      expect(one.stats().missed).toBe(missed)
+      expect(warnings).toEqual(missed > 0 ? [warning] : [])
+    },
+  )
 
-  test('is gossiped under its key, and sent to everybody', async () => {
+  test('is gossiped under its key, and also sent to every member in a packet', async () => {
     const { one, oneList, stores } = await cluster('one', 'two', 'three')
     await put(one, 'foo', 'bar')
     const message = 'd[{"Action":"add","Data":{"foo":"bar"}}]'
@@ -89,13 +92,13 @@ describe('a write', () => {
     expect(oneList.sent.at(-1)?.text).toBe('d[{"Action":"del","Data":{"foo":""}}]')
   })
 
-  test('is for nobody while there is nobody', async () => {
+  test('sends no message if there is no other member', async () => {
     const { one, oneList } = await cluster('one')
     await put(one, 'foo', 'bar')
     expect(oneList.sent).toEqual([])
   })
 
-  test('that fits no packet goes by stream, and what follows on its key waits behind it', async () => {
+  test('goes by stream if it is too large for a packet, and later writes of its key queue behind it', async () => {
     const { one, two, oneList } = await cluster('one', 'two')
     let openGate = (): void => undefined
     oneList.gate = new Promise((resolve) => {
@@ -115,7 +118,9 @@ describe('a write', () => {
     expect(oneList.sent.at(-1)?.by).toBe('packet')
   })
 
-  test('is refused while gossip does not get away', { tags: 'slow' }, async () => {
+  test('is refused with ERR_KV_OVERLOAD while 2,048 updates are still waiting to be gossiped', {
+    tags: 'slow',
+  }, async () => {
     const { one, oneList } = await cluster('one', 'two')
     oneList.isGossiping = false
     for (let index = 0; index < 2_048; index++) await put(one, `key-${index}`, 'x')
@@ -127,7 +132,7 @@ describe('a write', () => {
     [{ acks: 1 }, 'acks'],
     [{ ttlMs: 1_000 }, 'ttlMs'],
     [{ trace: true }, 'trace'],
-  ])('with what this wire cannot do is refused: %j', async (options, option) => {
+  ])('is refused with ERR_KV_UNSUPPORTED if it has the option %j', async (options, option) => {
     const store = await open()
     await expect(store.put('key', Buffer.from('x'), options)).rejects.toMatchObject({
       code: 'ERR_KV_UNSUPPORTED',
@@ -137,7 +142,7 @@ describe('a write', () => {
     expect(store.stats().writesRefused).toEqual({ ERR_KV_UNSUPPORTED: 1 })
   })
 
-  test('of what is not text is refused', async () => {
+  test('is refused if the value is not UTF-8, and keeps a byte order mark', async () => {
     const store = await open()
     await expect(store.put('key', Buffer.of(0x66, 0xff))).rejects.toMatchObject({
       code: 'ERR_KV_UNSUPPORTED',
@@ -147,7 +152,7 @@ describe('a write', () => {
     expect(store.get('key')?.value).toEqual(new Uint8Array(mark))
   })
 
-  test('compares with what is here, where that is asked for', async () => {
+  test('checks ifAbsent and ifVersion against the local entry', async () => {
     const store = await open()
     const { version } = await store.put('key', Buffer.from('1'), { ifAbsent: true })
     const condition = { code: 'ERR_KV_CONDITION', data: { version } }
@@ -163,7 +168,7 @@ describe('a write', () => {
     expect(await store.delete('key')).toMatchObject({ existed: false })
   })
 
-  test('under the empty key is one like any other, as in the example', async () => {
+  test('accepts the empty key, as the Go example does, but not a key over 512 bytes', async () => {
     const { one, two } = await cluster('one', 'two')
     await put(one, '', 'x')
     expect(text(two, '')).toBe('x')
@@ -171,8 +176,8 @@ describe('a write', () => {
   })
 })
 
-describe('a join', () => {
-  test('gives each side what the other has', async () => {
+describe('A join of two Go example stores', () => {
+  test('gives each store the keys of the other', async () => {
     const { one, two } = await cluster('one', 'two')
     const apart = await open()
     await put(one, 'a', '1')
@@ -184,7 +189,7 @@ describe('a join', () => {
     expect(two.get('b')).toBeUndefined()
   })
 
-  test('ends with one value where both had one, and tells a member of the example', async () => {
+  test('keeps the greater value of a key that both had, and gossips that value', async () => {
     const { one, oneList } = await cluster('one', 'two')
     const apart = await open()
     await put(one, 'greater here', 'b')
@@ -204,7 +209,7 @@ describe('a join', () => {
     ])
   })
 
-  test('alone carries the state: the periodic push/pulls neither give nor take', async () => {
+  test('is the only push/pull that sends or merges the map', async () => {
     const store = await open()
     await put(store, 'a', '1')
     expect(store.delegate.localState?.(false)).toHaveLength(0)
@@ -213,8 +218,8 @@ describe('a join', () => {
   })
 })
 
-describe('what others send', () => {
-  test('is dropped and counted when it is not of the grammar', async () => {
+describe('An update that the Go example store receives', () => {
+  test('is dropped and counted if it is malformed', async () => {
     const { one, oneList } = await cluster('one', 'two')
     const warnings: KvEventMap['warning'][] = []
     one.on('warning', (warning) => warnings.push(warning))
@@ -228,7 +233,7 @@ describe('what others send', () => {
     expect(warnings.map(({ code }) => code)).toEqual(['malformed'])
   })
 
-  test('is known already most of the time, and then is no change', async () => {
+  test('changes nothing if it repeats the current value or deletes an absent key', async () => {
     const { one, oneList, twoList } = await cluster('one', 'two')
     const update = 'd[{"Action":"add","Data":{"k":"v"}}]'
     for (let copy = 0; copy < 4; copy++) oneList.receive(update, twoList)
@@ -237,7 +242,7 @@ describe('what others send', () => {
     expect(one.get('k')).toMatchObject({ origin: 'two' })
   })
 
-  test('finds no room in a store that is full, until something is deleted', async () => {
+  test('is refused while the store is full, and accepted after a delete has made room', async () => {
     const lists = FakeList.connected('one')
     const store = await open({ maxBytes: 65_536 })
     const told: KvEventMap['full'][] = []
@@ -257,8 +262,8 @@ describe('what others send', () => {
   })
 })
 
-describe('the store', () => {
-  test('takes nothing more once it is closed, and tells nobody', async () => {
+describe('The Go example store', () => {
+  test('neither applies nor sends updates once it is closed', async () => {
     const { one, two, twoList } = await cluster('one', 'two')
     await put(one, 'a', 'x')
     await two[Symbol.asyncDispose]()
@@ -268,7 +273,7 @@ describe('the store', () => {
     expect(twoList.sent).toEqual([])
   })
 
-  test('keeps what it has, its own and others, where it has a storage', async () => {
+  test('keeps local and received entries across a restart if it has a storage', async () => {
     const storage = new MemoryStorage()
     const store = await openGoExampleStore({ storage })
     const [list] = FakeList.connected('one', 'two')
@@ -287,7 +292,7 @@ describe('the store', () => {
     expect(text(after, 'theirs')).toBe('2')
   })
 
-  test('takes no more writes once storing failed, and still reads', async () => {
+  test('refuses writes after its storage has failed, and still serves reads', async () => {
     const storage = new MemoryStorage()
     const store = await open({ storage })
     const warned = new Promise((resolve) => store.on('warning', resolve))
@@ -299,7 +304,7 @@ describe('the store', () => {
     expect(text(store, 'kept')).toBe('1')
   })
 
-  test('leaves alone what another wire has stored', async () => {
+  test('refuses to open a storage that another wire protocol has written', async () => {
     const storage = new MemoryStorage()
     await storage.write({ entries: [{ key: Buffer.from('k'), record: Buffer.of(1, 2, 3) }] })
     await expect(openGoExampleStore({ storage })).rejects.toMatchObject({
@@ -308,7 +313,7 @@ describe('the store', () => {
     })
   })
 
-  test('lists pages in the order of the bytes', async () => {
+  test('lists keys in pages, ordered by their UTF-8 bytes', async () => {
     const store = await open()
     for (const key of ['b/2', 'a', 'b/1', 'b/\u{10000}', 'b/\uffff', 'c'])
       await put(store, key, 'x')
@@ -323,7 +328,7 @@ describe('the store', () => {
     expect(second.next).toBeUndefined()
   })
 
-  test('tells those who watch, and begins anew for one whose place is unknown', async () => {
+  test('delivers changes to watchers, and sends a reset to a watcher with an unknown cursor', async () => {
     const { one, oneList } = await cluster('one', 'two')
     const watcher = one.watch({ prefix: 'k' })
     oneList.receive('d[{"Action":"add","Data":{"k":"1","other":"x"}}]')

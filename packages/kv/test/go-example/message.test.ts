@@ -12,8 +12,8 @@ import {
 
 const updatesOf = (text: string) => decodeUpdates(Buffer.from(text))
 
-describe('an update', () => {
-  test('is written as Go writes it, and read as Go wrote it', () => {
+describe('An update message of the Go example', () => {
+  test('is encoded and decoded exactly as in Go', () => {
     const add = encodeUpdate({ action: 'add', key: 'foo', value: 'bar' })
     expect(add.toString()).toBe('d[{"Action":"add","Data":{"foo":"bar"}}]')
     const del = encodeUpdate({ action: 'del', key: 'foo', value: '' })
@@ -24,7 +24,7 @@ describe('an update', () => {
     ])
   })
 
-  test('comes back as it was, whatever its texts', () => {
+  test('survives encoding and decoding with any key and value', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), fc.string({ unit: 'binary' }), (key, value) => {
         const update = { action: 'add', key, value } as const
@@ -35,7 +35,7 @@ describe('an update', () => {
     expect(decodeUpdates(encodeUpdate(proto))).toEqual([proto])
   })
 
-  test('of several keeps their order, and passes over actions that it does not know', () => {
+  test('is decoded in order if it has several updates, and unknown actions are skipped', () => {
     const text =
       'd[{"Action":"add","Data":{"k":"1"}},{"Action":"cas","Data":{"k":"2"}},{"Action":"del","Data":{"k":""}}]'
     expect(updatesOf(text)).toEqual([
@@ -57,11 +57,11 @@ describe('an update', () => {
     'd[{"Action":["add"],"Data":{"k":"v"}}]',
     'd[{"Action":"add","Data":{"k":"v"}},{"Action":"add","Data":{"k":null}}]',
     `d${'['.repeat(500_000)}`,
-  ])('that is broken is none: %s', (text) => {
+  ])('is rejected if it is malformed: %s', (text) => {
     expect(updatesOf(text)).toBeUndefined()
   })
 
-  test('is told apart from what an application sends', () => {
+  test('is distinguished from the application’s own messages', () => {
     expect(isGoExampleMessage(Buffer.from('d[]'))).toBe(true)
     for (const other of ['', 'd', 'deploy', '[]', 'D[]']) {
       expect(isGoExampleMessage(Buffer.from(other))).toBe(false)
@@ -69,8 +69,8 @@ describe('an update', () => {
   })
 })
 
-describe('a state', () => {
-  test('is one object, whose size is known beforehand', () => {
+describe('The state message of the Go example', () => {
+  test('is one JSON object, whose size stateBytes predicts', () => {
     fc.assert(
       fc.property(
         fc.dictionary(fc.string({ unit: 'grapheme' }), fc.string({ unit: 'grapheme' })),
@@ -87,7 +87,7 @@ describe('a state', () => {
   })
 
   test.each(['', '[]', 'null', '{"k":1}', '{"k":{"l":""}}', '{'])(
-    'that is broken is none: %s',
+    'is rejected if it is malformed: %s',
     (text) => {
       expect(decodeState(Buffer.from(text))).toBeUndefined()
     },

@@ -7,7 +7,10 @@ import { FakeList } from './fake-list.ts'
 
 const MEBIBYTE = new Uint8Array(1024 * 1024)
 
-/** Messages to `slow` stay under way until the test ends them. `quick` takes its own at once. */
+/**
+ * Messages to `slow` stay in flight until the test finishes them. Messages to `quick` arrive at
+ * once.
+ */
 function start() {
   const [list, slow] = FakeList.connected('writer', 'slow', 'quick')
   const underWay = []
@@ -41,7 +44,7 @@ function start() {
   return { slow, spreader, underWay, missed, write, receive }
 }
 
-test('More large updates than sendReliable takes at a time all arrive, once', async () => {
+test('Spreader delivers each large update exactly once, even if there are more than sendReliable can queue', async () => {
   const { write, receive, missed } = start()
   await write(2_500)
   const keys = (await receive()).flatMap(decodeUpdates).map(({ key }) => Number(key))
@@ -65,7 +68,7 @@ test('Spreader still batches updates while rewritten keys wait for their earlier
   expect(hotKeys.filter((key) => !latest.get(key).startsWith('b'))).toEqual([])
 })
 
-test('Spreader counts updates that wait for an earlier one of their key towards the limit', async () => {
+test('Spreader counts updates that are queued behind an earlier update of their key towards its byte limit', async () => {
   const { slow, spreader, missed } = start()
   const keys = ['a', 'b', 'c', 'd', 'e', 'f']
   const large = new Uint8Array(16 * MEBIBYTE.length)
@@ -78,7 +81,7 @@ test('Spreader counts updates that wait for an earlier one of their key towards 
   expect(missed).toEqual({ slow: 2 })
 })
 
-test("An update waits while the application's own messages fill the queue", async () => {
+test('Spreader retries an update while the application’s own messages fill the send queue', async () => {
   const { write, underWay, missed } = start()
   vi.useFakeTimers({ toFake: ['setTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
@@ -89,7 +92,7 @@ test("An update waits while the application's own messages fill the queue", asyn
   expect([underWay.length, missed]).toEqual([1, {}])
 })
 
-test('Writes are refused while a healthy member is 64 MiB behind, and it misses none', async () => {
+test('Spreader refuses writes while a healthy member is 64 MiB behind, and that member misses no update', async () => {
   const { write, receive, missed } = start()
   await write(64, MEBIBYTE)
   await expect(write(1)).rejects.toThrow('64 updates wait to be sent to slow')
@@ -101,20 +104,23 @@ test('Writes are refused while a healthy member is 64 MiB behind, and it misses 
 test.each([
   ['is suspected', ({ slow }) => (slow.state = 'suspect')],
   ['lets a stream time out', ({ underWay }) => underWay.shift().reject(new Error('Too slow.'))],
-])('A member that %s stops no writes, and what it misses is counted', async (_what, stall) => {
-  const cluster = start()
-  const { spreader, write, receive, missed } = cluster
-  await write(64, MEBIBYTE)
-  stall(cluster)
-  await nextTurn()
-  await write(10, MEBIBYTE)
-  expect(await spreader.handOver('quick')).toBe(true)
-  const handedOver = spreader.handOver('slow')
-  expect(await receive()).toHaveLength(64)
-  expect([missed, await handedOver]).toEqual([{ slow: 10 }, false])
-})
+])(
+  'Spreader keeps accepting writes and counts the missed updates if a member %s',
+  async (_what, stall) => {
+    const cluster = start()
+    const { spreader, write, receive, missed } = cluster
+    await write(64, MEBIBYTE)
+    stall(cluster)
+    await nextTurn()
+    await write(10, MEBIBYTE)
+    expect(await spreader.handOver('quick')).toBe(true)
+    const handedOver = spreader.handOver('slow')
+    expect(await receive()).toHaveLength(64)
+    expect([missed, await handedOver]).toEqual([{ slow: 10 }, false])
+  },
+)
 
-test('A huge update is copied for only a few members at a time', { tags: 'slow' }, () => {
+test('Spreader copies a huge update for only a few members at a time', { tags: 'slow' }, () => {
   const [list] = FakeList.connected(...'abcdefghijkl')
   let copies = 0
   list.sendReliable = () => new Promise(() => copies++)
@@ -122,7 +128,7 @@ test('A huge update is copied for only a few members at a time', { tags: 'slow' 
   expect(copies).toBe(8)
 })
 
-test('A large update counts towards the limit until it is sent, even if it was replaced', async () => {
+test('Spreader counts a large update towards its limit until it is sent, even if its key was written again', async () => {
   const [list] = FakeList.connected('one', 'two')
   list.sendReliable = () => Promise.resolve()
   const spreader = new Spreader(list.asMemberlist, vi.fn())

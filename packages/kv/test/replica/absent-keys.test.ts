@@ -18,7 +18,7 @@ function flood(node, prefix: string): number {
   return keysOf(prefix, 100).filter(admits).length
 }
 
-it('gives deletes of absent keys one share for all members and restarts, until they are forgotten', () => {
+it('deletes of absent keys share one limit across members and restarts, until their tombstones are forgotten', () => {
   const { world, one, two } = pair()
   expect(flood(one, 'a')).toBe(32)
   world.run(500)
@@ -30,19 +30,19 @@ it('gives deletes of absent keys one share for all members and restarts, until t
   expect(flood(two, 'b')).toBe(32)
 })
 
-it('deletes a deleted key again even if the share is used up, and frees nothing by that', () => {
+it('a replica deletes an already deleted key again when the limit for absent keys is reached, without gaining room', () => {
   const { one } = pair()
   flood(one, 'a')
   expect(flood(one, 'a')).toBe(32)
 })
 
-it('takes the share for deletes of absent keys from the room that values have left', () => {
+it('the limit for deletes of absent keys shrinks as values fill the store', () => {
   const { one } = pair()
   one.write('half'.padEnd(16), new Uint8Array(maxBytes / 2 - 128))
   expect(flood(one, 'a')).toBe(16)
 })
 
-it('does not count deletes of existing keys against the share for absent ones', () => {
+it('deletes of existing keys do not count towards the limit for absent keys', () => {
   const { one } = pair()
   for (const key of keysOf('real', 64)) {
     for (const value of [Buffer.from('v'), undefined, undefined]) one.write(key, value)
@@ -50,14 +50,14 @@ it('does not count deletes of existing keys against the share for absent ones', 
   expect(flood(one, 'a')).toBe(28)
 })
 
-it('counts deletes of expired keys against the share, since those would give their room up', () => {
+it('deletes of expired keys count towards the limit for absent keys', () => {
   const { world, one } = pair()
   for (const key of keysOf('a', 100)) one.write(key, Buffer.from('v'), 100)
   world.run(1_000)
   expect(flood(one, 'a')).toBe(31)
 })
 
-it('does not count earlier deletes of existing keys at a new member or after a restart', () => {
+it('deletes of existing keys do not count towards the limit for absent keys at a new or restarted member', () => {
   const { world, one, two } = pair()
   two.crash()
   for (const key of keysOf('real', 64)) one.write(key, Buffer.from('v'))
@@ -73,7 +73,7 @@ it('does not count earlier deletes of existing keys at a new member or after a r
   expect([flood(one, 'a'), flood(two, 'b')]).toEqual([28, 28])
 })
 
-it('keeps the delete of an absent key through a flood of such deletes during a split', () => {
+it('the delete of an absent key survives a flood of such deletes during a partition', () => {
   const { world, one, two } = pair()
   world.partition((index) => index)
   one.write('key', Buffer.from('v'))
@@ -85,7 +85,7 @@ it('keeps the delete of an absent key through a flood of such deletes during a s
   expect([one.read('key'), two.read('key')]).toEqual([undefined, undefined])
 })
 
-it('applies the delete of an absent key at once at a member whose clock is behind', () => {
+it('the delete of an absent key takes effect at once at a member whose clock is behind', () => {
   const { world, one, two } = pair()
   one.clockOffsetMs = -900
   one.write('key', Buffer.from('v'))
@@ -94,7 +94,7 @@ it('applies the delete of an absent key at once at a member whose clock is behin
   expect(one.read('key')).toBeUndefined()
 })
 
-it('lets a write replace the delete of an absent key within the same millisecond', () => {
+it('a write replaces the delete of an absent key that the same member made in the same millisecond', () => {
   const { world, one, two } = pair()
   one.write('key', undefined)
   one.write('key', Buffer.from('v'))

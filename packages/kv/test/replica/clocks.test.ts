@@ -8,7 +8,7 @@ const DAY = 24 * HOUR
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-/** Members with the settings of everyday, a moment after they started. */
+/** Returns members with realistic settings, two seconds after their start. */
 function cluster(count: number): { world: World; nodes: WorldNode[] } {
   const world = new World(5, { tombstoneLifeMs: DAY, maxSkewMs: 5 * SECOND })
   const nodes = world.cluster(count)
@@ -20,7 +20,7 @@ function warningsOf(node: WorldNode): string[] {
   return node.events.flatMap((event) => (event.type === 'warning' ? [event.warning.text] : []))
 }
 
-/** One after the other, as an upgrade does it. */
+/** Restarts the members one after the other, as a rolling upgrade does. */
 function restartInTurn(world: World, nodes: readonly WorldNode[]): void {
   for (const node of nodes) {
     node.crash()
@@ -39,12 +39,12 @@ function writeLeases(node: WorldNode, ttlMs: number): void {
   for (let index = 0; index < 50; index++) node.write(`lease/${index}`, text('v'), ttlMs)
 }
 
-describe('keys with a time to live survive a clock that is wrong for some seconds', () => {
+describe('Keys with a time to live survive a wrong clock', () => {
   const cases = [1, 2, 3, 5].flatMap((members) =>
     [HOUR, DAY, 30 * DAY, -DAY].map((aheadMs) => ({ members, aheadMs, hours: aheadMs / HOUR })),
   )
   it.each(cases)(
-    '$members members, one $hours h ahead',
+    'among $members members, when one clock is $hours h ahead for 12 s',
     { tags: 'slow' },
     ({ members, aheadMs }) => {
       const { world, nodes } = cluster(members)
@@ -62,7 +62,7 @@ describe('keys with a time to live survive a clock that is wrong for some second
     },
   )
 
-  it('also where it is wrong for hours, the member is restarted meanwhile, and is cut off at times', {
+  it('that stays wrong for hours while its member is partitioned and restarted', {
     tags: 'slow',
   }, () => {
     const { world, nodes } = cluster(3)
@@ -84,26 +84,29 @@ describe('keys with a time to live survive a clock that is wrong for some second
   })
 })
 
-describe('a member whose clock is wrong, among three', () => {
-  it.each([HOUR, DAY, -HOUR])('by %d ms writes what the others take at once', (offsetMs) => {
-    const { world, nodes } = cluster(3)
-    const [wrong, one, two] = nodes
-    wrong.clockOffsetMs = offsetMs
-    world.run(10 * SECOND)
-    one.write('k', text('earlier'))
-    world.run(SECOND)
-    const write = wrong.write('k', text('later'), 10 * SECOND)
-    world.run(SECOND)
-    expect(nodes.map((node) => node.read('k'))).toEqual(['later', 'later', 'later'])
-    expect(write && wrong.isHeldElsewhere(write)).toBe(true)
-    two.write('k', text('last'), 10 * SECOND)
-    world.run(SECOND)
-    expect(nodes.map((node) => node.read('k'))).toEqual(['last', 'last', 'last'])
-    world.run(10 * SECOND)
-    expect(nodes.map((node) => node.read('k'))).toEqual([undefined, undefined, undefined])
-  })
+describe('A member with a wrong clock, in a cluster of three,', () => {
+  it.each([HOUR, DAY, -HOUR])(
+    'still replicates and expires writes correctly if its clock is off by %d ms',
+    (offsetMs) => {
+      const { world, nodes } = cluster(3)
+      const [wrong, one, two] = nodes
+      wrong.clockOffsetMs = offsetMs
+      world.run(10 * SECOND)
+      one.write('k', text('earlier'))
+      world.run(SECOND)
+      const write = wrong.write('k', text('later'), 10 * SECOND)
+      world.run(SECOND)
+      expect(nodes.map((node) => node.read('k'))).toEqual(['later', 'later', 'later'])
+      expect(write && wrong.isHeldElsewhere(write)).toBe(true)
+      two.write('k', text('last'), 10 * SECOND)
+      world.run(SECOND)
+      expect(nodes.map((node) => node.read('k'))).toEqual(['last', 'last', 'last'])
+      world.run(10 * SECOND)
+      expect(nodes.map((node) => node.read('k'))).toEqual([undefined, undefined, undefined])
+    },
+  )
 
-  it('is told so, and the others are not', () => {
+  it('logs a clock warning, while the other members log none', () => {
     const { world, nodes } = cluster(3)
     nodes[0].clockOffsetMs = 2 * HOUR
     world.run(20 * SECOND)
@@ -114,8 +117,8 @@ describe('a member whose clock is wrong, among three', () => {
   })
 })
 
-describe('two members whose clocks differ', () => {
-  it('both say so, since nobody can know which is wrong', () => {
+describe('Two members whose clocks differ', () => {
+  it('both log a warning, since neither can know which clock is wrong', () => {
     const { world, nodes } = cluster(2)
     nodes[0].clockOffsetMs = -90 * SECOND
     world.run(20 * SECOND)
@@ -123,7 +126,7 @@ describe('two members whose clocks differ', () => {
     expect(warningsOf(nodes[1])[0]).toContain('90 s ahead of that of the only other member')
   })
 
-  it('take nothing from each other, however long the keys of the one have ended by the other', () => {
+  it('lose no key for good if the clock that is ahead expires keys early', () => {
     const world = new World(5, { tombstoneLifeMs: 60 * SECOND, maxSkewMs: 5 * SECOND })
     const nodes = world.cluster(2)
     const [right, ahead] = nodes
@@ -138,7 +141,7 @@ describe('two members whose clocks differ', () => {
     expect(nodes.map(leases)).toEqual([50, 50])
   })
 
-  it('take each other’s writes, and a later one wins', () => {
+  it('accept each other’s writes, and the write that was made last wins', () => {
     const { world, nodes } = cluster(2)
     const [ahead, other] = nodes
     ahead.clockOffsetMs = DAY
@@ -152,7 +155,7 @@ describe('two members whose clocks differ', () => {
   })
 })
 
-it('a clock that was a century ahead leaves no key that cannot be written', () => {
+it('a key can still be overwritten after it was written by a clock that was a century ahead', () => {
   const { world, nodes } = cluster(2)
   const [ahead, other] = nodes
   world.partition((index) => index)

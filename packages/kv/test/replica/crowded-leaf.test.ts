@@ -16,7 +16,7 @@ function splitPair() {
 }
 
 describe('A comparison of a leaf that needs several answers', () => {
-  it('reaches the newer values behind a whole answer of outdated ones', () => {
+  it('fetches the newer values even if the first answer has only outdated values', () => {
     expect(new Set(KEYS.map(leafOf)).size).toBe(1)
     const { world, one, two } = splitPair()
     const [first, second] = [KEYS.slice(0, 5), KEYS.slice(5)]

@@ -11,7 +11,7 @@ function pair() {
   return { world, writer, peer }
 }
 
-it('acknowledges a large value only once it has fetched it, not while it holds an older one', () => {
+it('a replica acknowledges a large value only after fetching it, and not while it holds an older value', () => {
   const { world, writer, peer } = pair()
   world.network.change({ delayMs: [50, 50] })
   const write = writer.write('key', new Uint8Array(kvLimits.pushValueBytes + 1))
@@ -20,7 +20,7 @@ it('acknowledges a large value only once it has fetched it, not while it holds a
   expect(peer.disk.read('key').digest).toBe(write.digest)
 })
 
-it('acknowledges a write only once its disk has taken it', () => {
+it('a replica acknowledges a write only after its disk has stored it', () => {
   const { world, writer, peer } = pair()
   peer.isFull = true
   const write = writer.write('key', Buffer.from('new'))
@@ -32,7 +32,7 @@ it('acknowledges a write only once its disk has taken it', () => {
   expect(writer.isHeldElsewhere(write)).toBe(true)
 })
 
-it("stores a peer's history that came without any entry, and so refuses a deleted key after a crash", () => {
+it('a replica stores a peer’s history even if no entry came with it, and so refuses a deleted key after a crash', () => {
   const world = new World(1)
   const [witness, away, newcomer] = world.cluster(3)
   newcomer.crash()

@@ -18,8 +18,8 @@ function cluster(count) {
   return { world, nodes, churn }
 }
 
-describe('In a full store, expired keys', () => {
-  test('make room at once, and all replicas forget the same ones', { tags: 'slow' }, () => {
+describe('Evicting expired keys from a full store', () => {
+  test('makes room at once, and all replicas forget the same keys', { tags: 'slow' }, () => {
     const { world, nodes, churn } = cluster(3)
     nodes[1].write('stays', Buffer.from('v'))
     nodes[1].write('deleted', undefined)
@@ -33,7 +33,7 @@ describe('In a full store, expired keys', () => {
     }
   })
 
-  test('are not taken for lost by a member whose clock is a little behind', {
+  test('does not make a member whose clock is slightly behind write those keys again', {
     tags: 'slow',
   }, () => {
     const { world, nodes } = cluster(2)
@@ -47,7 +47,7 @@ describe('In a full store, expired keys', () => {
   })
 
   test.each(['runs on', 'restarts', 'is replaced'])(
-    'bring no older value back, while the member that forgot them %s',
+    'does not bring back older values if the evicting member %s',
     { tags: 'slow' },
     (fate) => {
       const { world, nodes, churn } = cluster(3)

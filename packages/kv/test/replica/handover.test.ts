@@ -27,7 +27,7 @@ describe('A handover', () => {
     [3_000, 100],
     [60, 70_000],
   ])(
-    'of %i values of %i bytes ends only when all have arrived, also under writes and loss',
+    'of %i values of %i bytes completes only when all have arrived, despite new writes and packet loss',
     { tags: 'slow' },
     (keys, bytes) => {
       const { world, from, to, handOver } = onlyCopy(keys, bytes)
@@ -38,7 +38,7 @@ describe('A handover', () => {
     },
   )
 
-  test('takes one round trip if the peer has everything, and under a second if it then hangs', () => {
+  test('takes one round trip if the peer has all entries, and under a second if that peer stops answering', () => {
     const { world, handOver } = onlyCopy(100, 1)
     world.heal()
     world.run(10_000)

@@ -8,7 +8,9 @@ import { World } from '../world.ts'
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-it('a member that sends anything that the grammar allows breaks nothing', { tags: 'slow' }, () => {
+it('a replica stays within its limits and keeps replicating when a peer sends random well-formed messages', {
+  tags: 'slow',
+}, () => {
   const sent = fc.array(fc.record({ message: anyMessage, pauseMs: fc.nat(300) }), { maxLength: 40 })
   fc.assert(
     fc.property(fc.integer(), sent, (seed, messages) => {
@@ -31,7 +33,7 @@ it('a member that sends anything that the grammar allows breaks nothing', { tags
   )
 })
 
-it('a peer whose answers bring nothing is not asked for ever', () => {
+it('a replica limits its requests to a peer whose answers are always empty', () => {
   const world = new World(1)
   const [one] = world.cluster(2)
   world.run(500)
@@ -53,7 +55,7 @@ it('a peer whose answers bring nothing is not asked for ever', () => {
   expect(asked).toBeLessThan(400)
 })
 
-/** Says that everything differs, and never what. */
+/** Builds an answer that claims a difference, but never contains a write. */
 function emptyAnswer(question: KvMessage): KvMessage | undefined {
   switch (question.type) {
     case 'status':

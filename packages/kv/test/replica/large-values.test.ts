@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { defaultKvSettings } from '../../src/settings.ts'
 import { World } from '../world.ts'
 
-it('a hundred large values at once are everywhere within seconds, also at a member that was away', {
+it('a hundred large values reach all replicas within seconds, including a member that was down', {
   tags: 'slow',
 }, () => {
   const world = new World(7, defaultKvSettings)

@@ -20,7 +20,7 @@ function cluster(tombstoneLifeMs = DAY): { world: World; nodes: WorldNode[] } {
   return { world, nodes }
 }
 
-/** What the last member sends, or somebody who takes its name: it does not answer honestly any more. */
+/** Delivers a forged message to the victims in the name of the liar. */
 function lie(liar: WorldNode, victims: readonly WorldNode[], message: KvMessage): void {
   for (const victim of victims) victim.receive(liar.name, encodeMessage(message))
 }
@@ -38,7 +38,7 @@ function forged(fields: Partial<WriteFields>): Write {
   })
 }
 
-/** Everybody writes new keys and old ones, at once and after a restart; all of it has to arrive. */
+/** Expects that each honest member can write new and existing keys, before and after a restart. */
 function expectHonestWritesToArrive(world: World, honest: readonly WorldNode[]): void {
   for (const moment of ['now', 'later', 'after a restart']) {
     for (const writer of honest) {
@@ -63,20 +63,20 @@ function expectHonestWritesToArrive(world: World, honest: readonly WorldNode[]):
   for (const node of honest) expect(canonicalBytes(node)).toBe(canonicalBytes(honest[0]))
 }
 
-describe('no lie makes a later honest write impossible', () => {
+describe('Honest writes still replicate after a member has sent', () => {
   const lies: Readonly<Record<string, (victims: readonly WorldNode[]) => readonly KvMessage[]>> = {
-    'writes with the highest number, in the name of each member': (victims) =>
+    'writes with the highest sequence number in the name of each member': (victims) =>
       victims.map(({ replica }) => {
         const write = forged({ origin: replica.state.self, number: LARGEST })
         return { type: 'push', toConfirm: [], writes: [write] }
       }),
-    'stamps of nine years ahead, on keys of others': (victims) =>
+    'writes of existing keys that are stamped nine years ahead': (victims) =>
       victims.map(({ name, instant }) => {
         const stamp = { ms: Math.floor(instant.wallMs) + 9 * 365 * DAY, counter: 65_535 }
         const writes = [forged({ key: `${name}/before`, stamp }), forged({ stamp })]
         return { type: 'push', toConfirm: [], writes }
       }),
-    'stamps of the year 10889': () => {
+    'a write that is stamped in the year 10889': () => {
       const writes = [forged({ stamp: { ms: 2 ** 48 - 1, counter: 65_535 } })]
       return [{ type: 'push', toConfirm: [], writes }]
     },
@@ -87,13 +87,13 @@ describe('no lie makes a later honest write impossible', () => {
       )
       return [{ type: 'push', toConfirm: [], writes }]
     },
-    'that all keys were deleted long ago': (victims) => {
+    'a report that all keys were deleted long ago': (victims) => {
       const { entries } = victims[0].replica.state
       return [
         { type: 'deleted', writes: [...entries.values()].map((write) => write.withoutValue()) },
       ]
     },
-    'clocks of another century': () =>
+    'statuses with absurd clock times': () =>
       [0, 2 ** 48].map((clockMs) => ({
         type: 'status',
         sum: 1,
@@ -113,7 +113,7 @@ describe('no lie makes a later honest write impossible', () => {
     expectHonestWritesToArrive(world, honest)
   })
 
-  it('to have had all writes of all members, up to the highest number', () => {
+  it('a history that claims every possible write of every member', () => {
     const { world, nodes } = cluster()
     const [one, two, three, liar] = nodes
     const honest = [one, two, three]

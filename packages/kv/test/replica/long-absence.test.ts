@@ -37,7 +37,7 @@ function deleteWithout(world, away, writer, count) {
   expect(writer.replica.state.tombstones).toBe(0)
 }
 
-/** Its answers lack the evidence, like those of 0.6. */
+/** Removes the field `evidence` from the member's answers, as in release 0.6. */
 function answerAsOlderRelease(node) {
   const send = node.send.bind(node)
   node.send = (member, bytes, token) => {
@@ -68,7 +68,7 @@ const dropped = ({ events }) =>
   events.flatMap((each) => (each.type === 'dropped' ? each.writes : []))
 const warnings = ({ events }) => events.flatMap((each) => each.warning?.code ?? [])
 
-describe.each(['this release', 'an older release'])('Beside a peer of %s,', (release) => {
+describe.each(['this release', 'an older release'])('With a peer that runs %s,', (release) => {
   function pair() {
     const { world, nodes } = cluster(2)
     if (release !== 'this release') answerAsOlderRelease(nodes[1])
@@ -76,7 +76,7 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
   }
 
   it.each([1, KEYS])(
-    'a member that missed nothing keeps the %i keys that the peer lost',
+    'a member that has missed no write keeps the %i keys that the peer has lost',
     { tags: 'slow' },
     (lost) => {
       const { world, nodes, member, peer } = pair()
@@ -88,7 +88,7 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
     },
   )
 
-  it('a member that was away drops what was deleted, and hands the values to its host', {
+  it('a returning member drops the keys that were deleted, and reports their values in a dropped event', {
     tags: 'slow',
   }, () => {
     const { world, nodes, member, peer } = pair()
@@ -101,7 +101,7 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
   })
 
   it.each(['is idle', 'is busy', 'has a large value'])(
-    'a successor knows of deletions once it has copied from a peer that %s',
+    'a new member keeps deleted keys from returning once it has copied from a peer that %s',
     { tags: 'slow' },
     (situation) => {
       const { world, nodes } = cluster(3)
@@ -120,7 +120,7 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
     },
   )
 
-  it('a member that was away drops a deleted key that shares its leaf with a busy one', () => {
+  it('a returning member drops a deleted key that shares its leaf with a frequently written key', () => {
     const { world, nodes, member, peer } = pair()
     const key = `k${KEYS - 1}`
     let busy = 0
@@ -133,7 +133,7 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
     expect(nodes.map((node) => node.read(key))).toEqual([undefined, undefined])
   })
 
-  it('a member drops nothing if the peer lacks more keys than it has missed writes', {
+  it('a member drops no key if the peer lacks more keys than the member has missed writes', {
     tags: 'slow',
   }, () => {
     const { world, nodes, member, peer } = pair()
@@ -145,7 +145,7 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
   })
 })
 
-it('does not take the overwritten writes of a busy key for deletions', () => {
+it('a replica does not mistake the overwritten writes of a busy key for missed deletions', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   const { replica } = peer
@@ -158,7 +158,7 @@ it('does not take the overwritten writes of a busy key for deletions', () => {
   expect([counts(nodes), dropped(member)]).toEqual([[KEYS + 1, KEYS + 1], []])
 })
 
-it('keeps keys deleted if a push with a stamp in the future has waited for a frozen member', () => {
+it('deleted keys stay deleted if a frozen member receives a delayed push with a stamp in the future', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   member.pausedUntil = world.now + LIFE_MS + 10_000
@@ -173,7 +173,7 @@ it('keeps keys deleted if a push with a stamp in the future has waited for a fro
   expect(counts(nodes)).toEqual([101, 101])
 })
 
-it('keeps keys deleted if two members were away together, and meet each other first', () => {
+it('deleted keys stay deleted if two members were away together, and meet each other first', () => {
   const { world, nodes } = cluster(3)
   const [witness, ...away] = nodes
   deleteWithout(world, away, witness, 200)
@@ -185,7 +185,7 @@ it('keeps keys deleted if two members were away together, and meet each other fi
   expect(counts(nodes)).toEqual([100, 100, 100])
 })
 
-it('keeps a key deleted if a member returns with an earlier tombstone of it', () => {
+it('a deleted key stays deleted if a member returns with an earlier tombstone for it', () => {
   const { world, nodes } = cluster(3)
   const [witness, holder, early] = nodes
   witness.write('k0', undefined)
@@ -218,7 +218,7 @@ describe('A member whose clock is set back by a year', () => {
   }
 
   it.each([3, 4])(
-    'beats a value whose deletion is forgotten (%i members)',
+    'still wins with a new write against a deleted value whose tombstone is forgotten (%i members)',
     { tags: 'slow' },
     (size) => {
       const { world, nodes } = cluster(size)
@@ -234,22 +234,25 @@ describe('A member whose clock is set back by a year', () => {
     },
   )
 
-  it.each([1, 2, 3])('stamps by it again if it was ahead before (%i members)', (size) => {
-    const { world, nodes } = cluster(size)
-    for (const node of nodes) node.clockOffsetMs = YEAR_MS
-    world.run(20_000)
-    nodes[0].write('ahead', value)
-    world.run(1_000)
-    for (const node of nodes) node.clockOffsetMs = 0
-    restart(nodes[0])
-    expect(nodes[0].write('first', value).ms).toBe(Math.floor(world.wallMs))
-    world.run(20_000)
-    for (const node of nodes) {
-      expect(node.write(node.name, value).ms).toBe(Math.floor(world.wallMs))
-    }
-  })
+  it.each([1, 2, 3])(
+    'uses the corrected clock for its stamps if all clocks were ahead and are corrected (%i members)',
+    (size) => {
+      const { world, nodes } = cluster(size)
+      for (const node of nodes) node.clockOffsetMs = YEAR_MS
+      world.run(20_000)
+      nodes[0].write('ahead', value)
+      world.run(1_000)
+      for (const node of nodes) node.clockOffsetMs = 0
+      restart(nodes[0])
+      expect(nodes[0].write('first', value).ms).toBe(Math.floor(world.wallMs))
+      world.run(20_000)
+      for (const node of nodes) {
+        expect(node.write(node.name, value).ms).toBe(Math.floor(world.wallMs))
+      }
+    },
+  )
 
-  it('stamps by it at once if both were ahead, and the other member has gone', () => {
+  it('uses the corrected clock at once if both clocks were ahead and the other member has crashed', () => {
     const { world, nodes } = cluster(2)
     for (const node of nodes) node.clockOffsetMs = YEAR_MS
     world.run(20_000)
@@ -259,7 +262,7 @@ describe('A member whose clock is set back by a year', () => {
     expect(nodes[0].write('new', value).ms).toBe(Math.floor(world.wallMs))
   })
 
-  it('stamps by it at once if it alone was ahead', () => {
+  it('uses the corrected clock at once if no other member was ahead', () => {
     const { world, nodes } = cluster(2)
     nodes[0].clockOffsetMs = YEAR_MS
     world.run(20_000)
@@ -271,7 +274,7 @@ describe('A member whose clock is set back by a year', () => {
   })
 })
 
-it('keeps a value if the peer has fallen back to an earlier one, and keeps its history', () => {
+it('a replica keeps its value if the peer has fallen back to an earlier value but kept its history', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   const { entries } = peer.disk.copy()
@@ -284,7 +287,7 @@ it('keeps a value if the peer has fallen back to an earlier one, and keeps its h
   expect([nodes.map((node) => node.read('k0')), dropped(member)]).toEqual([['later', 'later'], []])
 })
 
-it('keeps a key deleted if a write that hid it from a comparison is undone', () => {
+it('a deleted key stays deleted if a local write hid its old value from a comparison and is then undone', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   const key = `k${KEYS - 1}`
@@ -301,7 +304,7 @@ it('keeps a key deleted if a write that hid it from a comparison is undone', () 
   expect(nodes.map((node) => node.read(key))).toEqual([undefined, undefined])
 })
 
-it('keeps a value if the peer holds an earlier one, even after it has missed writes', () => {
+it('a replica that has missed writes keeps its value if the peer holds an earlier value of that key', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   const { entries } = peer.disk.copy()
@@ -318,7 +321,7 @@ it('keeps a value if the peer holds an earlier one, even after it has missed wri
   expect([nodes.map((node) => node.read('k0')), dropped(member)]).toEqual([['later', 'later'], []])
 })
 
-it('keeps a key deleted if its value is pushed to a newcomer in the middle of a comparison', () => {
+it('a deleted key stays deleted if its value is pushed to a new member in the middle of a comparison', () => {
   const { world, nodes } = cluster(3, 0, Buffer.alloc(500))
   const [witness, away, newcomer] = nodes
   const key = `k${KEYS - 1}`
@@ -334,7 +337,7 @@ it('keeps a key deleted if its value is pushed to a newcomer in the middle of a 
   expect([witness.read(key), dropped(newcomer).length]).toEqual([undefined, 1])
 })
 
-describe('A deletion that a full member has forgotten early', () => {
+describe('A deletion whose tombstone a full member has evicted', () => {
   function forgetEarly() {
     const { world, nodes } = cluster(3)
     const [full, stale, newcomer] = nodes
@@ -356,7 +359,7 @@ describe('A deletion that a full member has forgotten early', () => {
     return { world, stale, newcomer, expectDeleted }
   }
 
-  it('holds at a newcomer at once, and at a stale member when the value is old', () => {
+  it('takes effect at a new member at once, and at an outdated member once the value is old enough', () => {
     const { world, stale, newcomer, expectDeleted } = forgetEarly()
     stale.restart()
     world.run(5_000)
@@ -364,7 +367,7 @@ describe('A deletion that a full member has forgotten early', () => {
     expectDeleted()
   })
 
-  it('is not undone by a doubt about another peer', () => {
+  it('is not undone when the outdated member rewrites keys that another peer has lost', () => {
     const { world, stale, newcomer, expectDeleted } = forgetEarly()
     loseKeys(newcomer, 5)
     // Only the stale member sees the loss.
@@ -374,26 +377,29 @@ describe('A deletion that a full member has forgotten early', () => {
   })
 })
 
-describe('A member that doubts a peer', () => {
+describe('A member whose peer lacks more keys than deletions explain', () => {
   it.each([
     ['starts a little later', 10_000],
     ['is listed but does not answer yet', 70_000],
-  ])('waits for a witness that %s', (situation, ms) => {
-    const { world, nodes } = cluster(3)
-    const [member, peer, witness] = nodes
-    deleteWithout(world, [member], witness, 1)
-    world.partition((index) => (index === 2 ? 1 : 0))
-    if (situation === 'starts a little later') witness.crash()
-    loseKeys(peer, 5)
-    member.restart()
-    world.run(ms)
-    world.heal()
-    witness.restart()
-    world.run(90_000)
-    expect(counts(nodes)).toEqual([KEYS - 1, KEYS - 1, KEYS - 1])
-  })
+  ])(
+    'does not restore a deleted key before it has compared with a third member that %s',
+    (situation, ms) => {
+      const { world, nodes } = cluster(3)
+      const [member, peer, witness] = nodes
+      deleteWithout(world, [member], witness, 1)
+      world.partition((index) => (index === 2 ? 1 : 0))
+      if (situation === 'starts a little later') witness.crash()
+      loseKeys(peer, 5)
+      member.restart()
+      world.run(ms)
+      world.heal()
+      witness.restart()
+      world.run(90_000)
+      expect(counts(nodes)).toEqual([KEYS - 1, KEYS - 1, KEYS - 1])
+    },
+  )
 
-  it('goes on doubting when clients have overwritten most of the lost keys', () => {
+  it('still drops no key after clients have overwritten enough keys for the count to fit', () => {
     const { world, nodes } = cluster(2)
     const [member, peer] = nodes
     deleteWithout(world, [member], peer, 1)
@@ -406,7 +412,7 @@ describe('A member that doubts a peer', () => {
   })
 })
 
-it('drops nothing on the first part of a report from an older release', () => {
+it('a replica drops no key after only the first part of an older release’s report of deleted keys', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   answerAsOlderRelease(peer)
@@ -420,7 +426,7 @@ it('drops nothing on the first part of a report from an older release', () => {
   expect(dropped(member)).toEqual([])
 })
 
-it('keeps a key deleted if a newcomer is sent its outdated tombstone before its value', () => {
+it('a deleted key stays deleted if a new member receives its outdated tombstone before its value', () => {
   const { world, nodes } = cluster(3)
   const [witness, away, newcomer] = nodes
   for (const node of [away, newcomer]) node.crash()
@@ -436,7 +442,7 @@ it('keeps a key deleted if a newcomer is sent its outdated tombstone before its 
   expect(counts(nodes)).toEqual([KEYS - 1, KEYS - 1, KEYS - 1])
 })
 
-it('sends an older release a tombstone for a value whose expired successor was evicted', () => {
+it('a replica sends an older release a tombstone for a value whose replacement has expired and been evicted', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   answerAsOlderRelease(peer)
@@ -453,7 +459,7 @@ it('sends an older release a tombstone for a value whose expired successor was e
   expect(peer.read('young')).toBeUndefined()
 })
 
-it('beats an expired value if the clock of one of two members is set back a little', () => {
+it('a new write wins against an expired value if the clock of one of two members is set back by 20 s', () => {
   const world = new World(5, { tombstoneLifeMs: 86_400_000, maxSkewMs: 5_000 })
   const nodes = world.cluster(2)
   world.run(2_000)
@@ -465,7 +471,9 @@ it('beats an expired value if the clock of one of two members is set back a litt
   expect(nodes.map((node) => node.read('key'))).toEqual(['new', 'new'])
 })
 
-it('keeps keys deleted while clients write all the time', { tags: 'slow' }, () => {
+it('a returning member drops deleted keys while clients write continuously', {
+  tags: 'slow',
+}, () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   deleteWithout(world, [member], peer, 200)
@@ -477,7 +485,7 @@ it('keeps keys deleted while clients write all the time', { tags: 'slow' }, () =
   expect(counts(nodes)).toEqual([100, 100])
 })
 
-it('lets a write that a cut-off member made win against a key that is written again', {
+it('a partitioned member’s later write wins against a value that was rewritten because a peer had lost it', {
   tags: 'slow',
 }, () => {
   const { world, nodes } = cluster(3)
@@ -495,13 +503,13 @@ it('lets a write that a cut-off member made win against a key that is written ag
   expect(nodes.map((node) => node.read('k0'))).toEqual(['later', 'later', 'later'])
 })
 
-describe('No key is even in doubt after', () => {
+describe('No key is lost or has to be rewritten after', () => {
   function expectNoDoubt(nodes, keys = KEYS) {
     expect(counts(nodes)).toEqual(nodes.map(() => keys))
     expect(nodes.map(({ replica }) => replica.counters.rewritten)).toEqual(nodes.map(() => 0))
   }
 
-  it('a newcomer has copied with a clock that was a year ahead', () => {
+  it('a new member has copied the store with a clock that was a year ahead', () => {
     const { world, nodes } = cluster(2, 86_400_000)
     const [, newcomer] = nodes
     newcomer.crash()
@@ -516,7 +524,7 @@ describe('No key is even in doubt after', () => {
   })
 
   it.each(['this', 'an older'])(
-    'a source of %s release has restarted empty, unnoticed',
+    'a peer on %s release has restarted empty and unnoticed while it was being copied',
     { tags: 'slow' },
     (release) => {
       const { world, nodes } = cluster(3, 0, Buffer.alloc(5_000))
@@ -551,7 +559,7 @@ describe('No key is even in doubt after', () => {
     expectNoDoubt(nodes)
   })
 
-  it('a newcomer has copied from a member whose clock had let all keys expire', () => {
+  it('a new member has copied from a member whose wrong clock had expired all keys', () => {
     const { world, nodes } = cluster(3, 86_400_000)
     const [healthy, ahead, newcomer] = nodes
     for (const node of nodes) node.crash()
@@ -566,7 +574,7 @@ describe('No key is even in doubt after', () => {
     expectNoDoubt([healthy, newcomer])
   })
 
-  it('a value has lost against a write that the disk then refused', () => {
+  it('a received value has lost against a local write that the disk then refused', () => {
     const { world, nodes } = cluster(2)
     const [member, newcomer] = nodes
     newcomer.crash()
@@ -584,7 +592,7 @@ describe('No key is even in doubt after', () => {
   })
 })
 
-describe('A write that loses against an unstored one', () => {
+describe('A remote write that loses against an unstored local write', () => {
   function race(isRefused, ttlMs = 0, unstored = 1) {
     const { world, nodes } = cluster(2)
     const [member, peer] = nodes
@@ -599,16 +607,19 @@ describe('A write that loses against an unstored one', () => {
     return { world, nodes, member }
   }
 
-  it.each([1, 3])('takes the key at once when the disk refuses %i of ours', (unstored) => {
-    const { world, member } = race(true, 0, unstored)
-    expect(member.read('k0')).toBe('theirs')
-    world.run(2_000)
-    member.crash()
-    member.restart()
-    expect(member.read('k0')).toBe('theirs')
-  })
+  it.each([1, 3])(
+    'takes over the key at once when the disk refuses %i local writes',
+    (unstored) => {
+      const { world, member } = race(true, 0, unstored)
+      expect(member.read('k0')).toBe('theirs')
+      world.run(2_000)
+      member.crash()
+      member.restart()
+      expect(member.read('k0')).toBe('theirs')
+    },
+  )
 
-  it('does not leave the value from before it behind, when it has expired', () => {
+  it('keeps the key’s previous value from returning after the remote write has expired', () => {
     const { world, nodes } = race(true, 2_000)
     world.run(LIFE_MS + 10_000)
     world.heal()
@@ -616,7 +627,7 @@ describe('A write that loses against an unstored one', () => {
     expect(nodes.map((node) => node.read('k0'))).toEqual([undefined, undefined])
   })
 
-  it('is fetched later if it was only announced', () => {
+  it('is fetched after the local write is undone, if it arrived without its value', () => {
     const { world, nodes } = cluster(2)
     const [member, peer] = nodes
     const writes = [peer.write('k0', Buffer.from('theirs')).withoutValue()]
@@ -633,7 +644,7 @@ describe('A write that loses against an unstored one', () => {
     expect(member.read('k0')).toBe('theirs')
   })
 
-  it('is forgotten when ours is stored', () => {
+  it('is discarded once the local write is stored', () => {
     const { world, member } = race(false)
     member.write('k0', undefined)
     world.run(LIFE_MS + 5_000)
@@ -649,7 +660,7 @@ it.each([
   ['a later expiry', { expiresAt: 1_800_000_000_000 }],
   ['no expiry', { expiresAt: 0 }],
   ['the flag of a delete', { expiresAt: 0, isDelete: true, value: undefined }],
-])('makes replicas equal after a copy of a write was forged with %s', (_name, change) => {
+])('replicas converge after a copy of a write was forged with %s', (_name, change) => {
   const world = new World(5, { tombstoneLifeMs: 86_400_000 })
   const nodes = world.cluster(3)
   world.run(1_000)
@@ -662,7 +673,7 @@ it.each([
   }
 })
 
-it('counts the numbers that one set of ranges has and another lacks', () => {
+it('NumberRanges.countOutside counts the numbers that one set has and another lacks', () => {
   const numbers = fc.uniqueArray(fc.integer({ min: 1, max: 40 }))
   const rangesOf = (values) => {
     const ranges = new NumberRanges()

@@ -23,7 +23,7 @@ function pair(keyCount = 50) {
   for (const key of keys) write(key, value)
   world.run(2_000)
   let processes = 0
-  /** So many processes make one write each. */
+  /** Lets `count` new processes make one write each. */
   const deploy = (count: number, keyOf: (process: number) => string = () => 'last-run'): void => {
     for (let left = count; left > 0; left--) {
       witness.replica.state.self = { id: idOf(++processes), name: witness.name }
@@ -51,9 +51,9 @@ function pair(keyCount = 50) {
 describe.each([
   ['the same key', () => 'last-run'],
   ['a key of their own', (process: number) => `run/${process}`],
-])('After more processes than a history holds have written %s,', (_name, keyOf) => {
+])('After more processes than a history can hold have each written %s,', (_name, keyOf) => {
   it.each(['runs on', 'restarts', 'is replaced'])(
-    'keys stay deleted if their witness %s',
+    'deleted keys stay deleted if the member that saw the deletion %s',
     { tags: 'slow' },
     (fate) => {
       const { world, witness, away, successor, deploy, deleteUnseen, keysAfterReturn } = pair()
@@ -75,7 +75,7 @@ describe.each([
     },
   )
 
-  it('a newcomer keeps a key that its peer then loses', { tags: 'slow' }, () => {
+  it('a new member keeps a key that its peer then loses', { tags: 'slow' }, () => {
     const { world, witness, away, deploy } = pair()
     deploy(MANY, keyOf)
     away.crash()
@@ -88,14 +88,16 @@ describe.each([
   })
 })
 
-it('keeps keys deleted however many processes add keys during the absence', () => {
+it('deleted keys stay deleted however many processes add keys while a member is away', () => {
   const { deploy, deleteUnseen, keysAfterReturn } = pair()
   deleteUnseen()
   deploy(MANY, (process) => `run/${process}`)
   expect(keysAfterReturn()).toEqual([0, 0])
 })
 
-it('keeps scattered keys of an old import deleted', { tags: 'slow' }, () => {
+it('deleted keys stay deleted if every second key of a large old import is deleted while a member is away', {
+  tags: 'slow',
+}, () => {
   const half = kvLimits.ranges + 50
   const { keys, deploy, deleteUnseen, keysAfterReturn } = pair(2 * half)
   deploy(2 * MANY)
@@ -103,7 +105,7 @@ it('keeps scattered keys of an old import deleted', { tags: 'slow' }, () => {
   expect(keysAfterReturn()).toEqual([half, half])
 })
 
-it('warns when keys return because their origin was forgotten during the absence', () => {
+it('a replica warns when deleted keys return because its history has forgotten their origin', () => {
   const { witness, deploy, deleteUnseen, keysAfterReturn } = pair()
   deploy(1)
   deleteUnseen()
@@ -119,7 +121,7 @@ describe('A full history', () => {
     return history
   }
 
-  it('counts and takes the later origins of another one, but not those that it has forgotten', () => {
+  it('counts and merges the newer origins of another history, but not the origins that it has forgotten', () => {
     const [earlier, later] = [historyFrom(1), historyFrom(1)]
     for (let index = 0; index < 10; index++) later.add(idOf(5_000 + index), 1)
     expect(earlier.countMissed(later, new Map(), [])).toBe(10)
@@ -130,7 +132,7 @@ describe('A full history', () => {
     expect([earlier.sum, later.sum]).toEqual([sum, sum])
   })
 
-  it('does not count a write as missed whose value is held', () => {
+  it('does not count a write as missed if the replica holds it', () => {
     const [ours, theirs] = [historyFrom(1), new ReplicaHistory()]
     for (const number of [1, 2]) theirs.add(idOf(5_000), number)
     expect(ours.countMissed(theirs, new Map(), [{ origin: { id: idOf(5_000) }, number: 1 }])).toBe(
@@ -138,7 +140,7 @@ describe('A full history', () => {
     )
   })
 
-  it('keeps its newer half against one with which it shares no origin', () => {
+  it('keeps its newer half when it merges histories that share no origin with it', () => {
     const history = historyFrom(5_000)
     for (const first of [1, 2_000]) history.merge(historyFrom(first).list())
     expect(history.has(idOf(5_000 + kvLimits.origins / 2), 1)).toBe(true)

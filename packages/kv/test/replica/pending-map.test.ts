@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { PendingMap } from '../../src/replica/pending-map.ts'
 
-it('a pending map keeps its entries and their order through its renewals', () => {
+it('PendingMap keeps its entries and their order when it replaces its internal Map', () => {
   const [pending, model] = [new PendingMap(), new Map()].map((map) => {
     for (let key = 0; key < 3_000; key++) {
       map.set(key, `value ${key}`)

@@ -29,15 +29,15 @@ function codeOf(write: () => unknown): string {
 
 const options = { ttlMs: 0, acks: 0, isTraced: false }
 
-describe('a write', () => {
-  it('is at all others within some tens of milliseconds, without any loss', () => {
+describe('A write to a replica', () => {
+  it('reaches all other members within 60 ms if no packet is lost', () => {
     const { world, nodes } = cluster(4)
     nodes[0].write('k', text('v'))
     world.run(60)
     expect(nodes.map((node) => node.read('k'))).toEqual(['v', 'v', 'v', 'v'])
   })
 
-  it('wins against others of the same millisecond by its origin, everywhere', () => {
+  it('wins a tie within one millisecond on every member if it has the greatest origin', () => {
     for (let seed = 0; seed < 5; seed++) {
       const world = new World(seed)
       const nodes = world.cluster(3)
@@ -50,7 +50,7 @@ describe('a write', () => {
     }
   })
 
-  it('whose packets are lost is there within a second all the same', () => {
+  it('reaches all members within a second even if its pushes are lost', () => {
     const { world, nodes } = cluster(3)
     world.network.change({ loss: 1, duplication: 0, delayMs: [0, 1] })
     nodes[0].write('k', text('v'))
@@ -60,14 +60,16 @@ describe('a write', () => {
     expect(nodes.map((node) => node.read('k'))).toEqual(['v', 'v', 'v'])
   })
 
-  it('reaches more members than are pushed to', { tags: 'slow' }, () => {
+  it('reaches every member of a cluster of 20', { tags: 'slow' }, () => {
     const { world, nodes } = cluster(20)
     for (let index = 0; index < 200; index++) nodes[0].write(`k${index}`, new Uint8Array(100))
     world.run(3_000)
     for (const node of nodes) expect(node.replica.state.keyCount).toBe(200)
   })
 
-  it('of many in a row leaves as few messages, and none is lost', { tags: 'slow' }, () => {
+  it('is batched with others, so that 10,000 writes take fewer than 100 messages', {
+    tags: 'slow',
+  }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 16 * 1_024 * 1_024 })
     const before = nodes[0].replica.counters.messagesSent
     for (let index = 0; index < 10_000; index++) nodes[0].write(`k${index}`, new Uint8Array(100))
@@ -76,7 +78,7 @@ describe('a write', () => {
     expect(nodes[0].replica.counters.messagesSent - before).toBeLessThan(100)
   })
 
-  it('of 16 MiB comes whole, and in spite of streams that fail', { tags: 'slow' }, () => {
+  it('of 16 MiB arrives intact even if 30 % of the messages are lost', { tags: 'slow' }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 64 * 1_024 * 1_024 })
     const value = new Uint8Array(kvLimits.valueBytes).map((_byte, index) => index % 251)
     world.network.change({ loss: 0.3, duplication: 0, delayMs: [0, 5] })
@@ -88,7 +90,7 @@ describe('a write', () => {
     }
   })
 
-  it('whose value is large is fetched once, though all the others have it', {
+  it('with a large value is fetched only once, although several peers have it', {
     tags: 'slow',
   }, () => {
     const { world, nodes } = cluster(5, { maxBytes: 64 * 1_024 * 1_024 })
@@ -103,8 +105,8 @@ describe('a write', () => {
   })
 })
 
-describe('a member that was away for longer than a tombstone lives', () => {
-  it('brings nothing back that was deleted meanwhile', () => {
+describe('A member that was away for longer than tombstones last', () => {
+  it('does not bring back a key that was deleted during a partition', () => {
     const { world, nodes } = cluster(3)
     const [away, one, other] = nodes
     away.write('k', text('old'))
@@ -124,7 +126,7 @@ describe('a member that was away for longer than a tombstone lives', () => {
     expect(away.replica.state.dropped).toBe(1)
   })
 
-  it('brings nothing back from its disk either', () => {
+  it('does not bring back deleted keys from its disk after a restart', () => {
     const { world, nodes } = cluster(3)
     const [away, one] = nodes
     for (let index = 0; index < 50; index++) one.write(`k${index}`, text('old'))
@@ -139,7 +141,7 @@ describe('a member that was away for longer than a tombstone lives', () => {
   })
 
   it.each([2, 3])(
-    'brings nothing back if only one of %i members saw the deletions',
+    'does not bring back deleted keys if only one of %i members saw the deletions',
     { tags: 'slow' },
     (count) => {
       const { world, nodes } = cluster(count)
@@ -155,7 +157,7 @@ describe('a member that was away for longer than a tombstone lives', () => {
     },
   )
 
-  it('brings nothing back of which the others only ever had a later version', () => {
+  it('does not bring back a value if the remaining member only ever saw a later version of it', () => {
     const { world, nodes } = cluster(3)
     const [writer, away, one] = nodes
     world.partition((index) => (index === 2 ? 0 : 1))
@@ -173,7 +175,7 @@ describe('a member that was away for longer than a tombstone lives', () => {
     expect([away.read('k'), one.read('k')]).toEqual([undefined, undefined])
   })
 
-  it('still tells of all that it deleted before it was stopped', () => {
+  it('still spreads the deletes that it made before it crashed', () => {
     const { world, nodes } = cluster(3)
     const [away] = nodes
     const keys = Array.from({ length: 500 }, (_none, index) => `k${index}`)
@@ -191,7 +193,7 @@ describe('a member that was away for longer than a tombstone lives', () => {
     expect(nodes.map(({ replica }) => replica.state.keyCount)).toEqual([0, 0, 0])
   })
 
-  it('does not lose what it acknowledged meanwhile, though nobody else had ever seen it', () => {
+  it('keeps a write that it acknowledged while partitioned, although no other member had seen it', () => {
     const { world, nodes } = cluster(3)
     const [away, one] = nodes
     one.write('gone', text('old'))
@@ -209,7 +211,7 @@ describe('a member that was away for longer than a tombstone lives', () => {
     }
   })
 
-  it('gives way where the others wrote the same key later', () => {
+  it('replaces its value if another member wrote the same key later', () => {
     const { world, nodes } = cluster(3)
     const [away, one] = nodes
     one.write('other', text('x'))
@@ -226,8 +228,8 @@ describe('a member that was away for longer than a tombstone lives', () => {
   })
 })
 
-describe('a time to live', () => {
-  it('is over at the same time everywhere, without a message', () => {
+describe('A key with a time to live', () => {
+  it('expires at the same time on every member, without any message', () => {
     const { world, nodes } = cluster(2)
     nodes[0].write('k', text('v'), 2_000)
     world.run(1_950)
@@ -239,7 +241,7 @@ describe('a time to live', () => {
     expect(nodes[1].events.filter(({ type }) => type === 'expire')).toHaveLength(1)
   })
 
-  it('leaves nothing behind in the end', () => {
+  it('leaves no entry behind once its tombstone is forgotten', () => {
     const { world, nodes } = cluster(2)
     for (let index = 0; index < 100; index++) nodes[0].write(`k${index}`, text('v'), 500)
     world.run(2 * LIFE_MS)
@@ -249,7 +251,7 @@ describe('a time to live', () => {
     }
   })
 
-  it('leaves no timers behind that are set again and again', () => {
+  it('leaves no extra timers running after it has expired', () => {
     const { world, nodes } = cluster(1, { tombstoneLifeMs: DAY_MS })
     for (let key = 0; key < 200; key++) nodes[0].write(`k${key}`, text('v'), 50_000 - 100 * key)
     world.run(120_000)
@@ -260,10 +262,10 @@ describe('a time to live', () => {
   })
 })
 
-describe('a full store', () => {
+describe('A full store', () => {
   const maxBytes = 100_000
 
-  it('refuses writes, its own and the others’, and still deletes', () => {
+  it('refuses new values, but still accepts a delete and then has room again', () => {
     const { world, nodes } = cluster(2, { maxBytes })
     const [one, other] = nodes
     for (let index = 0; index < 9; index++) one.write(`k${index}`, new Uint8Array(10_000))
@@ -279,7 +281,10 @@ describe('a full store', () => {
     for (const { replica } of nodes) expect(replica.state.bytes).toBeLessThanOrEqual(maxBytes)
   })
 
-  /** Keys that soon expire, far more than there is room for in a day, which lasts 24 s here. */
+  /**
+   * Writes short-lived keys, far more than the store could remember for a day, which lasts 24 s
+   * here.
+   */
   function churn(world: World, node: WorldNode): unknown[] {
     return Array.from({ length: 10 }, (_hour, hour) => {
       world.run(1_000)
@@ -287,7 +292,9 @@ describe('a full store', () => {
     }).flat()
   }
 
-  it('forgets what expired hours ago before it refuses what is new', { tags: 'slow' }, () => {
+  it('evicts the tombstones of expired keys instead of refusing new writes', {
+    tags: 'slow',
+  }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 22_000, tombstoneLifeMs: 24_000 })
     nodes[1].write('stays', text('v'))
     expect(churn(world, nodes[0])).not.toContain(undefined)
@@ -300,7 +307,7 @@ describe('a full store', () => {
     expect(others).toEqual([keys, keys])
   })
 
-  it('that forgot a deletion early does not take the key back from who was away', () => {
+  it('does not accept a deleted key from a returning member after it has evicted the tombstone', () => {
     const { world, nodes } = cluster(3, { maxBytes: 22_000, tombstoneLifeMs: 24_000 })
     nodes[0].write('gone', text('v'))
     world.run(500)
@@ -314,7 +321,7 @@ describe('a full store', () => {
   })
 
   it.each([false, true])(
-    'catches up with an overwrite that fits (refused a write: %s)',
+    'catches up with an overwrite that needs no extra room (after refusing a write: %s)',
     (hasRefused) => {
       const { world, nodes } = cluster(2, { maxBytes: 200_000 })
       const [one, other] = nodes
@@ -331,7 +338,7 @@ describe('a full store', () => {
     },
   )
 
-  it('says that it is full if a value that it missed does not fit, and is not sent it again', () => {
+  it('reports that it is full if a missed value does not fit, and is not sent that value again', () => {
     const { world, nodes } = cluster(2)
     const [one, other] = nodes
     other.crash()
@@ -343,7 +350,7 @@ describe('a full store', () => {
     expect([other.replica.state.isFull, other.replica.counters.refused.full]).toEqual([true, 1])
   })
 
-  it('fetches a large overwrite soon after there is room, however long it was full', () => {
+  it('fetches a large overwrite soon after it has room again, however long it was full', () => {
     const { world, nodes } = cluster(2)
     const [one, other] = nodes
     one.write('large', new Uint8Array(1))
@@ -356,7 +363,7 @@ describe('a full store', () => {
     expect(other.replica.state.entries.get('large')?.valueBytes).toBe(200_000)
   })
 
-  it('gets what it had to refuse once there is room again', () => {
+  it('fetches the writes that it had to refuse once it has room again', () => {
     const { world, nodes } = cluster(2, { maxBytes })
     const [one, other] = nodes
     world.partition((index) => index)
@@ -376,18 +383,18 @@ describe('a full store', () => {
   })
 })
 
-describe('acknowledgements', () => {
+describe('Acknowledgements of a write', () => {
   const acked = (node: WorldNode): string[] =>
     node.events.flatMap((event) => (event.type === 'confirmed' ? [event.member] : []))
 
-  it('come once from each that holds the write durably', () => {
+  it('arrive once from each member that has stored it', () => {
     const { world, nodes } = cluster(3)
     nodes[0].replica.write(nodes[0].instant, 'k', text('v'), { ...options, acks: 2 })
     world.run(100)
     expect(acked(nodes[0]).sort()).toEqual(['n1', 'n2'])
   })
 
-  it('come in spite of loss, and for values that are fetched', () => {
+  it('arrive despite packet loss, also for a large value that must be fetched', () => {
     const { world, nodes } = cluster(3)
     world.network.change({ loss: 0.4, duplication: 0.3, delayMs: [0, 50] })
     nodes[0].replica.write(nodes[0].instant, 'k', new Uint8Array(300_000), { ...options, acks: 2 })
@@ -395,7 +402,7 @@ describe('acknowledgements', () => {
     expect(acked(nodes[0]).sort()).toEqual(['n1', 'n2'])
   })
 
-  it('of a traced write come from all, also from those that are not pushed to', () => {
+  it('arrive from all 14 other members if the write is traced', () => {
     const { world, nodes } = cluster(15)
     const held = nodes[0].replica.write(nodes[0].instant, 'k', text('v'), {
       ...options,
@@ -412,8 +419,8 @@ describe('acknowledgements', () => {
   })
 })
 
-describe('a data directory', () => {
-  it('that was set back to an older copy gets what it lacks, and nothing is lost', () => {
+describe('Restoring a data directory', () => {
+  it('from an older copy loses no write, and the member fetches the writes that it lacks', () => {
     const { world, nodes } = cluster(3)
     const [back, one] = nodes
     back.write('a', text('1'))
@@ -435,7 +442,7 @@ describe('a data directory', () => {
     expect(canonicalBytes(back)).toBe(canonicalBytes(one))
   })
 
-  it('that is restored to several members loses nothing that they write from then on', {
+  it('to several members from one backup loses none of their later writes', {
     tags: 'slow',
   }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 16 * 1_024 * 1_024 })
@@ -461,8 +468,8 @@ describe('a data directory', () => {
   })
 })
 
-describe('members without this protocol', () => {
-  it('make a message from a name that is no member count for nothing', () => {
+describe('A replica', () => {
+  it('refuses and counts malformed messages, and messages from unknown members', () => {
     const { nodes } = cluster(2)
     const [one] = nodes
     one.receive('stranger', encodeMessage({ type: 'push', toConfirm: [], writes: [] }))

@@ -16,7 +16,8 @@ async function start(name: string, other: string) {
     write(key: string) {
       const options = { ttlMs: 0, acks: 0, isTraced: false }
       driver.replica.write(driver.instant(), key, Buffer.from('v'), options)
-      // Before a push, so that the write can arrive only by comparison.
+      // Remove the peer before the write is pushed, so that the write can arrive only by a
+      // comparison.
       driver.absent(other)
       return driver.saver.stored().then(() => driver.present(other))
     },
@@ -26,8 +27,9 @@ async function start(name: string, other: string) {
   }
 }
 
-it('a new replica believes that it has everything only after an answer to its own question', async () => {
-  // What a says now may wait for seconds, while b restarts and a gets entries.
+it('a new replica counts as caught up only after a peer has answered its own status request', async () => {
+  // The status that a sends now could be delayed for seconds, while b restarts and a gets new
+  // entries.
   await using a = await start('a', 'b')
   await using b = await start('b', 'a')
   b.sent.length = 0
@@ -38,7 +40,7 @@ it('a new replica believes that it has everything only after an answer to its ow
   expect([a.isCaughtUp(), b.isCaughtUp(), a.sent, b.sent]).toEqual([true, true, [], []])
 })
 
-it('a newcomer copies a small store with the answer to its first comparison', async () => {
+it('a new replica copies a small store with the answer to its first comparison', async () => {
   await using a = await start('a', 'b')
   await a.write('key')
   await using b = await start('b', 'a')

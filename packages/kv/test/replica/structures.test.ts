@@ -18,7 +18,7 @@ function write(key: string, number = 1): Write {
   return new Write({ key, stamp, origin, number, isDelete: false, value, expiresAt: 0 })
 }
 
-describe('ranges of numbers', () => {
+describe('NumberRanges', () => {
   const range = fc
     .record({ low: fc.integer({ min: 1, max: 60 }), more: fc.nat(8) })
     .map(({ low, more }) => [low, low + more] as const)
@@ -32,7 +32,7 @@ describe('ranges of numbers', () => {
     return { ranges, model }
   }
 
-  it('are the set of what was added, as few ranges as can be', { tags: 'slow' }, () => {
+  it('contains exactly the added numbers, in as few ranges as possible', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.array(range), (added) => {
         const { ranges, model } = made(added)
@@ -46,7 +46,7 @@ describe('ranges of numbers', () => {
     )
   })
 
-  it('do not grow beyond their bound, but still join what touches', () => {
+  it('ignores numbers beyond its maximum number of ranges, but still joins adjacent ranges', () => {
     const ranges = new NumberRanges()
     for (let number = 1; number < 100; number += 2) ranges.add(number, number, 3)
     expect(ranges.all).toEqual([1, 1, 3, 3, 5, 5])
@@ -55,8 +55,8 @@ describe('ranges of numbers', () => {
   })
 })
 
-describe('the order of keys', () => {
-  it('is that of their UTF-8', () => {
+describe('The order of keys', () => {
+  it('is the order of their UTF-8 bytes', () => {
     fc.assert(
       fc.property(key, key, (one, other) => {
         const wanted = Buffer.compare(Buffer.from(one), Buffer.from(other))
@@ -66,7 +66,7 @@ describe('the order of keys', () => {
     expect(compareKeys('\u{1f600}', '\u{ffff}')).toBeGreaterThan(0)
   })
 
-  it('is kept by the index whatever comes and goes', () => {
+  it('is kept by KeyIndex through any additions and removals', () => {
     const step = fc.record({ key, add: fc.boolean() })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), key, fc.boolean(), (steps, from, after) => {
@@ -87,7 +87,7 @@ describe('the order of keys', () => {
   })
 })
 
-it('The index of keys stays in order as its chunks split and empty', () => {
+it('KeyIndex stays sorted as its chunks split and become empty', () => {
   const index = new KeyIndex()
   const keys = Array.from({ length: 5_000 }, (_, n) => String((n * 7_919) % 5_000))
   for (const name of keys) index.add(name)
@@ -96,8 +96,8 @@ it('The index of keys stays in order as its chunks split and empty', () => {
   expect(entries).toEqual(keys.filter((name) => name > '15' && !/^[23]/.test(name)).sort())
 })
 
-describe('the hash tree', () => {
-  it('has the same sums for the same writes, whatever came and went, and other sums for others', () => {
+describe('HashTree', () => {
+  it('has sums that depend only on its current writes, and that change in one group when a write is added', () => {
     const names = fc.uniqueArray(fc.nat(400), { maxLength: 60 })
     fc.assert(
       fc.property(names, names, (kept, gone) => {
@@ -117,7 +117,7 @@ describe('the hash tree', () => {
     )
   })
 
-  it('keeps nothing of a write that was replaced', () => {
+  it('removes a replaced write from its entries and its sum', () => {
     const [tree, before, after] = [new HashTree(), write('k', 1), write('k', 2)]
     tree.add(before)
     tree.add(after, before)
@@ -125,16 +125,16 @@ describe('the hash tree', () => {
     expect([tree.size, tree.total]).toEqual([1, after.digest])
   })
 
-  it('spreads keys over its leaves', () => {
+  it('spreads keys evenly over its leaves', () => {
     const leaves = new Set(Array.from({ length: 4_096 }, (_none, at) => write(`user/${at}`).leaf))
     expect(leaves.size).toBeGreaterThan(2_300)
   })
 })
 
-describe('a history', () => {
+describe('ReplicaHistory', () => {
   const idOf = (number: number): string => number.toString(16).padStart(16, '0')
 
-  it('forgets the origin whose last write went longest ago when there are too many', () => {
+  it('forgets the least recently recorded origin when it has too many origins', () => {
     const history = new ReplicaHistory()
     for (let number = 1; number <= kvLimits.origins; number++) history.add(idOf(number), 1)
     history.add(idOf(1), 2)
@@ -144,7 +144,7 @@ describe('a history', () => {
     expect(history.has(idOf(2), 1)).toBe(false)
   })
 
-  it('has the sum of another one only if it has had the same', () => {
+  it('has the same sum as another history only if both have the same writes', () => {
     const one = new ReplicaHistory()
     const other = new ReplicaHistory()
     for (const number of [1, 2, 3]) one.add(idOf(1), number)
@@ -155,8 +155,8 @@ describe('a history', () => {
   })
 })
 
-describe('deadlines', () => {
-  it('come in their order, without what was superseded', () => {
+describe('Deadlines', () => {
+  it('returns writes in the order of their deadlines, without the removed writes', () => {
     fc.assert(
       fc.property(fc.array(fc.record({ at: fc.nat(50), gone: fc.boolean() })), (all) => {
         const deadlines = new Deadlines()
@@ -174,7 +174,7 @@ describe('deadlines', () => {
   })
 })
 
-it('A write has the leaf and the digest that members of 2609ca0 compute', () => {
+it('A write has the same leaf and digest as in release 0.1', () => {
   const { leaf, digest } = write('中文/key', 1_700_000_000_000)
   expect([leaf, digest]).toEqual([608, 72147456016046])
 })

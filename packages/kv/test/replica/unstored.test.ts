@@ -11,7 +11,10 @@ import { decodeRecord } from '../../src/wire/write.ts'
 const options = { ttlMs: 0, acks: 0, isTraced: false }
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-/** A replica whose disk does what it is told, and that is heard in anti-entropy alone. */
+/**
+ * A replica whose disk the test controls. Its pushes are dropped, so it replicates only by
+ * comparisons.
+ */
 class Member {
   readonly name: string
   readonly sent: Uint8Array[] = []
@@ -52,7 +55,7 @@ class Member {
 
   readonly finished: SendToken[] = []
 
-  /** Taken, so that it is on its way to the disk. */
+  /** Takes the next batch, which is then in flight to the disk. */
   take(): { batch: ReplicaBatch; encoded: EncodedBatch } {
     const batch = this.replica.batches.take()
     return { batch, encoded: this.replica.batches.encode(batch) }
@@ -64,12 +67,15 @@ class Member {
   }
 }
 
-test('a write that was passed over for one that a kill undid arrives all the same', () => {
+test('an acknowledged write still reaches a peer if a crash undoes the unstored write that had replaced it', () => {
   let now = 0
   const at = (): Instant => ({ now, wallMs: 1_000_000 + now })
   let one = new Member('one')
   const two = new Member('two')
-  /** A round of both, with all messages and answers; the first keeps its disk to itself. */
+  /**
+   * Runs one round of both replicas and delivers their messages. Only the second replica stores its
+   * batch.
+   */
   const round = () => {
     now += 250
     for (const member of [one, two]) member.replica.timerFired(at(), 'round')
@@ -95,10 +101,11 @@ test('a write that was passed over for one that a kill undid arrives all the sam
   one.save(at())
   one.replica.write(at(), 'key', text('acknowledged'), options)
   const acknowledged = one.take()
-  // The pass of the second begins while the write is only in memory, so that it is claimed …
+  // The second replica begins to compare while the write is only in memory.
   for (let each = 0; each < 3; each++) round()
   one.save(at(), acknowledged)
-  // … and goes on when it has been replaced, by something that never gets to the disk.
+  // The comparison continues after the write has been replaced by a write that never reaches the
+  // disk.
   one.replica.write(at(), 'key', text('undone'), options)
   one.take()
   for (let each = 0; each < 20; each++) round()

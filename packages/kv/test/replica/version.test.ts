@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { MAX_COUNTER, MAX_MS, versionText, Write } from '../../src/replica/write.ts'
 
-it('writes a version as 12 digits of time, 4 of the counter, and the origin', () => {
+it('versionText formats a version as 12 hex digits of time, 4 of the counter, and the origin', () => {
   const origin = { id: '0123456789abcdef', name: 'a' }
   const fields = { key: 'k', origin, number: 1, isDelete: true, expiresAt: 0, value: undefined }
   const hex = (value: number, digits: number) => value.toString(16).padStart(digits, '0')

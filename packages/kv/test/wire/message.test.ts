@@ -7,7 +7,9 @@ import { decodeMessage, encodeMessage } from '../../src/wire/message.ts'
 import { decodeRecord, encodeRecord } from '../../src/wire/write.ts'
 import { message as anyMessage, write as anyWrite } from './samples.ts'
 
-/** Without the difference between a Buffer and a Uint8Array. */
+/**
+ * Converts a value so that a comparison ignores the difference between a Buffer and a Uint8Array.
+ */
 function plain(thing: unknown): unknown {
   if (thing instanceof Uint8Array) return [...thing]
   if (Array.isArray(thing)) return thing.map(plain)
@@ -15,8 +17,8 @@ function plain(thing: unknown): unknown {
   return Object.fromEntries(Object.entries(thing).map(([name, value]) => [name, plain(value)]))
 }
 
-describe('messages', () => {
-  it('come out as they went in', { tags: 'slow' }, () => {
+describe('Replication messages', () => {
+  it('are unchanged by encoding and decoding', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(anyMessage, (sent) => {
         const decoded = decodeMessage(encodeMessage(sent))
@@ -26,13 +28,13 @@ describe('messages', () => {
     )
   })
 
-  it('of another version are refused as such', () => {
+  it('with an unknown version are refused with the reason "version"', () => {
     const bytes = encodeMessage({ type: 'deleted', writes: [] })
     bytes[0] = 2
     expect(decodeMessage(bytes)).toEqual({ refusal: 'version' })
   })
 
-  it('have the bytes that the grammar says', () => {
+  it('are encoded in the documented byte layout', () => {
     const confirm = encodeMessage({ type: 'confirm', digests: [1, 300] })
     expect(Buffer.from(confirm).toString('hex')).toBe('0102' + '0201ac02')
   })
@@ -48,7 +50,7 @@ describe('messages', () => {
     )
   })
 
-  it('that were spoiled or cut off are refused, or are another message within the limits', {
+  it('that are corrupted or truncated are refused, or decode to a message within the limits', {
     tags: 'slow',
   }, () => {
     const spoil = fc.record({ at: fc.nat(), byte: fc.nat(255), cut: fc.boolean() })
@@ -64,14 +66,14 @@ describe('messages', () => {
     )
   })
 
-  it('that claim more than they have are refused before anything is made of it', () => {
+  it('whose count exceeds their length are refused as malformed', () => {
     const claims = [1, 8, 0xff, 0xff, 0xff, 0xff, 0x0f]
     expect(decodeMessage(Uint8Array.from(claims))).toEqual({ refusal: 'malformed' })
   })
 })
 
-describe('records', () => {
-  it('come out as they went in', () => {
+describe('Stored records', () => {
+  it('are unchanged by encoding and decoding', () => {
     fc.assert(
       fc.property(anyWrite, (write) => {
         expect(plain(decodeRecord(encodeRecord(write)))).toEqual(plain(write))
@@ -79,7 +81,7 @@ describe('records', () => {
     )
   })
 
-  it('of another version, or with more behind them, are not read', () => {
+  it('are rejected if they have an unknown version or trailing bytes', () => {
     const write = new Write({
       key: 'a',
       stamp: { ms: 1, counter: 0 },
