@@ -212,7 +212,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     if (unreadable === 0) return migrate(storage, this.replica.state.history, toMigrate)
     throw new KvError(
       'ERR_KV_STORAGE',
-      `${unreadable} stored entries are of a form that this version does not know. ` +
+      `${unreadable} stored entries have a format that this version does not know. ` +
         'Start the version that wrote them, or move the data directory away.',
       { unreadable },
     )
@@ -236,7 +236,7 @@ function readMeta(storage: Storage): ReplicaMeta | undefined {
   if (meta !== undefined) return meta
   throw new KvError(
     'ERR_KV_STORAGE',
-    'The stored state is of a form that this version does not know. ' +
+    'The stored state has a format that this version does not know. ' +
       'Start the version that wrote it, or move the data directory away.',
   )
 }

@@ -50,7 +50,7 @@ export class Streamer {
       const outbox = this.outboxes.get(name) ?? new Outbox()
       this.outboxes.set(name, outbox)
       const dropped = outbox.isFull && this.isStalled(name, outbox) ? outbox.makeRoom() : 0
-      if (dropped > 0) this.missed(name, dropped, 'It does not answer, and too many wait for it.')
+      if (dropped > 0) this.missed(name, dropped, 'It is not answering, and its queue is full.')
       outbox.add(key, update)
     }
     this.sendDue()

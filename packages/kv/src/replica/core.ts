@@ -60,8 +60,8 @@ export class ReplicaCore {
     state.self = this.newOrigin()
     this.warn(
       'forged',
-      'Writes came in the name of this member that it never made. It writes under a new identity ' +
-        'from now on, so its own writes are safe. If nobody tries this out, change the gossip key.',
+      "A peer has reported forged writes in this member's name. This member now writes under a new " +
+        'identity, so its own writes are safe. Unless this was a test, change the gossip key.',
     )
   }
 

@@ -149,9 +149,9 @@ export class LongAbsence {
     peer.nextComparisonAt = 0
     core.warn(
       'kept',
-      `${peer.name} takes ${writes.length} keys for deleted, such as ${JSON.stringify(writes[0].key)}, ` +
-        'but nothing shows that they were. They were kept, and are sent to it again. Check its disk ' +
-        'and its clock. If the keys should be gone, delete them.',
+      `${peer.name} treats ${writes.length} keys as deleted, such as ${JSON.stringify(writes[0].key)}, ` +
+        'but there is no evidence of their deletion. The keys were kept, and are sent to that member ' +
+        'again. Check its disk and its clock. If the keys should be gone, delete them.',
     )
   }
 }
