@@ -35,7 +35,7 @@ export class EventQueue<Item> {
   /** The current tick. All events up to the end of this tick are in the heap. */
   private tick = 0
   private used = 0
-  private asked = 0
+  private nextOrder = 0
 
   get length(): number {
     return this.used
@@ -50,7 +50,7 @@ export class EventQueue<Item> {
   add(at: number, item: Item): void {
     const row = this.newRow()
     this.times[row] = at
-    this.orders[row] = this.asked++
+    this.orders[row] = this.nextOrder++
     this.items[row] = item
     if (this.used++ === 0) this.tick = Math.floor(at)
     this.enter(row)

@@ -18,7 +18,7 @@ export class Exchange<Answer> {
   private readonly from: Host
   private readonly to: Host
   private readonly deadline: number
-  private readonly ending: ExchangeCallbacks<Answer>
+  private readonly callbacks: ExchangeCallbacks<Answer>
   private isOver = false
 
   constructor(
@@ -26,13 +26,13 @@ export class Exchange<Answer> {
     from: Host,
     to: Host,
     timeoutMs: number,
-    ending: ExchangeCallbacks<Answer>,
+    callbacks: ExchangeCallbacks<Answer>,
   ) {
     this.world = world
     this.from = from
     this.to = to
     this.deadline = world.now + timeoutMs
-    this.ending = ending
+    this.callbacks = callbacks
     world.after(timeoutMs, () => this.fail())
   }
 
@@ -53,14 +53,14 @@ export class Exchange<Answer> {
    * The time until the request arrives: the TCP handshake's round trip, plus one way for the
    * request.
    */
-  private wayMs(patienceMs: number): number {
+  private wayMs(timeoutMs: number): number {
     const { network, now } = this.world
     const [from, to] = [this.from.index, this.to.index]
-    const syn = network.legMs(from, to, now, patienceMs, true)
-    if (syn > patienceMs) return syn
-    const back = network.legMs(to, from, now + syn, patienceMs, true)
-    if (back > patienceMs) return back
-    return syn + back + network.legMs(from, to, now + syn + back, patienceMs, false)
+    const syn = network.legMs(from, to, now, timeoutMs, true)
+    if (syn > timeoutMs) return syn
+    const back = network.legMs(to, from, now + syn, timeoutMs, true)
+    if (back > timeoutMs) return back
+    return syn + back + network.legMs(from, to, now + syn + back, timeoutMs, false)
   }
 
   private serve(serve: () => Answer | undefined, breaks: boolean): void {
@@ -80,12 +80,12 @@ export class Exchange<Answer> {
   private answer(answer: Answer): void {
     if (this.isOver || this.world.now > this.deadline) return
     this.isOver = true
-    this.ending.answered(answer)
+    this.callbacks.answered(answer)
   }
 
   private fail(): void {
     if (this.isOver) return
     this.isOver = true
-    this.from.whenAwake(() => this.ending.failed())
+    this.from.whenAwake(() => this.callbacks.failed())
   }
 }

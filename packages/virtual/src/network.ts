@@ -99,9 +99,9 @@ export class VirtualNetwork {
 
   /**
    * The time that one segment of a stream takes to arrive, including retransmissions with backoff.
-   * Returns Infinity if those take longer than `patienceMs`.
+   * Returns Infinity if those take longer than `timeoutMs`.
    */
-  legMs(from: number, to: number, now: number, patienceMs: number, connecting: boolean): number {
+  legMs(from: number, to: number, now: number, timeoutMs: number, connecting: boolean): number {
     let waited = 0
     let retryMs = connecting ? CONNECT_RETRY_MS : DATA_RETRY_MS
     for (;;) {
@@ -109,7 +109,7 @@ export class VirtualNetwork {
       if (loss === 0 || (loss < 1 && !this.streams.chance(loss))) break
       waited += retryMs
       retryMs *= 2
-      if (waited > patienceMs) return Number.POSITIVE_INFINITY
+      if (waited > timeoutMs) return Number.POSITIVE_INFINITY
     }
     return waited + this.delayMs(from, to)
   }

@@ -16,7 +16,7 @@ import { PingResponder } from './probe/ping-responder.ts'
 import { Prober } from './probe/probe.ts'
 import type { WatchReport, WatchStream } from './probe/watch-streams.ts'
 import { Watches } from './probe/watches.ts'
-import { outdo, type SelfDescription, startSelf } from './self.ts'
+import { raiseIncarnation, type SelfDescription, startSelf } from './self.ts'
 import type { ProtocolStats } from './statistics.ts'
 import { Digest } from './sync/digest.ts'
 import { answerTo, PushPull } from './sync/push-pull.ts'
@@ -146,7 +146,7 @@ export class Engine {
     const missedProbes = Math.ceil(pausedMs / Math.max(1, core.settings.probeIntervalMs))
     core.changeHealth(Math.max(1, missedProbes))
     core.effects.emit({ type: 'pause', pausedMs })
-    this.alive.ownName.stoodStill()
+    this.alive.ownName.resumedAfterPause()
   }
 
   /** Remembers join addresses, so that `Sync` can retry them later. */
@@ -402,7 +402,7 @@ export class Engine {
     core.now = now
     const previous = core.selfRecord
     core.members.setRecord(core.self, record)
-    outdo(core, core.members.incarnation(core.self), finished)
+    raiseIncarnation(core, core.members.incarnation(core.self), finished)
     core.effects.emit({ type: 'update', member: this.self, previous })
     this.gossip.arm()
   }
@@ -419,7 +419,7 @@ export class Engine {
         prober.tick()
         return
       case 'own-name':
-        this.alive.ownName.look()
+        this.alive.ownName.checkName()
         return
       case 'suspicion':
         suspicionTimedOut(core, timer.slot, timer.dueAt)

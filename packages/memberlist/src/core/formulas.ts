@@ -9,7 +9,7 @@ export function retransmitLimit(multiplier: number, members: number): number {
 }
 
 /** How many gossip rounds it takes to send `bytes` of queued messages `transmits` times each. */
-export function roundsToTell(
+export function gossipRoundsNeeded(
   bytes: number,
   transmits: number,
   gossipNodes: number,

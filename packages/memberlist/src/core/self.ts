@@ -55,7 +55,7 @@ export function announceSelf(core: Core, finished?: (outcome: BroadcastOutcome) 
 }
 
 /** Sets our incarnation to one above the given one, and gossips our alive message. */
-export function outdo(
+export function raiseIncarnation(
   core: Core,
   incarnation: number,
   finished?: (outcome: BroadcastOutcome) => void,
@@ -83,7 +83,7 @@ export function refute(core: Core, accused: number, source: Source): void {
   if (!plausible) core.reject('incarnation-jump', source)
   core.counters.refutations++
   core.changeHealth(1)
-  outdo(core, plausible ? Math.max(own, accused) : own)
+  raiseIncarnation(core, plausible ? Math.max(own, accused) : own)
 }
 
 /** Whether an honest member could have reached the claimed incarnation from the known one. */

@@ -34,7 +34,7 @@ export const PEER_SUBSCRIPTION_BYTES = 200
 export const PROGRESS_BYTES = 150
 
 /** Returns the limits, lowered where they would exceed the budgets of a small heap. */
-export function fitted(limits: LinkLimits, { log, subscriptions }: LinkBudgets): LinkLimits {
+export function fitToBudgets(limits: LinkLimits, { log, subscriptions }: LinkBudgets): LinkLimits {
   return {
     ...limits,
     logBytes: Math.min(limits.logBytes, Math.floor(log.maxBytes / 2)),

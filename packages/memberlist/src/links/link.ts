@@ -139,7 +139,7 @@ export class Link {
   /**
    * The total bytes passed to `sendInOrder`. Length prefixes are excluded, as they are in lanes.
    */
-  handedBytes = 0
+  givenBytes = 0
   private probesSent = 0
   private bytesSinceProbe = 0
   private unacknowledgedBytes = 0
@@ -165,7 +165,7 @@ export class Link {
 
   /** A lower bound for how many of the bytes passed to `sendInOrder` have left this process. */
   get releasedBytes(): number {
-    return this.handedBytes - this.lanes.unsentBytes
+    return this.givenBytes - this.lanes.unsentBytes
   }
 
   /** Sends a frame. Returns its progress if it is large and is sent in parts. */
@@ -189,7 +189,7 @@ export class Link {
   sendInOrder(now: number, frame: Uint8Array): void {
     this.lastSentAt = now
     this.lastUsedAt = now
-    this.handedBytes += frame.length - 4
+    this.givenBytes += frame.length - 4
     this.lanes.writeInOrder(frame)
     this.count(now, frame)
   }
@@ -276,7 +276,7 @@ export class Link {
   }
 
   /** Whether all parts of large frames have been written to the socket. */
-  get hasAll(): boolean {
+  get hasSentAllParts(): boolean {
     return !this.lanes.isBehind && this.lanes.waitingBytes === 0
   }
 }

@@ -1,5 +1,5 @@
 import { Alarm } from './alarm.ts'
-import { fitted, type LinkBudgets, noBudgets } from './budget.ts'
+import { fitToBudgets, type LinkBudgets, noBudgets } from './budget.ts'
 import { Connector, type ConnectorOptions } from './connector.ts'
 import { decodeFrame, type Frame, type FrameOf } from './frame.ts'
 import { type LinkLimits, linkLimits } from './limits.ts'
@@ -82,7 +82,7 @@ export class Links {
     this.effects = effects
     this.alarm = new Alarm((delayMs) => effects.wakeAfter(delayMs))
     const { limits = linkLimits, budgets = noBudgets } = options
-    this.limits = fitted(limits, budgets)
+    this.limits = fitToBudgets(limits, budgets)
     this.reassembly = new Reassembly(this.limits)
     this.connector = new Connector(
       { ...options, limits: this.limits },

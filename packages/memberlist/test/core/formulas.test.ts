@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import {
   expectedConfirmations,
+  gossipRoundsNeeded,
   initialIncarnation,
   isPlausibleIncarnation,
   MAX_STREAM_INCARNATION,
   pushPullIntervalMs,
   retransmitLimit,
-  roundsToTell,
   suspicionLengthMs,
   suspicionTimeoutMs,
 } from '../../src/core/formulas.ts'
@@ -33,16 +33,19 @@ describe('retransmitLimit', () => {
   })
 })
 
-describe('roundsToTell', () => {
+describe('gossipRoundsNeeded', () => {
   it.each([
     [0, 12, 3, 1_400, 0],
     [4_200, 1, 3, 1_400, 1],
     [75_000, 16, 3, 1_400, 285.7],
     [75_000, 16, 1, 1_400, 857.1],
-  ])('for %d bytes, sent %d times each to %d members in packets of %d bytes, is %d', (...values) => {
-    const [bytes, transmits, nodes, packet, expected] = values
-    expect(roundsToTell(bytes, transmits, nodes, packet)).toBeCloseTo(expected, 1)
-  })
+  ])(
+    'for %d bytes, sent %d times each to %d members in packets of %d bytes, is %d',
+    (...values) => {
+      const [bytes, transmits, nodes, packet, expected] = values
+      expect(gossipRoundsNeeded(bytes, transmits, nodes, packet)).toBeCloseTo(expected, 1)
+    },
+  )
 })
 
 describe('suspicionTimeoutMs', () => {
@@ -61,9 +64,12 @@ describe('suspicionTimeoutMs', () => {
     [9_999, 3_999],
     [10_000, 4_000],
     [100_000, 5_000],
-  ])('truncates the logarithm to three decimals: %d members give %d ms', (members, milliseconds) => {
-    expect(suspicionTimeoutMs(1, members, 1_000)).toBe(milliseconds)
-  })
+  ])(
+    'truncates the logarithm to three decimals: %d members give %d ms',
+    (members, milliseconds) => {
+      expect(suspicionTimeoutMs(1, members, 1_000)).toBe(milliseconds)
+    },
+  )
 
   it.each([
     [4, 50, 1_000, 6_792],
@@ -71,9 +77,12 @@ describe('suspicionTimeoutMs', () => {
     [6, 1_000, 5_000, 90_000],
     [3, 5, 1_000, 3_000],
     [5, 2_000, 333, 5_496.165],
-  ])('multiplies after truncating: multiplier %d, %d members, interval %d ms', (multiplier, n, interval, expected) => {
-    expect(suspicionTimeoutMs(multiplier, n, interval)).toBe(expected)
-  })
+  ])(
+    'multiplies after truncating: multiplier %d, %d members, interval %d ms',
+    (multiplier, n, interval, expected) => {
+      expect(suspicionTimeoutMs(multiplier, n, interval)).toBe(expected)
+    },
+  )
 })
 
 describe('expectedConfirmations', () => {
@@ -93,10 +102,13 @@ describe('expectedConfirmations', () => {
     [2, 2, 0, 0],
     [1, 100, 0, 2],
     [1, 1, 0, 0],
-  ])("with multiplier %i and %i members is %i by Go's rule and %i by ours", (multiplier, members, go, ours) => {
-    expect(expectedConfirmations(multiplier, members, 0)).toBe(go)
-    expect(expectedConfirmations(multiplier, members, 2)).toBe(ours)
-  })
+  ])(
+    "with multiplier %i and %i members is %i by Go's rule and %i by ours",
+    (multiplier, members, go, ours) => {
+      expect(expectedConfirmations(multiplier, members, 0)).toBe(go)
+      expect(expectedConfirmations(multiplier, members, 2)).toBe(ours)
+    },
+  )
 })
 
 describe('suspicionLengthMs', () => {
@@ -118,9 +130,12 @@ describe('suspicionLengthMs', () => {
     [5, 7, 6_766],
     [6, 7, 5_284],
     [7, 7, 4_000],
-  ])('after %d of %d confirmations is %d ms, for a range of 4 s to 24 s', (count, expected, length) => {
-    expect(suspicionLengthMs(count, expected, 4_000, 24_000)).toBe(length)
-  })
+  ])(
+    'after %d of %d confirmations is %d ms, for a range of 4 s to 24 s',
+    (count, expected, length) => {
+      expect(suspicionLengthMs(count, expected, 4_000, 24_000)).toBe(length)
+    },
+  )
 
   it('rounds like Go when the result is a whole millisecond', () => {
     expect(suspicionLengthMs(3, 7, 600, 3_600)).toBe(1_600)
@@ -164,9 +179,12 @@ describe('isPlausibleIncarnation', () => {
     [0xffffffff, 0, false],
     [0xffffffff, 0xffffffff - 100, true],
     [0, 0xffffffff, true],
-  ])('for a claim of %d, with %d known and a maximum jump of 100, is %s', (claimed, known, plausible) => {
-    expect(isPlausibleIncarnation(claimed, known, 100)).toBe(plausible)
-  })
+  ])(
+    'for a claim of %d, with %d known and a maximum jump of 100, is %s',
+    (claimed, known, plausible) => {
+      expect(isPlausibleIncarnation(claimed, known, 100)).toBe(plausible)
+    },
+  )
 })
 
 describe('initialIncarnation', () => {

@@ -30,7 +30,7 @@ class Bench {
   }
 
   /** The tags of one packet with room for so many bytes of messages, headers included. */
-  packet({ bytes = 1_000, limit = 10, keep = 0, countHeard = false } = {}): string[] {
+  packet({ bytes = 1_000, limit = 10, keep = 0, countDuplicates = false } = {}): string[] {
     const { builder } = this
     const taken: string[] = []
     builder.begin(bytes + CHECKSUM_LENGTH)
@@ -40,7 +40,7 @@ class Bench {
       if (fits) taken.push(Buffer.from(part).toString().replaceAll('.', ''))
       return fits
     }
-    this.queue.fill(builder, limit, keep, countHeard)
+    this.queue.fill(builder, limit, keep, countDuplicates)
     Reflect.deleteProperty(builder, 'add')
     expect(builder.count).toBe(taken.length)
     return taken
@@ -95,10 +95,10 @@ describe('TransmitLimitedQueue', () => {
     const bench = new Bench()
     bench.add('a', 1, 'one')
     bench.add('b', 1, 'two')
-    bench.queue.heard('one', 2)
-    bench.queue.heard('two', 9)
-    bench.queue.heard('nobody', 9)
-    expect(bench.packet({ limit: 3, countHeard: true })).toEqual(['a'])
+    bench.queue.noteDuplicate('one', 2)
+    bench.queue.noteDuplicate('two', 9)
+    bench.queue.noteDuplicate('nobody', 9)
+    expect(bench.packet({ limit: 3, countDuplicates: true })).toEqual(['a'])
     expect(bench.outcomes).toEqual(['b sent', 'a sent'])
     expect(bench.queue.length).toBe(0)
   })
@@ -107,8 +107,8 @@ describe('TransmitLimitedQueue', () => {
     const bench = new Bench()
     bench.add('a', 1, 'one')
     bench.add('b', 1, 'two')
-    bench.queue.heard('two', 1)
-    expect(bench.packet({ limit: 9, countHeard: true })).toEqual(['a', 'b'])
+    bench.queue.noteDuplicate('two', 1)
+    expect(bench.packet({ limit: 9, countDuplicates: true })).toEqual(['a', 'b'])
   })
 
   it('drops the oldest messages first, even after thousands of additions', () => {

@@ -205,7 +205,7 @@ export class Admission {
     // probably exist too. A push/pull fetches them.
     if (isRecent && this.hasDropped) {
       this.hasDropped = false
-      sync.askAnybody(true)
+      sync.pushPullWithRandomMember(true)
     }
     const again = this.byName.get(record.name)
     if (members.slotOf(record.name) >= 0 || (again?.incarnation ?? 0) > incarnation) return

@@ -1,12 +1,12 @@
 import type { Core } from '../core.ts'
 import type { Source } from '../packets/source.ts'
-import { outdo } from '../self.ts'
+import { raiseIncarnation } from '../self.ts'
 import { NodeRecord } from '../table/registry.ts'
 import { reportConflict, sameAddress } from '../verdicts/apply-alive.ts'
 import { LivenessCheck } from './liveness-check.ts'
 
 /** The minimum time between two push/pulls that look for another process with our name. */
-const LOOK_EVERY_MS = 5_000
+const LOOKUP_EVERY_MS = 5_000
 /** How often we check whether the other process with our name is still running. */
 const CHECK_EVERY_MS = 5_000
 /** The time, in probe timeouts, that the other members get to verify a new address of ours. */
@@ -31,7 +31,7 @@ export class OwnName {
   mayMove = true
   private readonly core: Core
   private check: LivenessCheck | undefined
-  private nextLookAt = Number.NEGATIVE_INFINITY
+  private nextLookupAt = Number.NEGATIVE_INFINITY
   private incarnation = 0
   /**
    * Another address of ours at which the other members list us. They have `until` then to replace
@@ -56,23 +56,23 @@ export class OwnName {
       return
     }
     reportConflict(core, core.self, record)
-    if (core.now < this.nextLookAt) return
-    this.nextLookAt = core.now + LOOK_EVERY_MS
-    core.sync.askAnybody()
+    if (core.now < this.nextLookupAt) return
+    this.nextLookupAt = core.now + LOOKUP_EVERY_MS
+    core.sync.pushPullWithRandomMember()
   }
 
   /**
    * Schedules a name check after a pause, during which a replacement may have started unnoticed.
    */
-  stoodStill(): void {
-    this.core.effects.setTimer({ kind: 'own-name' }, LOOK_EVERY_MS)
+  resumedAfterPause(): void {
+    this.core.effects.setTimer({ kind: 'own-name' }, LOOKUP_EVERY_MS)
   }
 
   /** Runs on the timer, and checks whether another process has our name, or still has it. */
-  look(): void {
+  checkName(): void {
     const { nameHolder, sync } = this.core
     if (nameHolder !== undefined) this.checkHolder(nameHolder, this.incarnation)
-    else sync.askAnybody()
+    else sync.pushPullWithRandomMember()
   }
 
   private checkHolder(record: NodeRecord, incarnation: number): void {
@@ -118,6 +118,6 @@ export class OwnName {
       return
     }
     const { members, self } = core
-    outdo(core, Math.max(members.incarnation(self), this.incarnation))
+    raiseIncarnation(core, Math.max(members.incarnation(self), this.incarnation))
   }
 }

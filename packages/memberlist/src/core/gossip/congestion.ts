@@ -1,5 +1,5 @@
 import type { Core } from '../core.ts'
-import { roundsToTell } from '../formulas.ts'
+import { gossipRoundsNeeded } from '../formulas.ts'
 import { isProven, type Source } from '../packets/source.ts'
 
 /** The queue is congested if emptying it takes more gossip rounds than this (5 s on a LAN). */
@@ -32,7 +32,7 @@ export function isCongested({
   const { gossipNodes, udpBufferSize } = settings
   if (!rules.beyondGo || gossipNodes === 0) return false
   if (membership.length * transmitLimit <= 2 * members.size) return false
-  const rounds = roundsToTell(membership.bytes, transmitLimit, gossipNodes, udpBufferSize)
+  const rounds = gossipRoundsNeeded(membership.bytes, transmitLimit, gossipNodes, udpBufferSize)
   return rounds > CONGESTED_ROUNDS
 }
 

@@ -25,7 +25,7 @@ export type ChoosePartners<Member> = (
 ) => readonly Member[] | undefined
 
 /** The part of `Core` that `partnersFor` needs. */
-export interface Choosing<Member> {
+export interface PartnerContext<Member> {
   readonly hooks: { readonly choosePartners?: ChoosePartners<Member> }
   readonly members: { forEach(visit: (slot: number) => void): void }
   readonly random: Random
@@ -44,12 +44,12 @@ export type AskForPartners = (count: number, into: number[]) => boolean
  * The candidates are collected once, so the function can be reused until the table changes.
  */
 export function partnersFor<Member>(
-  core: Choosing<Member>,
+  core: PartnerContext<Member>,
   purpose: PartnerPurpose,
   fits: (slot: number) => boolean,
 ): AskForPartners {
   const { choosePartners } = core.hooks
-  if (choosePartners === undefined) return leftToUs
+  if (choosePartners === undefined) return makeNoChoice
   const candidates: Member[] = []
   const slots: number[] = []
   core.members.forEach((slot) => {
@@ -57,7 +57,7 @@ export function partnersFor<Member>(
     candidates.push(core.known(slot))
     slots.push(slot)
   })
-  if (slots.length === 0) return leftToUs
+  if (slots.length === 0) return makeNoChoice
   const local = core.known(core.self)
   const draw: Draw = `${purpose}-target`
   const randomInt = (below: number): number => core.random(draw, below)
@@ -73,6 +73,6 @@ export function partnersFor<Member>(
   }
 }
 
-function leftToUs(): boolean {
+function makeNoChoice(): boolean {
   return false
 }

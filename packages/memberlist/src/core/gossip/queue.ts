@@ -18,7 +18,7 @@ interface Broadcast {
   /**
    * How many transmissions we may skip under congestion, since other members send the same message.
    */
-  heard: number
+  savedTransmits: number
 }
 
 /**
@@ -73,7 +73,7 @@ export class TransmitLimitedQueue {
   /** Queues a message. A later message with the same `subject` replaces it. */
   add(message: Uint8Array, subject?: Name | string, finished?: Finished): void {
     const id = this.nextId++
-    const broadcast = { id, key: subject ?? id, message, finished, transmits: 0, heard: 0 }
+    const broadcast = { id, key: subject ?? id, message, finished, transmits: 0, savedTransmits: 0 }
     const older = this.all.get(broadcast.key)
     if (older !== undefined) this.remove(older, 'replaced')
     this.all.set(broadcast.key, broadcast)
@@ -86,17 +86,17 @@ export class TransmitLimitedQueue {
   }
 
   /** Records that other members gossip the same message, so that we may skip some transmissions. */
-  heard(subject: Name | string, sendings: number): void {
+  noteDuplicate(subject: Name | string, transmits: number): void {
     const broadcast = this.all.get(subject)
-    if (broadcast !== undefined) broadcast.heard += sendings
+    if (broadcast !== undefined) broadcast.savedTransmits += transmits
   }
 
   /**
    * Adds as many broadcasts to a packet as fit, while leaving `keep` bytes free. Each added
    * broadcast counts as transmitted, and leaves the queue after `limit` transmissions.
-   * @param countHeard whether transmissions by other members count as ours
+   * @param countDuplicates whether transmissions by other members count as ours
    */
-  fill(builder: PacketBuilder, limit: number, keep: number, countHeard = false): void {
+  fill(builder: PacketBuilder, limit: number, keep: number, countDuplicates = false): void {
     if (this.length === 0) return
     const moved = this.moved
     for (const tier of this.tiers) {
@@ -104,9 +104,9 @@ export class TransmitLimitedQueue {
         const place = lastThatFits(tier, builder.room - keep)
         if (place < 0) break
         const broadcast = tier[place]
-        if (countHeard && broadcast.heard > 0) {
+        if (countDuplicates && broadcast.savedTransmits > 0) {
           removeAt(tier, place)
-          this.moveOn(broadcast, broadcast.heard, limit)
+          this.moveOn(broadcast, broadcast.savedTransmits, limit)
           continue
         }
         if (!builder.add(broadcast.message)) break
@@ -138,9 +138,9 @@ export class TransmitLimitedQueue {
   /**
    * Counts transmissions of a broadcast that was taken out of its tier, and requeues or ends it.
    */
-  private moveOn(broadcast: Broadcast, sendings: number, limit: number): void {
-    broadcast.transmits += sendings
-    broadcast.heard = 0
+  private moveOn(broadcast: Broadcast, transmits: number, limit: number): void {
+    broadcast.transmits += transmits
+    broadcast.savedTransmits = 0
     if (broadcast.transmits >= limit) this.finish(broadcast, 'sent')
     else this.insert(broadcast)
   }

@@ -70,7 +70,7 @@ export class CrashCheck implements Task {
 
   timedOut(): void {
     const { now, effects } = this.core
-    if (this.rounds++ < ROUNDS) this.ask()
+    if (this.rounds++ < ROUNDS) this.runRound()
     else if (this.isRefused && this.isWitnessed && now >= this.waitsUntil) this.finish(true)
     else if (now >= this.givesUpAt) this.finish(false)
     if (this.isOver) return
@@ -86,7 +86,7 @@ export class CrashCheck implements Task {
     for (const dial of this.dials) this.streams.close(dial)
   }
 
-  private ask(): void {
+  private runRound(): void {
     const { core, record, answer, helpersAnswer } = this
     // Connect before pinging: a stopped container's address refuses connections only for a moment.
     const dial = { record, reported: this.dialled }

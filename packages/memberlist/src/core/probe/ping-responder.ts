@@ -40,9 +40,9 @@ export class PingResponder {
   /**
    * Answers a ping that arrived in a packet.
    * @param authentic whether the ping was encrypted
-   * @param questionBytes the length of the ping message
+   * @param pingBytes the length of the ping message
    */
-  answer(ping: PingView, from: Address, authentic: boolean, questionBytes: number): void {
+  answer(ping: PingView, from: Address, authentic: boolean, pingBytes: number): void {
     const { core } = this
     const { namePing, selfRecord } = core
     if (
@@ -54,13 +54,13 @@ export class PingResponder {
     }
     if (!this.isForUs(ping, from)) return
     const payload = core.hooks.ackPayload?.()
-    const to = this.askerOf(ping, from)
+    const to = this.replyAddressOf(ping, from)
     if (to === undefined) return
     const writer = beginPacket(core)
     const start = writer.position
     writeAck(writer, ping.sequence, payload)
     const isTrusted = authentic || isVerified(to, from)
-    if (!isTrusted && writer.position - start > questionBytes) {
+    if (!isTrusted && writer.position - start > pingBytes) {
       writer.position = start
       writeAck(writer, ping.sequence, undefined)
     }
@@ -82,11 +82,11 @@ export class PingResponder {
     return writer.take()
   }
 
-  relay(ask: PingView, source: Address, authentic: boolean): void {
+  relay(request: PingView, source: Address, authentic: boolean): void {
     const { core } = this
     const from = { ...source }
-    if (ask.port === 0 || core.settings.protocolVersion < 2) ask.port = core.bindPort
-    const host = hostFromBytes(ask.target.bytes, ask.target.start, ask.target.end)
+    if (request.port === 0 || core.settings.protocolVersion < 2) request.port = core.bindPort
+    const host = hostFromBytes(request.target.bytes, request.target.start, request.target.end)
     if (host === '') {
       core.reject('bad-member', from)
       return
@@ -95,14 +95,20 @@ export class PingResponder {
       core.reject('overload', from)
       return
     }
-    const asker = this.askerOf(ask, from) ?? from
-    const ping = new RelayedPing(core, this, ask, asker, authentic || isVerified(asker, from))
-    encodePing(core, beginPacket(core), ping.sequence, ask.node.view())
-    const member = this.memberAt(ask.target, ask.port, ask.node)
-    send(core, member ?? { host, port: ask.port }, member !== undefined)
+    const requester = this.replyAddressOf(request, from) ?? from
+    const ping = new RelayedPing(
+      core,
+      this,
+      request,
+      requester,
+      authentic || isVerified(requester, from),
+    )
+    encodePing(core, beginPacket(core), ping.sequence, request.node.view())
+    const member = this.memberAt(request.target, request.port, request.node)
+    send(core, member ?? { host, port: request.port }, member !== undefined)
     const share = core.rules.beyondGo ? NACK_AFTER : 1
-    const patienceMs = Math.floor(core.settings.probeTimeoutMs * share)
-    core.effects.setTimer({ kind: 'relay-timeout', task: ping }, patienceMs)
+    const timeoutMs = Math.floor(core.settings.probeTimeoutMs * share)
+    core.effects.setTimer({ kind: 'relay-timeout', task: ping }, timeoutMs)
   }
 
   private isForUs({ node }: PingView, from: Address): boolean {
@@ -112,7 +118,7 @@ export class PingResponder {
   }
 
   /** Returns the address to reply to, or undefined if the ping contains an invalid address. */
-  private askerOf(
+  private replyAddressOf(
     { sourceAddress, sourcePort, sourceNode }: PingView,
     from: Address,
   ): Address | undefined {
@@ -136,31 +142,31 @@ export class PingResponder {
 class RelayedPing extends AckHandler {
   private readonly core: Core
   private readonly responder: PingResponder
-  private readonly askedSequence: number
+  private readonly requestSequence: number
   private readonly wantsNack: boolean
-  private readonly asker: Address
+  private readonly requester: Address
   private readonly isVerified: boolean
   private isLate = false
 
   constructor(
     core: Core,
     responder: PingResponder,
-    ask: PingView,
-    asker: Address,
+    request: PingView,
+    requester: Address,
     isVerified: boolean,
   ) {
     super(core.ackHandlers)
     this.core = core
     this.responder = responder
-    this.askedSequence = ask.sequence
-    this.wantsNack = ask.nack
-    this.asker = asker
+    this.requestSequence = request.sequence
+    this.wantsNack = request.nack
+    this.requester = requester
     this.isVerified = isVerified
     responder.relayed++
   }
 
   acked(): void {
-    writeAck(beginPacket(this.core), this.askedSequence, undefined)
+    writeAck(beginPacket(this.core), this.requestSequence, undefined)
     this.reply()
   }
 
@@ -176,7 +182,7 @@ class RelayedPing extends AckHandler {
     this.isLate = true
     const { core } = this
     if (this.wantsNack) {
-      writeNack(beginPacket(core), this.askedSequence)
+      writeNack(beginPacket(core), this.requestSequence)
       this.reply()
     }
     core.effects.setTimer({ kind: 'relay-end', task: this }, core.settings.probeIntervalMs)
@@ -188,13 +194,16 @@ class RelayedPing extends AckHandler {
   }
 
   private reply(): void {
-    send(this.core, this.asker, this.isVerified)
+    send(this.core, this.requester, this.isVerified)
   }
 }
 
 /**
  * Whether the reply address is trustworthy: it is a known member's, or the ping came from there.
  */
-function isVerified(asker: Address, from: Address): boolean {
-  return asker instanceof NodeRecord || (asker.host === from.host && asker.port === from.port)
+function isVerified(requester: Address, from: Address): boolean {
+  return (
+    requester instanceof NodeRecord ||
+    (requester.host === from.host && requester.port === from.port)
+  )
 }

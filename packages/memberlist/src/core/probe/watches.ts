@@ -20,7 +20,7 @@ const CHOICE_MS = 20
 /**
  * A watch that lasted this long counts as successful, so the next one is opened without a pause.
  */
-const SOUND_MS = 10_000
+const STABLE_MS = 10_000
 /**
  * The backoff after short-lived watches, so that a proxy that hangs up causes no connection flood.
  */
@@ -110,7 +110,7 @@ export class Watches implements Task {
 
   private pause({ record: { name }, incarnation, startedAt }: Watch, isDeclined: boolean): void {
     const { now } = this.core
-    const failures = now - startedAt >= SOUND_MS ? 0 : (this.pauses.get(name)?.failures ?? 0) + 1
+    const failures = now - startedAt >= STABLE_MS ? 0 : (this.pauses.get(name)?.failures ?? 0) + 1
     const forMs = failures < 2 ? 0 : pauseMs(failures - 2)
     const until = now + (isDeclined ? DECLINED_MS : forMs)
     this.pauses.set(name, { incarnation, failures, until })
@@ -125,7 +125,7 @@ export class Watches implements Task {
   private renewsAt({ record, incarnation, startedAt }: Watch, slot: number): number {
     const { members } = this.core
     if (!sameAddress(record, members.record(slot))) return startedAt
-    return startedAt + (incarnation === members.incarnation(slot) ? WATCH_RENEWAL_MS : SOUND_MS)
+    return startedAt + (incarnation === members.incarnation(slot) ? WATCH_RENEWAL_MS : STABLE_MS)
   }
 
   /**

@@ -28,9 +28,9 @@ export class PushPull {
   readonly request: StateEncoder
   private readonly core: Core
   /** The digest that we sent, or undefined if no follow-up will be sent after the next reply. */
-  private asked: Uint8Array | undefined
+  private sentDigest: Uint8Array | undefined
   /** Whether our entry is newer than the peer's, for each member that the peer sent, by slot. */
-  private readonly isNews = new Map<number, boolean>()
+  private readonly isOursNewer = new Map<number, boolean>()
 
   constructor(core: Core, own: Digest, join: boolean, given: Uint8Array | undefined) {
     const userState = given ?? EMPTY
@@ -40,7 +40,7 @@ export class PushPull {
       return
     }
     const digest = own.of(own.parts)
-    this.asked = digest
+    this.sentDigest = digest
     this.request = new StateEncoder(core, {
       join,
       userState,
@@ -51,19 +51,19 @@ export class PushPull {
   }
 
   listen(merge: StateMerge): void {
-    merge.answersUs(this.asked === undefined ? undefined : this.hear)
+    merge.answersUs(this.sentDigest === undefined ? undefined : this.compareEntry)
   }
 
   /** Returns the follow-up to send after the merge, or undefined if the peer is missing nothing. */
   followUp(merge: StateMerge): StateEncoder | undefined {
-    const { core, asked, isNews } = this
-    if (asked === undefined) return undefined
-    this.asked = undefined
-    if (merge.digest.equals(asked)) return undefined
+    const { core, sentDigest, isOursNewer } = this
+    if (sentDigest === undefined) return undefined
+    this.sentDigest = undefined
+    if (merge.digest.equals(sentDigest)) return undefined
     const { members } = core
-    const isEqual = comparison(asked, merge)
+    const isEqual = comparison(sentDigest, merge)
     const includes = (slot: number, record: NodeRecord): boolean =>
-      !isEqual(record) && (isNews.get(slot) ?? !members.isGone(slot))
+      !isEqual(record) && (isOursNewer.get(slot) ?? !members.isGone(slot))
     let isNeeded = false
     members.forEach((slot, record) => {
       isNeeded ||= includes(slot, record)
@@ -90,17 +90,17 @@ export class PushPull {
    * same incarnation count as newer too: one version is forged, and the member itself must find
    * out.
    */
-  private readonly hear = (node: AliveView): void => {
+  private readonly compareEntry = (node: AliveView): void => {
     const { members } = this.core
     const slot = members.find(node.node.bytes, node.node.start, node.node.end)
     if (slot < 0) return
     const ours = members.incarnation(slot)
-    const isWorse = gravity(members.state(slot)) > gravity(node.state)
+    const isWorse = rankOf(members.state(slot)) > rankOf(node.state)
     const isOther = isWorse || !hasSameContents(members.record(slot), node)
     const isAhead = ours > node.incarnation || (ours === node.incarnation && isOther)
     // If both tables list the member as gone, it does not matter whether it failed or left.
-    const areBothGone = members.isGone(slot) && gravity(node.state) === DEAD
-    this.isNews.set(slot, isAhead && !areBothGone)
+    const areBothGone = members.isGone(slot) && rankOf(node.state) === DEAD
+    this.isOursNewer.set(slot, isAhead && !areBothGone)
   }
 }
 
@@ -136,7 +136,7 @@ function comparison(ours: Uint8Array, { digest }: StateMerge): (record: NodeReco
 /**
  * Ranks the states. Of two entries with the same incarnation, the one with the higher rank wins.
  */
-function gravity(state: number): number {
+function rankOf(state: number): number {
   return state === DEAD || state === LEFT ? DEAD : state
 }
 

@@ -49,7 +49,7 @@ export class StateMerge {
   readonly userState = new Span()
   /** The digest of the peer's table. It is nil if the peer sent none, as Go members never do. */
   readonly digest: Span
-  private taken: ((node: AliveView) => void) | undefined
+  private onApplied: ((node: AliveView) => void) | undefined
   private readonly core: Core
   private readonly alive: AliveMessages
   private readonly gossip: Gossip
@@ -92,11 +92,11 @@ export class StateMerge {
 
   /**
    * Marks the peer's message as the reply to a push/pull of ours. Call this before `apply`.
-   * @param taken called for each entry after it was applied
+   * @param onApplied called for each entry after it was applied
    */
-  answersUs(taken: ((node: AliveView) => void) | undefined): void {
+  answersUs(onApplied: ((node: AliveView) => void) | undefined): void {
     this.source.via = 'answer'
-    this.taken = taken
+    this.onApplied = onApplied
   }
 
   /**
@@ -143,8 +143,8 @@ export class StateMerge {
     const until = Math.min(this.nodes, this.applied + maxEntries)
     while (this.applied < until && this.failure === undefined) {
       this.readNode()
-      this.take()
-      this.taken?.(this.node)
+      this.applyEntry()
+      this.onApplied?.(this.node)
       this.applied++
     }
     this.gossip.arm()
@@ -162,7 +162,7 @@ export class StateMerge {
     return nodes === 1 && isNamedSo && selfRecord.sameAddress(node.address, node.port)
   }
 
-  private take(): void {
+  private applyEntry(): void {
     const { core, node, source } = this
     if (node.state === ALIVE) {
       this.alive.receive(node, source)

@@ -6,7 +6,7 @@ import type { Span } from '../../wire/span.ts'
 import { Writer } from '../../wire/writer.ts'
 import type { Effects, KnownMember } from '../effects.ts'
 import { isHearsayIncarnation, pushPullIntervalMs } from '../formulas.ts'
-import { type Choosing, partnersFor } from '../gossip/partners.ts'
+import { type PartnerContext, partnersFor } from '../gossip/partners.ts'
 import type { Address } from '../packets/source.ts'
 import type { Rules } from '../rules.ts'
 import type { Members } from '../table/members.ts'
@@ -15,7 +15,7 @@ import { ALIVE } from '../table/state.ts'
 import { CatchUp } from './catch-up.ts'
 import { RestartCheck } from './restart-check.ts'
 
-interface Cluster extends Choosing<KnownMember> {
+interface Cluster extends PartnerContext<KnownMember> {
   readonly settings: Settings
   readonly rules: Rules
   readonly effects: Effects
@@ -95,9 +95,9 @@ export class Sync {
   private readonly toVerify = new Map<string, NodeRecord>()
   private readonly catchUp: CatchUp
   private readonly restart: RestartCheck
-  private anybodyAt = NEVER
+  private pushPullAt = NEVER
   private hurriedAt = NEVER
-  private missingAt = NEVER
+  private reconnectAt = NEVER
   /** When the current timer fires. A timer that was set for any other time is ignored. */
   private dueAt = NEVER
   /** The number of join retries scheduled so far. It is 0 unless we are alone. */
@@ -118,8 +118,8 @@ export class Sync {
   start(): void {
     const first = (intervalMs: number): number =>
       intervalMs === 0 ? NEVER : this.core.now + this.core.random('stagger', intervalMs)
-    this.anybodyAt = first(this.core.settings.pushPullIntervalMs)
-    this.missingAt = first(this.reconnectIntervalMs)
+    this.pushPullAt = first(this.core.settings.pushPullIntervalMs)
+    this.reconnectAt = first(this.reconnectIntervalMs)
     this.restart.start()
     this.arm()
   }
@@ -132,7 +132,7 @@ export class Sync {
   hurry(): void {
     const { settings, random, now } = this.core
     const longest = Math.floor(settings.pushPullIntervalMs / 4)
-    if (longest === 0 || Math.min(this.anybodyAt, this.hurriedAt) <= now + longest) return
+    if (longest === 0 || Math.min(this.pushPullAt, this.hurriedAt) <= now + longest) return
     const shortest = Math.floor(longest / 3)
     this.hurriedAt = now + shortest + random('stagger', longest - shortest + 1)
     this.arm()
@@ -168,7 +168,7 @@ export class Sync {
     if (isStalled && this.joinAttempts === 0) this.followPingAt = now + settings.tcpTimeoutMs
     const pauseMs = joinPauseMs(this.joinAttempts++)
     const drawnMs = Math.floor(pauseMs / 2) + random('stagger', pauseMs)
-    this.missingAt = now + Math.min(drawnMs, this.reconnectIntervalMs || NEVER)
+    this.reconnectAt = now + Math.min(drawnMs, this.reconnectIntervalMs || NEVER)
     this.arm()
   }
 
@@ -226,18 +226,18 @@ export class Sync {
     const { now, settings, clusterSize } = this.core
     // The timer may have fired a little early.
     const until = Math.max(now, dueAt)
-    if (this.anybodyAt <= until) {
-      this.anybodyAt = now + pushPullIntervalMs(settings.pushPullIntervalMs, clusterSize)
-      this.askAnybody()
+    if (this.pushPullAt <= until) {
+      this.pushPullAt = now + pushPullIntervalMs(settings.pushPullIntervalMs, clusterSize)
+      this.pushPullWithRandomMember()
     }
     if (this.hurriedAt <= until) {
       this.hurriedAt = NEVER
-      this.askAnybody(true)
+      this.pushPullWithRandomMember(true)
     }
     if (this.catchUp.dueAt <= until) this.repeat()
-    if (this.missingAt <= until) {
-      this.missingAt = now + (this.reconnectIntervalMs || NEVER)
-      this.askMissing()
+    if (this.reconnectAt <= until) {
+      this.reconnectAt = now + (this.reconnectIntervalMs || NEVER)
+      this.contactMissingMembers()
     }
     this.arm()
   }
@@ -245,7 +245,7 @@ export class Sync {
   /**
    * Starts a push/pull with a random live member, preferably one that has answered a probe of ours.
    */
-  askAnybody(isMembersOnly = false): void {
+  pushPullWithRandomMember(isMembersOnly = false): void {
     const { members, self } = this.core
     const isAliveOther = (slot: number): boolean => slot !== self && members.state(slot) === ALIVE
     const hasAnswered = (slot: number): boolean =>
@@ -278,7 +278,7 @@ export class Sync {
     }
   }
 
-  private askMissing(): void {
+  private contactMissingMembers(): void {
     const isAlone = this.isAlone()
     // If reconnecting is turned off, this timer only retries the join of a member that is alone.
     if (this.core.leaving || (!isAlone && this.reconnectIntervalMs === 0)) return
@@ -291,7 +291,7 @@ export class Sync {
       const addresses = isAlone ? this.joinAddresses : this.nextAddresses()
       this.core.effects.openStream({ kind: 'rejoin', addresses, isAlone })
     }
-    this.askFailed()
+    this.contactFailedMember()
   }
 
   private nextAddresses(): readonly string[] {
@@ -300,7 +300,7 @@ export class Sync {
     return next
   }
 
-  private askFailed(): void {
+  private contactFailedMember(): void {
     const { now, random, settings } = this.core
     const due: FailedMember[] = []
     for (const [name, member] of this.failed) {
@@ -345,7 +345,7 @@ export class Sync {
   }
 
   private arm(): void {
-    const dueAt = Math.min(this.anybodyAt, this.hurriedAt, this.catchUp.dueAt, this.missingAt)
+    const dueAt = Math.min(this.pushPullAt, this.hurriedAt, this.catchUp.dueAt, this.reconnectAt)
     if (dueAt === this.dueAt) return
     this.dueAt = dueAt
     this.core.effects.setTimer({ kind: 'sync', dueAt }, Math.max(0, dueAt - this.core.now))

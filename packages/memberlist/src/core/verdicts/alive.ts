@@ -52,7 +52,7 @@ export class AliveMessages {
       const record = members.record(slot)
       if (record.sameAddress(address, claim.port)) {
         core.counters.known++
-        if (incarnation === members.incarnation(slot)) this.heardAgain(slot, claim, source)
+        if (incarnation === members.incarnation(slot)) this.receiveDuplicate(slot, claim, source)
         return
       }
     }
@@ -81,12 +81,12 @@ export class AliveMessages {
     registry.release(name)
   }
 
-  private heardAgain(slot: number, claim: AliveView, source: Source): void {
+  private receiveDuplicate(slot: number, claim: AliveView, source: Source): void {
     const { members, membership, sync } = this.core
     const record = members.record(slot)
     // Any message queued about a live member is an alive message, so this one is a duplicate of it.
     if (members.state(slot) === ALIVE && membership.length > 0) {
-      membership.heard(record.name, transmitsSavedByDuplicate(this.core, source))
+      membership.noteDuplicate(record.name, transmitsSavedByDuplicate(this.core, source))
     }
     if (isProven(source) && !hasSameContents(record, claim)) sync.verify(record)
   }

@@ -27,7 +27,7 @@ export function applyAlive(
   if (byStream && isNew && spreadsByPushPull(core)) core.sync.hurry()
   else {
     core.announceAlive(record, incarnation)
-    if (byStream) core.membership.heard(record.name, transmitsSavedByStream(core))
+    if (byStream) core.membership.noteDuplicate(record.name, transmitsSavedByStream(core))
   }
   if (isNew) core.sync.memberAdded()
   core.counters.aliveMessages++

@@ -42,7 +42,7 @@ export class ProvisionalVerdict implements Task {
   private readonly record: NodeRecord
   private readonly incarnation: number
   private readonly intervalMs: number
-  private readonly told: readonly NodeRecord[] = []
+  private readonly recipients: readonly NodeRecord[] = []
   private ack: AwaitedAck | undefined
   /**
    * The remaining time. It is counted down per repeat, so a pause of this process does not use it
@@ -69,8 +69,8 @@ export class ProvisionalVerdict implements Task {
     members.pick('gossip-target', limits.toldDirectly, drawn, (each) => {
       return each !== self && !members.isGone(each)
     })
-    this.told = drawn.map((each) => members.record(each))
-    this.tell((writer) => this.writeVerdict(writer))
+    this.recipients = drawn.map((each) => members.record(each))
+    this.sendToRecipients((writer) => this.writeVerdict(writer))
   }
 
   timedOut(): void {
@@ -88,7 +88,7 @@ export class ProvisionalVerdict implements Task {
     if (state !== ALIVE) return
     const { name, address, port, meta, versionsOnWire } = members.record(slot)
     const incarnation = members.incarnation(slot)
-    this.tell((writer) => {
+    this.sendToRecipients((writer) => {
       writeAlive(writer, incarnation, name.bytes, address, port, meta, versionsOnWire)
     })
   }
@@ -105,9 +105,9 @@ export class ProvisionalVerdict implements Task {
     send(core, record, false)
   }
 
-  private tell(write: (writer: Writer) => void): void {
+  private sendToRecipients(write: (writer: Writer) => void): void {
     const { core } = this
-    for (const member of this.told) {
+    for (const member of this.recipients) {
       write(beginPacket(core))
       if (core.builder.addWritten()) flush(core, member, member.protocolMax >= CHECKSUM_VERSION)
     }

@@ -105,10 +105,10 @@ export function accuse(
  */
 export function accuseAgain(core: Core): void {
   if (!core.rules.beyondGo || core.suspicions.size === 0) return
-  let told = 0
+  let sent = 0
   for (const suspicion of core.suspicions.values()) {
     if (!suspicion.wasBegunBy(core.selfSpan)) continue
-    if (told++ === limits.accusationsAgain) return
+    if (sent++ === limits.accusationsAgain) return
     accuse(core, suspicion)
   }
 }

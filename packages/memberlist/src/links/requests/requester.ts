@@ -8,7 +8,7 @@ import { encodeRequests, type ReceivedResponse, wholeTimeout } from './codec.ts'
 import { InFlight } from './in-flight.ts'
 import { ONE_WAY_ID, type OutgoingRequest, type RequestResult } from './types.ts'
 
-interface Pending {
+interface PendingRequest {
   readonly id: number
   readonly body: OutgoingRequest
   readonly deadline: number
@@ -28,8 +28,8 @@ interface Pending {
 export class Requester {
   /** When all pending requests end because the peer has failed. Infinity while it has not. */
   endsAt = Number.POSITIVE_INFINITY
-  private readonly inFlight = new InFlight<Pending>()
-  private readonly batch: Batch<Pending>
+  private readonly inFlight = new InFlight<PendingRequest>()
+  private readonly batch: Batch<PendingRequest>
   private readonly peer: Peer
   private readonly limits: LinkLimits
   private readonly batches: PendingBatches
@@ -116,17 +116,17 @@ export class Requester {
     for (const pending of this.inFlight.select()) this.end(pending, { outcome: 'unsent' })
   }
 
-  private end({ id }: Pending, result: RequestResult): void {
+  private end({ id }: PendingRequest, result: RequestResult): void {
     this.inFlight.remove(id)?.body.settle(result)
   }
 
-  private enqueue(now: number, pending: Pending): void {
+  private enqueue(now: number, pending: PendingRequest): void {
     const { handler, key = '', headers = '' } = pending.body
     const headLength = handler.length + key.length + headers.length
     if (this.batch.add(now, pending, headLength)) this.batches.add(this.batch)
   }
 
-  private write(now: number, items: readonly Pending[]): void {
+  private write(now: number, items: readonly PendingRequest[]): void {
     const { link } = this.peer
     const live = items.filter((pending) => this.inFlight.has(pending))
     if (link === undefined || live.length === 0) return
@@ -151,7 +151,7 @@ export class Requester {
     }
   }
 
-  private written(pending: Pending, link: Link, large: LargeFrame | undefined): void {
+  private written(pending: PendingRequest, link: Link, large: LargeFrame | undefined): void {
     pending.link = link
     pending.large = large
     if (pending.isOneWay) this.inFlight.remove(pending.id)
@@ -159,7 +159,7 @@ export class Requester {
 }
 
 /** Cancels an abandoned request at the peer. Returns true if the peer never received all of it. */
-function withdraw(now: number, pending: Pending): boolean {
+function withdraw(now: number, pending: PendingRequest): boolean {
   const { id, link, large } = pending
   if (link === undefined) return true
   if (large !== undefined && isPartlyUnsent(pending)) {
@@ -170,6 +170,6 @@ function withdraw(now: number, pending: Pending): boolean {
   return false
 }
 
-function isPartlyUnsent({ large }: Pending): boolean {
+function isPartlyUnsent({ large }: PendingRequest): boolean {
   return large !== undefined && large.rest.length > 0
 }

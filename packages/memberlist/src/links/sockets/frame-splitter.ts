@@ -14,7 +14,7 @@ export class FrameSplitter {
    * The received chunks of an incomplete frame: at most `maxBytes`, plus one read of the socket.
    */
   private readonly chunks: Buffer[] = []
-  private held = 0
+  private bufferedBytes = 0
   /**
    * The size of the next frame with its length prefix, or of the prefix alone until that arrives.
    */
@@ -30,12 +30,12 @@ export class FrameSplitter {
    */
   push(chunk: Buffer, take: (frame: Buffer) => void): boolean {
     let start = 0
-    while (this.held > 0) {
-      const piece = chunk.subarray(start, start + this.needed - this.held)
+    while (this.bufferedBytes > 0) {
+      const piece = chunk.subarray(start, start + this.needed - this.bufferedBytes)
       start += piece.length
       this.hold(piece)
-      if (this.held < this.needed) return true
-      this.held = 0
+      if (this.bufferedBytes < this.needed) return true
+      this.bufferedBytes = 0
       if (!this.split(this.join(), 0, take)) return false
     }
     return this.split(chunk, start, take)
@@ -64,6 +64,6 @@ export class FrameSplitter {
 
   private hold(bytes: Buffer): void {
     this.chunks.push(bytes)
-    this.held += bytes.length
+    this.bufferedBytes += bytes.length
   }
 }

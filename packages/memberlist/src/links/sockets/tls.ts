@@ -33,13 +33,13 @@ const NAME_BYTES = 16
  * Receives a secret name for the connection, shared by both ends, or undefined if the peer is
  * refused.
  */
-type Verdict = (name: string | undefined) => void
+type HandshakeCallback = (name: string | undefined) => void
 
 interface Handshake {
   readonly dialler: ConnectionOptions
   readonly acceptor: TlsOptions
-  dialled(socket: TLSSocket, done: Verdict): void
-  accepted(socket: TLSSocket, done: Verdict): void
+  dialled(socket: TLSSocket, done: HandshakeCallback): void
+  accepted(socket: TLSSocket, done: HandshakeCallback): void
 }
 
 /** Starts TLS on a connection that we dialled. */
@@ -47,7 +47,7 @@ export function encryptOutgoing(
   socket: Socket,
   credentials: Credentials,
   version: number,
-  done: Verdict,
+  done: HandshakeCallback,
 ): TLSSocket {
   const handshake = handshakeOf(credentials, version)
   const encrypted = connect({ ...options, ...handshake.dialler, socket })

@@ -3,7 +3,7 @@ import type { LinkLimits } from '../limits.ts'
 import type { Subscriber } from './subscriber.ts'
 import type { Subscription } from './subscriptions.ts'
 
-interface Waiting {
+interface PendingConfirmation {
   readonly subscription: Subscription
   /**
    * The id of our newest subscription when the wait began. Waiting for that id keeps the list
@@ -20,7 +20,7 @@ interface Waiting {
  * link starts with all our subscriptions, and the publisher waits for them.
  */
 export class Confirmations {
-  private readonly waiting: Waiting[] = []
+  private readonly waiting: PendingConfirmation[] = []
   private readonly subscriber: Subscriber
   private readonly alarm: Alarm
   private readonly limits: LinkLimits

@@ -20,7 +20,7 @@ export function sendEntry(now: number, link: Link, entry: LogEntry): void {
   }
   if (needed.length === runs.length) {
     link.sendInOrder(now, frame)
-    segment.lend(link)
+    segment.markInUseBy(link)
   } else if (needed.length > 0) link.sendInOrder(now, selectRuns(entry, needed))
 }
 

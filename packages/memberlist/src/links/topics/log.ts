@@ -1,4 +1,3 @@
-import type { Buffer } from 'node:buffer'
 import type { Budget } from '../budget.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { Peer } from '../link.ts'

@@ -77,7 +77,7 @@ export class Publisher {
   publish(now: number, publications: readonly Publication[]): LoggedRun[] {
     const runs = publications.map(({ topic: name, count, unbatch, isIndependent = false }) => {
       const topic = this.topic(name)
-      if (!topic.isUsed) this.askAgain(now)
+      if (!topic.isUsed) this.scheduleReannouncements(now)
       topic.isIndependent = isIndependent
       this.published += count
       const run: LoggedRun = {
@@ -185,7 +185,7 @@ export class Publisher {
     if (!topic.hasPublished && topic.isIdle) this.topics.delete(topic.name)
   }
 
-  private askAgain(now: number): void {
+  private scheduleReannouncements(now: number): void {
     for (const link of this.incomplete) {
       link.reopensAt = Math.min(link.reopensAt, now + this.limits.announceAgainMs)
     }
@@ -209,10 +209,10 @@ export class Publisher {
     for (const subscription of overrun) {
       if (link.connection.pipe.waitingBytes >= waitingBytes) return false
       overrun.delete(subscription)
-      const { gone, goneAt } = subscription.topic
-      subscription.after = gone
-      subscription.missed = gone
-      sendPosition(now, subscription, goneAt)
+      const { lastDropped, lastDroppedAt } = subscription.topic
+      subscription.after = lastDropped
+      subscription.missed = lastDropped
+      sendPosition(now, subscription, lastDroppedAt)
     }
     return true
   }
@@ -237,8 +237,8 @@ export class Publisher {
       if (topic === undefined) this.sweep = undefined
       if (topic?.isIdle !== true) continue
       this.topics.delete(topic.name)
-      if (topic.goneAt === undefined) continue
-      this.forgottenAt = Math.max(this.forgottenAt ?? topic.goneAt, topic.goneAt)
+      if (topic.lastDroppedAt === undefined) continue
+      this.forgottenAt = Math.max(this.forgottenAt ?? topic.lastDroppedAt, topic.lastDroppedAt)
     }
   }
 }

@@ -51,7 +51,7 @@ export class Receipts {
 
   private isHeldUp(now: number, { offset, publishedAt }: LoggedRun): boolean {
     for (const peer of this.peers.values()) {
-      if (!peer.isPresent || hasTaken(peer, offset) || this.isExcused(now, peer)) continue
+      if (!peer.isPresent || wasWrittenTo(peer, offset) || this.isExcused(now, peer)) continue
       if (now - publishedAt < this.limits.holdUpMs) return true
       peer.excusedAt = now
     }
@@ -67,7 +67,7 @@ export class Receipts {
   }
 }
 
-function hasTaken({ link }: Peer, offset: number): boolean {
+function wasWrittenTo({ link }: Peer, offset: number): boolean {
   return (
     link?.hasSubscribed === true && link.cursor > offset && !link.lanes.isBehind && !link.hasBacklog
   )
@@ -77,7 +77,7 @@ function hasTaken({ link }: Peer, offset: number): boolean {
 function receivers({ topic, last }: LoggedRun): number {
   let count = 0
   for (const { after, missed, link } of topic.subscriptions.values()) {
-    if ((after >= last || topic.gone < last) && missed < last && link.isOpen) count++
+    if ((after >= last || topic.lastDropped < last) && missed < last && link.isOpen) count++
   }
   return count
 }

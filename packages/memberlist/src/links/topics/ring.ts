@@ -7,7 +7,7 @@ const SEGMENTS = 16
 /** A link, which is given views of segments and sends them in order. */
 export interface Sender {
   /** The total number of bytes that the sender has been given. */
-  readonly handedBytes: number
+  readonly givenBytes: number
   /** At least this many of the given bytes have been sent, so their memory can be reused. */
   readonly releasedBytes: number
 }
@@ -17,7 +17,7 @@ export class Segment {
   readonly buffer: Buffer
   usedBytes = 0
   frames = 0
-  /** Each sender's `handedBytes` just after it was last given a view of this segment. */
+  /** Each sender's `givenBytes` just after it was last given a view of this segment. */
   private readonly marks = new Map<Sender, number>()
   private isPinned = false
 
@@ -26,8 +26,8 @@ export class Segment {
   }
 
   /** Records that the sender has just been given a view of this segment. */
-  lend(sender: Sender): void {
-    this.marks.set(sender, sender.handedBytes)
+  markInUseBy(sender: Sender): void {
+    this.marks.set(sender, sender.givenBytes)
   }
 
   /**

@@ -76,8 +76,8 @@ export class LinkTopic {
   /** The number of the last published message. */
   number: number
   /** The number of the last message that has left the log, and when it was published. */
-  gone: number
-  goneAt: number | undefined
+  lastDropped: number
+  lastDroppedAt: number | undefined
   /** Whether we have published on the topic since this object was created. */
   isUsed = false
   isIndependent = false
@@ -86,18 +86,18 @@ export class LinkTopic {
   private newest: LoggedRun | undefined
 
   /**
-   * @param goneAt the latest time at which a forgotten topic of this name may have had a message
+   * @param lastDroppedAt the latest time at which a forgotten topic of this name may have had a message
    */
-  constructor(name: string, id: number, number: number, goneAt: number | undefined) {
+  constructor(name: string, id: number, number: number, lastDroppedAt: number | undefined) {
     this.name = name
     this.id = id
     this.number = number
-    this.gone = number
-    this.goneAt = goneAt
+    this.lastDropped = number
+    this.lastDroppedAt = lastDroppedAt
   }
 
   get hasPublished(): boolean {
-    return this.oldest !== undefined || this.goneAt !== undefined
+    return this.oldest !== undefined || this.lastDroppedAt !== undefined
   }
 
   /** Whether the topic has no subscribers and no messages in the log. */
@@ -117,8 +117,8 @@ export class LinkTopic {
    * Records that the log has dropped this topic's oldest run, and marks the peers that missed it.
    */
   dropped(run: LoggedRun): void {
-    this.gone = run.last
-    this.goneAt = run.publishedAt
+    this.lastDropped = run.last
+    this.lastDroppedAt = run.publishedAt
     this.oldest = run.next
     if (run === this.newest) this.newest = undefined
     run.next = undefined
@@ -129,8 +129,8 @@ export class LinkTopic {
 
   /** Finds the start for a subscriber that needs all runs from the first that passes `isNeeded`. */
   begin(isNeeded: (run: LoggedRun) => boolean): Beginning {
-    let after = this.gone
-    let publishedAt = this.goneAt
+    let after = this.lastDropped
+    let publishedAt = this.lastDroppedAt
     let serial = 0
     for (let run = this.oldest; run !== undefined; run = run.next) {
       if (isNeeded(run)) return { after, publishedAt, serial, offset: run.offset }

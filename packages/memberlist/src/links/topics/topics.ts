@@ -135,8 +135,9 @@ export class LinkTopics {
     this.publisher.pump(now, link, besideBytes)
     if (!this.connector.isLeaving || link.sentBye) return
     // We know which messages a peer needs only after it has sent its subscriptions.
-    const hasAll = link.hasSubscribed && link.hasAll && link.cursor === this.publisher.log.end
-    if (!hasAll) return
+    const isDone =
+      link.hasSubscribed && link.hasSentAllParts && link.cursor === this.publisher.log.end
+    if (!isDone) return
     link.sentBye = true
     const { isExiting } = this.connector
     link.send(now, { type: 'bye', reason: 'leaving', ...(isExiting && { isExiting }) })
