@@ -11,12 +11,12 @@ export function exceededBounds(core: Core): string[] {
   const { settings, members, membership, userMessages } = core
   const sizes: [what: string, size: number, bound: number][] = [
     ['members', members.size, settings.maxMembers],
-    ['queued news', membership.length, settings.maxMembers],
-    ['queued messages', userMessages.length, settings.maxQueuedBroadcasts],
-    ['bytes of queued messages', userMessages.bytes, settings.maxQueuedBytes],
+    ['queued membership messages', membership.length, settings.maxMembers],
+    ['queued user messages', userMessages.length, settings.maxQueuedBroadcasts],
+    ['bytes of queued user messages', userMessages.bytes, settings.maxQueuedBytes],
     ['suspicions', core.suspicions.size, members.size],
     ['suspicion timers', core.suspicionTimers.size, 2 * members.size + SPARE_TIMERS],
-    ['members to reach again', core.sync.failedCount, limits.reconnectTargets],
+    ['failed members to reconnect to', core.sync.failedCount, limits.reconnectTargets],
   ]
   return sizes
     .filter(([, size, bound]) => size > bound)

@@ -24,7 +24,8 @@ export class Fields {
 
   constructor(...names: readonly string[]) {
     this.encoded = names.map((name) => {
-      if (name.length === 0 || name.length > 31) throw new RangeError(`field name ${name}`)
+      if (name.length === 0 || name.length > 31)
+        throw new RangeError(`A field name must have 1 to 31 characters: "${name}".`)
       return Uint8Array.from([0xa0 | name.length, ...name].map(toByte))
     })
   }
@@ -61,7 +62,7 @@ export class Reader {
 
   reset(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     if (start < 0 || start > end || end > bytes.length) {
-      throw new RangeError(`bytes ${start} to ${end} of ${bytes.length}`)
+      throw new RangeError(`The range ${start} to ${end} is not within ${bytes.length} bytes.`)
     }
     this.bytes = bytes
     this.position = start

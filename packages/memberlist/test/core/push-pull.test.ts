@@ -46,13 +46,16 @@ describe("merging a peer's push/pull", () => {
   it.each([
     ['dead', DEAD],
     ['suspect', SUSPECT],
-  ])('turns a %s entry into a suspicion of our own, never directly into a death', (_what, state) => {
-    const { me } = knowing()
-    me.merge([entry('a', state)])
-    expect(me.state('a')).toBe('suspect')
-    expect(me.told()).toEqual(['suspect a by me'])
-    expect(me.queued()).toEqual([{ type: 'suspect', node: 'a', incarnation: 5, from: 'me' }])
-  })
+  ])(
+    'turns a %s entry into a suspicion of our own, never directly into a death',
+    (_what, state) => {
+      const { me } = knowing()
+      me.merge([entry('a', state)])
+      expect(me.state('a')).toBe('suspect')
+      expect(me.told()).toEqual(['suspect a by me'])
+      expect(me.queued()).toEqual([{ type: 'suspect', node: 'a', incarnation: 5, from: 'me' }])
+    },
+  )
 
   it('gives such a suspicion the maximum timeout if no member confirms it', () => {
     const { me, world } = knowing()
@@ -112,7 +115,7 @@ describe('a push/pull with incompatible protocol versions', () => {
     const { me } = knowing()
     const merge = me.merge([entry('a', ALIVE, 6), entry('b', LEFT), newer])
     expect(merge.failure).toBe('version')
-    expect(merge.detail).toContain('all understand protocol 3 to 5')
+    expect(merge.detail).toContain('all members support protocol versions 3 to 5')
     expect(me.told()).toEqual([])
     expect(me.incarnation('a')).toBe(5)
   })

@@ -56,8 +56,8 @@ describe('VersionOverlap', () => {
     versions.add(ALIVE, span([3, 9, 7, 0, 2, 1]))
     versions.addKnown(ALIVE, us)
     expect(versions.describe()).toBe(
-      'all understand protocol 3 to 5, spoken are 2 to 7; ' +
-        'all understand delegate protocol 0 to 0, spoken are 0 to 1',
+      'all members support protocol versions 3 to 5, and versions 2 to 7 are in use; ' +
+        'all members support delegate protocol versions 0 to 0, and versions 0 to 1 are in use',
     )
   })
 })

@@ -28,7 +28,10 @@ class Versions {
   }
 
   describe(what: string): string {
-    return `all understand ${what} ${this.min} to ${this.max}, spoken are ${this.lowest} to ${this.highest}`
+    return (
+      `all members support ${what} versions ${this.min} to ${this.max}, ` +
+      `and versions ${this.lowest} to ${this.highest} are in use`
+    )
   }
 }
 

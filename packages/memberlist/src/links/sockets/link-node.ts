@@ -399,7 +399,7 @@ export class LinkNode {
 function crowdedText(): string {
   const most = linkLimits.links.toLocaleString('en')
   return (
-    `This cluster has more members than the ${most} connections that each one keeps, so these take turns: ` +
+    `This cluster has more members than the ${most} connections that a member keeps open, so its peers take turns: ` +
     `messages may come 10 s late, and requests may time out. Split it into clusters of up to ${most} members.`
   )
 }
@@ -407,7 +407,7 @@ function crowdedText(): string {
 function outgrownText(peer: string): string {
   const most = linkLimits.firstVersionSubscriptions.toLocaleString('en')
   return (
-    `${peer} runs an earlier release, which takes ${most} subscriptions from a process. ` +
+    `${peer} runs an earlier release, which accepts only ${most} subscriptions from a process. ` +
     'Its messages on our other topics do not arrive until it is upgraded.'
   )
 }
@@ -415,7 +415,7 @@ function outgrownText(peer: string): string {
 function incompatibleText(peer: string, host: string): string {
   return (
     `${peer} at ${host} runs hearsay 0.3 or earlier, which cannot open encrypted links with Bun or ` +
-    'Deno. Messages and requests do not get there. Upgrade that process, or run this one on Node.'
+    'Deno. Messages and requests do not reach it. Upgrade that process, or run this one on Node.'
   )
 }
 
@@ -429,7 +429,7 @@ function stallingText(peer: string, host: string): string {
 function blockedText(peer: string, host: string, port: number): string {
   return (
     `${peer} is in the cluster, but TCP port ${port} at ${host} cannot be reached. ` +
-    'Messages and requests do not get there. Has one of the two machines just lost its network? If ' +
+    'Messages and requests do not reach it. Has one of the two machines just lost its network? If ' +
     'not: is the port closed by a firewall, does that member advertise a wrong address or port, ' +
     'does the network lose large packets (a wrong MTU), or is that process overloaded?'
   )

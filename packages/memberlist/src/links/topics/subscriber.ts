@@ -85,7 +85,7 @@ export class Subscriber {
     if (this.subscriptions.get(topic) !== undefined) return
     checkName('The name of a topic', topic)
     if (this.subscriptions.size >= this.limits.subscriptions) {
-      const text = `A process may subscribe to ${this.limits.subscriptions} topics. End others first.`
+      const text = `A process may subscribe to ${this.limits.subscriptions} topics. Unsubscribe from another topic first.`
       throw new MemberlistError('ERR_TOO_LARGE', text)
     }
     this.subscriptions.add(now, topic)
