@@ -15,13 +15,16 @@ describe('an ack', () => {
   it.each([
     ['another address of the same host', '10.0.0.66', 7_946],
     ['another port, behind a router', at('a'), 7_000],
-  ])("is accepted from %s, since only the ping's receiver knows its sequence number", (_what, host, port) => {
-    const { me, advance } = bench()
-    advance(1_000)
-    me.hear([ack(pingOf(me).sequence)], host, port)
-    expect(me.told()).toEqual(['ping-complete a 0 '])
-    expect(me.rejections.size).toBe(0)
-  })
+  ])(
+    "is accepted from %s, since only the ping's receiver knows its sequence number",
+    (_what, host, port) => {
+      const { me, advance } = bench()
+      advance(1_000)
+      me.hear([ack(pingOf(me).sequence)], host, port)
+      expect(me.told()).toEqual(['ping-complete a 0 '])
+      expect(me.rejections.size).toBe(0)
+    },
+  )
 
   it('is rejected if its sequence number is guessed, even from the right address', () => {
     const { me, advance } = bench()

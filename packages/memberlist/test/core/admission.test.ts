@@ -150,7 +150,9 @@ describe('a flood of invented members', () => {
     expect(told.filter((text) => text.startsWith('suspect'))).toHaveLength(joined.length)
   })
 
-  it('makes us send only a few packets, so it cannot be used to flood a third party', { tags: 'slow' }, () => {
+  it('makes us send only a few packets, so it cannot be used to flood a third party', {
+    tags: 'slow',
+  }, () => {
     const { world, me } = wary()
     const before = me.packets.length
     for (let packet = 0; packet < 1_000; packet++) {

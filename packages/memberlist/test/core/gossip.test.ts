@@ -181,15 +181,18 @@ describe('an outgoing packet', () => {
         },
       },
     ],
-  ])('%s is nearly full but never exceeds udpBufferSize, including its checksum', (_what, options) => {
-    const bench = among(4, options)
-    for (let index = 0; index < 300; index++)
-      say(bench, `message ${index} ${'.'.repeat(index % 60)}`)
-    bench.world.run(3_000)
-    const lengths = sizes(bench.me)
-    expect(Math.max(...lengths)).toBeLessThanOrEqual(1_400)
-    expect(lengths[0]).toBeGreaterThan(1_340)
-  })
+  ])(
+    '%s is nearly full but never exceeds udpBufferSize, including its checksum',
+    (_what, options) => {
+      const bench = among(4, options)
+      for (let index = 0; index < 300; index++)
+        say(bench, `message ${index} ${'.'.repeat(index % 60)}`)
+      bench.world.run(3_000)
+      const lengths = sizes(bench.me)
+      expect(Math.max(...lengths)).toBeLessThanOrEqual(1_400)
+      expect(lengths[0]).toBeGreaterThan(1_340)
+    },
+  )
 
   it('has at most 127 messages', () => {
     const bench = among(1)

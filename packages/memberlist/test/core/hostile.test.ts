@@ -183,7 +183,9 @@ describe('hostile push/pull messages', () => {
 })
 
 describe('a flood', () => {
-  it('of new names fills the table only up to maxMembers, and they are later forgotten', { tags: 'slow' }, () => {
+  it('of new names fills the table only up to maxMembers, and they are later forgotten', {
+    tags: 'slow',
+  }, () => {
     const { me, world } = known({
       settings: {
         maxMembers: 500,

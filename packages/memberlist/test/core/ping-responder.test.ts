@@ -271,7 +271,9 @@ describe('an indirect ping request', () => {
     expect(me.rejectedFor('overload')).toBe(5)
   })
 
-  it('stops counting against the limit once it is answered or has expired', { tags: 'slow' }, () => {
+  it('stops counting against the limit once it is answered or has expired', {
+    tags: 'slow',
+  }, () => {
     const { me, world } = knowing({ settings: { probeIntervalMs: 1_000 } }, { gossip: false })
     for (let round = 0; round < 2; round++) {
       for (let index = 0; index < limits.relayedPings; index++) {

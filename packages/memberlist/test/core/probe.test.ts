@@ -195,7 +195,10 @@ describe('a probe whose ack does not arrive in time', () => {
   it.each<[string, BenchOptions]>([
     ['to a member that supports only protocol 2', { versions: [1, 2, 2, 0, 0, 0] }],
     ['if TCP pings are off', { settings: { disableTcpPings: true } }],
-    ['if TCP pings are off for the target', { hooks: { disableTcpPingsFor: (name) => name === 'a' } }],
+    [
+      'if TCP pings are off for the target',
+      { hooks: { disableTcpPingsFor: (name) => name === 'a' } },
+    ],
   ])('does not ping over TCP %s', (_what, options) => {
     const { me, advance } = bench(options)
     advance(2_000)

@@ -12,27 +12,24 @@ describe('an accusation against us', () => {
     ['suspect', suspect('me', 100, 'b')],
     ['dead', dead('me', 100, 'b')],
     ['dead, in our own name', dead('me', 100, 'me')],
-  ])(
-    '(%s) is refuted by gossiping our alive message with the next incarnation',
-    (_, m) => {
-      const { me } = refuting()
-      me.hear([m])
-      expect(me.state('me')).toBe('alive')
-      expect(me.incarnation()).toBe(101)
-      expect(me.queued()).toEqual([
-        {
-          type: 'alive',
-          node: 'me',
-          incarnation: 101,
-          host: '10.0.0.1',
-          port: 7_946,
-          meta: 'mine',
-          versions: [...VERSIONS],
-        },
-      ])
-      expect(me.core.counters.refutations).toBe(1)
-    },
-  )
+  ])('(%s) is refuted by gossiping our alive message with the next incarnation', (_, m) => {
+    const { me } = refuting()
+    me.hear([m])
+    expect(me.state('me')).toBe('alive')
+    expect(me.incarnation()).toBe(101)
+    expect(me.queued()).toEqual([
+      {
+        type: 'alive',
+        node: 'me',
+        incarnation: 101,
+        host: '10.0.0.1',
+        port: 7_946,
+        meta: 'mine',
+        versions: [...VERSIONS],
+      },
+    ])
+    expect(me.core.counters.refutations).toBe(1)
+  })
 
   it('with a higher incarnation than ours is refuted with the one above it', () => {
     const { me } = refuting()

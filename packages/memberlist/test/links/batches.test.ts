@@ -57,23 +57,26 @@ describe('a batch frame of link version 3', () => {
   it.each([
     ['requests', requests, encodeRequests],
     ['responses', responses, encodeResponses],
-  ])('decodes to the %s that were encoded, and is rejected if its JSON is truncated', (type, items, encode) => {
-    fc.assert(
-      fc.property(items, fc.nat(), (written, cut) => {
-        const frame = encode(written)
-        const expected = written.map(({ id, body: { form, data, ...rest } }) =>
-          typeof data === 'string'
-            ? { id, ...rest, form: PARSED, data: '', value: JSON.parse(data) }
-            : { id, ...rest, form, data: hex(data) },
-        )
-        expect(read(frame)[type].map((each) => ({ ...each, data: hex(each.data) }))).toEqual(
-          expected,
-        )
-        if (expected.every(({ form }) => form !== PARSED)) return
-        expect(decodeFrame(frame.subarray(4, 4 + (cut % (frame.length - 4))))).toBeUndefined()
-      }),
-    )
-  })
+  ])(
+    'decodes to the %s that were encoded, and is rejected if its JSON is truncated',
+    (type, items, encode) => {
+      fc.assert(
+        fc.property(items, fc.nat(), (written, cut) => {
+          const frame = encode(written)
+          const expected = written.map(({ id, body: { form, data, ...rest } }) =>
+            typeof data === 'string'
+              ? { id, ...rest, form: PARSED, data: '', value: JSON.parse(data) }
+              : { id, ...rest, form, data: hex(data) },
+          )
+          expect(read(frame)[type].map((each) => ({ ...each, data: hex(each.data) }))).toEqual(
+            expected,
+          )
+          if (expected.every(({ form }) => form !== PARSED)) return
+          expect(decodeFrame(frame.subarray(4, 4 + (cut % (frame.length - 4))))).toBeUndefined()
+        }),
+      )
+    },
+  )
 
   it('is decoded without an exception however it is corrupted', () => {
     expect(fuzzTarget(batchTarget, 1, 3_000)).toBeUndefined()
@@ -196,26 +199,30 @@ describe("the memory of the publisher's log", () => {
     expect(buffers.size).toBeLessThan(20)
   })
 
-  it.each([false, true])('is not overwritten while a socket still needs it (closed: %s)', (isClosed) => {
-    const { network, a, b } = linked(3, { logBytes: 4_000, waitingBytes: 1_000 })
-    b.subscribe('t')
-    const publish = (from) => {
-      for (let number = from; number < from + 500; number++) a.publish('t', `${number}`.repeat(10))
-    }
-    publish(0)
-    network.run(1_000)
-    b.block(5_000)
-    const end = [...a.ends].find(({ other }) => other.owner === b)
-    const held = []
-    const write = end.write.bind(end)
-    end.write = (frame) => {
-      write(frame)
-      if (end.waitingBytes > 0) held.push([frame, hex(frame)])
-    }
-    publish(1_000)
-    if (isClosed) end.reset()
-    publish(2_000)
-    expect(held.length).toBeGreaterThan(10)
-    expect(held.map(([frame]) => hex(frame))).toEqual(held.map(([, before]) => before))
-  })
+  it.each([false, true])(
+    'is not overwritten while a socket still needs it (closed: %s)',
+    (isClosed) => {
+      const { network, a, b } = linked(3, { logBytes: 4_000, waitingBytes: 1_000 })
+      b.subscribe('t')
+      const publish = (from) => {
+        for (let number = from; number < from + 500; number++)
+          a.publish('t', `${number}`.repeat(10))
+      }
+      publish(0)
+      network.run(1_000)
+      b.block(5_000)
+      const end = [...a.ends].find(({ other }) => other.owner === b)
+      const held = []
+      const write = end.write.bind(end)
+      end.write = (frame) => {
+        write(frame)
+        if (end.waitingBytes > 0) held.push([frame, hex(frame)])
+      }
+      publish(1_000)
+      if (isClosed) end.reset()
+      publish(2_000)
+      expect(held.length).toBeGreaterThan(10)
+      expect(held.map(([frame]) => hex(frame))).toEqual(held.map(([, before]) => before))
+    },
+  )
 })

@@ -49,6 +49,9 @@ it.each([
   [{ bun: '1.4.4' }, undefined],
   [{ deno: '2.10.0+abc' }, undefined],
   [{ node: '20.19.0' }, undefined],
-])('outdatedRuntime reports only runtimes that are too old for encrypted links: %j', (versions, text) => {
-  expect(outdatedRuntime(versions)).toEqual(text && expect.stringContaining(text))
-})
+])(
+  'outdatedRuntime reports only runtimes that are too old for encrypted links: %j',
+  (versions, text) => {
+    expect(outdatedRuntime(versions)).toEqual(text && expect.stringContaining(text))
+  },
+)

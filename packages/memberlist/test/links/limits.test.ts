@@ -96,7 +96,9 @@ describe('a large number of subscriptions', () => {
     },
   )
 
-  it('gets its gaps over several event loop turns when the publisher fails', { tags: 'slow' }, () => {
+  it('gets its gaps over several event loop turns when the publisher fails', {
+    tags: 'slow',
+  }, () => {
     const { network, a, b } = linked({ waitingBytes: 1e6 })
     for (const name of names(2_500)) b.subscribe(name)
     for (const name of names(2_500)) a.publish(name, '')

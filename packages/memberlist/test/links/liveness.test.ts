@@ -38,38 +38,38 @@ describe('a link', () => {
     expect([a.answers, b.cancelled]).toEqual([[], []])
   })
 
-  it.each([1, 2])(
-    'of version %i stays open while a slow network drains its buffers',
-    (version) => {
-      const network = new Network()
-      network.versions.set('b', version)
-      const [a, b] = network.meet('a', 'b')
-      b.subscribe('t')
-      a.publish('t', 'first')
-      network.run(1_000)
-      const [end] = a.ends
-      const write = end.write.bind(end)
-      let freeAt = 0
-      // 100 kB a second.
-      end.write = (frame) => {
-        freeAt = Math.max(freeAt, network.now) + frame.length / 100
-        network.after(freeAt - network.now, () => write(frame))
+  it.each([1, 2])('of version %i stays open while a slow network drains its buffers', (version) => {
+    const network = new Network()
+    network.versions.set('b', version)
+    const [a, b] = network.meet('a', 'b')
+    b.subscribe('t')
+    a.publish('t', 'first')
+    network.run(1_000)
+    const [end] = a.ends
+    const write = end.write.bind(end)
+    let freeAt = 0
+    // 100 kB a second.
+    end.write = (frame) => {
+      freeAt = Math.max(freeAt, network.now) + frame.length / 100
+      network.after(freeAt - network.now, () => write(frame))
+    }
+    for (let count = 0; count < 100; count++) a.publish('t', 'x'.repeat(10_000))
+    network.run(11_000)
+    expect([b.log('t').length, end.isOpen]).toEqual([101, true])
+  })
+
+  it.each(['a', 'b'])(
+    'stays open, and keeps its requests, while the thread of %s is blocked',
+    (name) => {
+      for (const seed of seeds) {
+        const { network, a, b, state } = linked(seed)
+        a.ask('b', 'keep waiting')
+        network.find(name).block(400 * seed)
+        network.run(400 * seed + 1_000)
+        expect([seed, a.answers, b.cancelled, state()]).toEqual([seed, [], [], [true, false]])
       }
-      for (let count = 0; count < 100; count++) a.publish('t', 'x'.repeat(10_000))
-      network.run(11_000)
-      expect([b.log('t').length, end.isOpen]).toEqual([101, true])
     },
   )
-
-  it.each(['a', 'b'])('stays open, and keeps its requests, while the thread of %s is blocked', (name) => {
-    for (const seed of seeds) {
-      const { network, a, b, state } = linked(seed)
-      a.ask('b', 'keep waiting')
-      network.find(name).block(400 * seed)
-      network.run(400 * seed + 1_000)
-      expect([seed, a.answers, b.cancelled, state()]).toEqual([seed, [], [], [true, false]])
-    }
-  })
 })
 
 describe('a peer whose packets are dropped', () => {

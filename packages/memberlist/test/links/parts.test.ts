@@ -115,7 +115,10 @@ describe('a link closes when the peer', () => {
     ['begins a frame that is too large', [part(4_100 + linkLimits.headersBytes, 1)]],
     ['sends a part with the wrong remaining length', [part(100, 10), part(100, 10)]],
     ['sends an empty part in the middle of a frame', [part(100, 10), part(100, 0)]],
-    ['sends more than the window allows', [part(3_000, 100), part(3_000, 100, 2), part(2_500, 500, 2)]],
+    [
+      'sends more than the window allows',
+      [part(3_000, 100), part(3_000, 100, 2), part(2_500, 500, 2)],
+    ],
     [
       'nests a part inside a part',
       [{ ...part(0, 0), data: encodeFrame(part(0, 1)).subarray(4) } as Frame],

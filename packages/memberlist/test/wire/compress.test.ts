@@ -18,19 +18,23 @@ describe('a compress message', () => {
     ['letters', 20, 'b9'],
     ['letters', 4_095, 'da08e9'],
     ['noise', 65_536, 'db00015dfb'],
-  ])('uses the old msgpack raw header for %s of %i bytes', { tags: 'slow' }, (name, length, rawHeader) => {
-    const message = compress(samples[name](length))
-    expect(Buffer.from(message.subarray(12, 12 + rawHeader.length / 2)).toString('hex')).toBe(
-      rawHeader,
-    )
-    const reader = new Reader()
-    const view = new CompressView()
-    reader.reset(message, 1)
-    expect(decodeCompress(reader, view)).toBe(true)
-    expect(view.algorithm).toBe(0)
-    const plain = lzwDecompress(message, length, view.buffer.start, view.buffer.end)
-    expect(plain).toEqual(samples[name](length))
-  })
+  ])(
+    'uses the old msgpack raw header for %s of %i bytes',
+    { tags: 'slow' },
+    (name, length, rawHeader) => {
+      const message = compress(samples[name](length))
+      expect(Buffer.from(message.subarray(12, 12 + rawHeader.length / 2)).toString('hex')).toBe(
+        rawHeader,
+      )
+      const reader = new Reader()
+      const view = new CompressView()
+      reader.reset(message, 1)
+      expect(decodeCompress(reader, view)).toBe(true)
+      expect(view.algorithm).toBe(0)
+      const plain = lzwDecompress(message, length, view.buffer.start, view.buffer.end)
+      expect(plain).toEqual(samples[name](length))
+    },
+  )
 
   it('is decoded with its keys in any order, and with unknown keys between them', () => {
     const reader = new Reader()

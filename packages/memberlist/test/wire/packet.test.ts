@@ -294,15 +294,30 @@ describe('PacketOpener rejects', () => {
     ['a label when we have none', {}, concat([0xf4, 1, 0x61], plain), 'label-unexpected'],
     ['a wrong checksum', {}, concat([12, 1, 2, 3, 4], plain), 'checksum'],
     ['a checksum without content', {}, withChecksum(new Uint8Array(0)), 'empty'],
-    ['the wrong compression algorithm', {}, Buffer.from('0982a4416c676f01a3427566a0', 'hex'), 'compression'],
+    [
+      'the wrong compression algorithm',
+      {},
+      Buffer.from('0982a4416c676f01a3427566a0', 'hex'),
+      'compression',
+    ],
     ['truncated compressed data', {}, compress(plain).subarray(0, 9), 'truncated'],
     ['compressed empty content', {}, compress(new Uint8Array(0)), 'empty'],
     ['too much decompressed data', {}, compress(new Uint8Array(2 ** 20 + 1)), 'too-large'],
     ['encrypted when we have no key', {}, concat([1, 0x22], sealed.subarray(2)), 'no-key'],
     // The nonce begins as an empty map does, as nothing, and as a map without a text in it.
-    ['encrypted, with a nonce like an empty map', {}, concat([0, 0x80, 0xa4], sealed.subarray(3)), 'no-key'],
+    [
+      'encrypted, with a nonce like an empty map',
+      {},
+      concat([0, 0x80, 0xa4], sealed.subarray(3)),
+      'no-key',
+    ],
     ['encrypted, with a nonce like nil', {}, concat([1, 0xc0, 0xa4], sealed.subarray(3)), 'no-key'],
-    ['encrypted, with a nonce like a map', {}, concat([1, 0x82, 0x44], sealed.subarray(3)), 'no-key'],
+    [
+      'encrypted, with a nonce like a map',
+      {},
+      concat([1, 0x82, 0x44], sealed.subarray(3)),
+      'no-key',
+    ],
     [
       'encrypted when our keyring is empty',
       { keyring: new Keyring() },

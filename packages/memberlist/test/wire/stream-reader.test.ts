@@ -134,7 +134,13 @@ const refused: Case[] = [
     'compression',
     'cannot decompress unknown algorithm 3',
   ],
-  ['invalid LZW', compressStruct(0, fromHex('ffffffff')), plain, 'compression', 'lzw: invalid code'],
+  [
+    'invalid LZW',
+    compressStruct(0, fromHex('ffffffff')),
+    plain,
+    'compression',
+    'lzw: invalid code',
+  ],
   [
     'LZW without an end code',
     compressStruct(0, lzwCompress(ping).subarray(0, 10)),

@@ -131,7 +131,9 @@ describe('a stream', () => {
     }
   })
 
-  it('gives the same result in chunks as in one piece, even if it is corrupted', { tags: 'slow' }, () => {
+  it('gives the same result in chunks as in one piece, even if it is corrupted', {
+    tags: 'slow',
+  }, () => {
     const mutation = fc.record({ at: fc.nat(), value: fc.integer({ min: 0, max: 255 }) })
     fc.assert(
       fc.property(
