@@ -25,6 +25,7 @@ const obstacles = {
   'self-connection': platform === 'darwin' && 'macOS refuses to connect a TCP port to itself',
   shell: platform === 'win32' && 'Windows has no POSIX shell',
   signals: platform === 'win32' && 'Windows has no signals',
+  'symbolic links': platform === 'win32' && 'Windows lets only some users create symbolic links',
   'TCP resets': isWine && 'Wine turns a TCP reset into an orderly end',
 }
 

@@ -135,7 +135,8 @@ async function openStore(
   onProgress: (share: number) => void,
 ): Promise<KeyValueStore> {
   if (wire === 'none') return await openNativeStore({ maxBytes })
-  const storage = data && (await openStorageWithProgress(data.storePath(wire), onProgress))
+  const storage =
+    data && (await openStorageWithProgress(data.storePath(wire), onProgress, maxBytes))
   const options = { maxBytes, ...(storage !== undefined && { storage }) }
   try {
     return wire === 'native' ? await openNativeStore(options) : await openGoExampleStore(options)

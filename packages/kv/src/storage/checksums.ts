@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer'
 import { randomInt } from 'node:crypto'
 
 const BUCKETS = 16_384
@@ -34,24 +35,55 @@ export class Checksums {
     this.ends[index] = end
   }
 
+  get(key: Uint8Array): number | undefined {
+    const index = bucketOf(key)
+    const at = this.find(index, key)
+    return at < 0 ? undefined : wordAt(this.buckets[index], at + 2)
+  }
+
   /** Removes the key, and returns the checksum that it had. */
   take(key: Uint8Array): number | undefined {
     const index = bucketOf(key)
+    const at = this.find(index, key)
+    if (at < 0) return undefined
     const bucket = this.buckets[index]
     const end = this.ends[index]
-    for (let at = 0, next = 0; at < end; at = next) {
-      const length = bucket[at] | (bucket[at + 1] << 8)
-      next = at + HEAD_BYTES + length
-      if (length !== key.length || !endsWith(bucket, next, key)) continue
-      const checksum = wordAt(bucket, at + 2)
-      this.bytes -= wordAt(bucket, at + 6)
-      bucket.copyWithin(at, next, end)
-      this.ends[index] -= next - at
-      // Room for this key stays, since it is usually added again at once.
-      if (4 * end < bucket.length) this.resize(index, end)
-      return checksum
+    const next = at + HEAD_BYTES + key.length
+    const checksum = wordAt(bucket, at + 2)
+    this.bytes -= wordAt(bucket, at + 6)
+    bucket.copyWithin(at, next, end)
+    this.ends[index] -= next - at
+    // The shrunken bucket keeps room for this key, since the key is usually added again at once.
+    if (4 * end < bucket.length) this.resize(index, end)
+    return checksum
+  }
+
+  /**
+   * Returns copies of about `count` keys. The sample is random, because a key's bucket is random,
+   * and a key's chance is proportional to the size of its record. A key may occur more than once.
+   */
+  sample(count: number): Buffer[] {
+    const keys: Buffer[] = []
+    let passedBytes = 0
+    for (const [index, bucket] of this.buckets.entries()) {
+      for (let at = 0; at < this.ends[index]; at = itemEnd(bucket, at)) {
+        passedBytes += wordAt(bucket, at + 6)
+        while (passedBytes * count > keys.length * this.bytes) {
+          keys.push(Buffer.from(bucket.subarray(at + HEAD_BYTES, itemEnd(bucket, at))))
+        }
+      }
     }
-    return undefined
+    return keys
+  }
+
+  /** Returns the position of the key's item in its bucket, or -1. */
+  private find(index: number, key: Uint8Array): number {
+    const bucket = this.buckets[index]
+    for (let at = 0, next = 0, end = this.ends[index]; at < end; at = next) {
+      next = itemEnd(bucket, at)
+      if (next - at === HEAD_BYTES + key.length && endsWith(bucket, next, key)) return at
+    }
+    return -1
   }
 
   private resize(index: number, bytes: number): void {
@@ -59,6 +91,10 @@ export class Checksums {
     bucket.set(this.buckets[index].subarray(0, this.ends[index]))
     this.buckets[index] = bucket
   }
+}
+
+function itemEnd(bucket: Uint8Array, at: number): number {
+  return at + HEAD_BYTES + (bucket[at] | (bucket[at + 1] << 8))
 }
 
 function wordAt(bytes: Uint8Array, at: number): number {

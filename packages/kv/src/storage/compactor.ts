@@ -1,55 +1,117 @@
 import { Buffer } from 'node:buffer'
-import { statfs } from 'node:fs/promises'
 import type { Database } from './database.ts'
 import type { Ledger } from './ledger.ts'
+import { freeBytes, LOG_BYTES, MIB, roomToCompact, roomToContinue, usageOf } from './usage.ts'
 
-const ALL_KEYS = [Buffer.from([0]), Buffer.from([255])] as const
-/** The size of LevelDB's log. Freeing less is not worth a compaction. */
-const LOG_BYTES = 4 * 1_048_576
+const FIRST_KEY = Buffer.from([0])
+const LAST_KEY = Buffer.from([255])
+/**
+ * A store is compacted in ranges of keys of about this size. Given all keys at once, LevelDB may copy
+ * most of the store before it deletes a table, and closing the database would wait for all of it.
+ */
+const RANGE_BYTES = 16 * MIB
+/** Each range rewrites LevelDB's newest tables, so a large store gets larger ranges instead of more. */
+const MAX_RANGES = 16
 
 /**
- * Frees the disk space of deleted values. LevelDB compacts only after megabytes of new writes, and
- * deletions are tiny. We compact when the records have shrunk by half, so that a compaction keeps
- * fewer bytes than it frees.
+ * Keeps the files of a database in proportion to its current records.
+ *
+ * A record that was overwritten or deleted is dead, but stays in its table until LevelDB compacts
+ * that table. LevelDB chooses tables by the sizes of its levels, and may never return to a range of
+ * keys that is no longer written. So this class measures the files as writes come in, and compacts
+ * the whole database when they are twice as large as the current records. It compacts earlier if
+ * the disk is nearly full, and near the store's size limit, because operators allow twice that limit.
  */
 export class Compactor {
+  /** LevelDB's reports have grown large. They start anew only when the database is opened again. */
+  isReopeningDue = false
   private readonly database: Database
   private readonly ledger: Ledger
-  /** The largest size since the last compaction. At first it is the size of the tables. */
-  private peakBytes = 0
-  private hasMeasured = false
-  private isRunning = false
+  /** The ledger's `deadBytes` at the start of the last compaction. Earlier runs left an unknown amount. */
+  private compactedAtDeadBytes = Number.NEGATIVE_INFINITY
+  private measuredAtDeadBytes = Number.NEGATIVE_INFINITY
+  /** How many more bytes may be written before writes have to wait for the running compaction. */
+  private allowanceBytes = Number.POSITIVE_INFINITY
+  private running: Promise<void> | undefined
 
   constructor(database: Database, ledger: Ledger) {
     this.database = database
     this.ledger = ledger
   }
 
-  /** Never rejects. Writes go on meanwhile, and closing the database waits for a compaction. */
-  async afterWrite(): Promise<void> {
-    const { database, ledger } = this
-    this.peakBytes = Math.max(this.peakBytes, ledger.bytes)
-    if (this.isRunning) return
-    this.isRunning = true
-    try {
-      const tableBytes = this.hasMeasured ? 0 : await database.approximateSize(...ALL_KEYS)
-      this.hasMeasured = true
-      this.peakBytes = Math.max(this.peakBytes, tableBytes)
-      while (this.peakBytes > 2 * ledger.bytes + LOG_BYTES && (await this.hasRoom())) {
-        this.peakBytes = ledger.bytes
-        // LevelDB chooses the levels before it turns its log into a table. An empty range does only that.
-        await database.compactRange(ALL_KEYS[0], ALL_KEYS[0])
-        await database.compactRange(...ALL_KEYS)
-      }
-    } catch {
-      // The database was closed, or the disk fails, which the next write reports.
-    }
-    this.isRunning = false
+  /** Makes a writer wait if it outruns the compaction, since the files would then keep growing. */
+  async beforeWrite(): Promise<void> {
+    if (this.allowanceBytes < 0) await this.running
   }
 
-  /** After a compaction that has filled the disk, LevelDB refuses all writes. */
-  private async hasRoom(): Promise<boolean> {
-    const { bavail, bsize } = await statfs(this.database.location)
-    return bavail * bsize > this.ledger.bytes + LOG_BYTES
+  /**
+   * Measures and compacts if that is due. Never rejects, and the caller need not wait.
+   * @param maxBytes the size limit of the store
+   */
+  async afterWrite(writtenBytes: number, maxBytes: number): Promise<void> {
+    this.allowanceBytes -= writtenBytes
+    if (!this.isMeasurementDue) return
+    this.running ??= this.run(maxBytes).finally(() => {
+      this.running = undefined
+    })
+    await this.running
   }
+
+  private get isMeasurementDue(): boolean {
+    const { deadBytes, liveBytes } = this.ledger
+    return !this.isReopeningDue && deadBytes - this.measuredAtDeadBytes > MIB + liveBytes / 32
+  }
+
+  private async run(maxBytes: number): Promise<void> {
+    const { database, ledger } = this
+    try {
+      while (this.isMeasurementDue) {
+        this.measuredAtDeadBytes = ledger.deadBytes
+        const { recordBytes, reportBytes } = await usageOf(database.location)
+        this.isReopeningDue = reportBytes > MIB + ledger.liveBytes / 64
+        if (!this.isReopeningDue && (await this.shouldCompact(recordBytes, maxBytes))) {
+          await this.compact(recordBytes, maxBytes)
+        }
+      }
+    } catch {
+      // Either the database was closed, or the disk is failing, which the next write reports.
+    }
+  }
+
+  private async shouldCompact(recordBytes: number, maxBytes: number): Promise<boolean> {
+    const { liveBytes, deadBytes } = this.ledger
+    if (!exceeds(recordBytes, liveBytes)) return false
+    // If the files stay large although few records have died, another compaction would not help.
+    if (deadBytes - this.compactedAtDeadBytes < liveBytes / 8) return false
+    const free = await freeBytes(this.database.location)
+    // After a compaction has filled the disk, LevelDB refuses all writes.
+    if (free < roomToCompact(liveBytes)) return false
+    const isRoomScarce = free < roomToContinue(liveBytes)
+    return isRoomScarce || recordBytes > 2 * liveBytes + LOG_BYTES || exceeds(recordBytes, maxBytes)
+  }
+
+  private async compact(recordBytes: number, maxBytes: number): Promise<void> {
+    const { database, ledger } = this
+    this.compactedAtDeadBytes = ledger.deadBytes
+    // Writes may double the files meanwhile, but near the limit they may add only an eighth.
+    const spareBytes = Math.min(recordBytes, maxBytes - recordBytes)
+    this.allowanceBytes = Math.max(spareBytes, recordBytes / 8, LOG_BYTES)
+    try {
+      // LevelDB chooses the levels to compact before it turns its log into a table, and would miss
+      // that table. Compacting an empty range only turns the log into a table.
+      await database.compactRange(FIRST_KEY, FIRST_KEY)
+      const ranges = Math.min(Math.ceil(ledger.liveBytes / RANGE_BYTES), MAX_RANGES)
+      const bounds = [FIRST_KEY, ...ledger.splitKeys(ranges), LAST_KEY]
+      for (let end = 1; end < bounds.length; end++) {
+        await database.compactRange(bounds[end - 1], bounds[end])
+      }
+    } finally {
+      this.allowanceBytes = Number.POSITIVE_INFINITY
+    }
+  }
+}
+
+/** Whether the tables and logs exceed a size by so much that removing dead records is worthwhile. */
+function exceeds(recordBytes: number, neededBytes: number): boolean {
+  return recordBytes - neededBytes > neededBytes / 6 + LOG_BYTES
 }

@@ -2,9 +2,10 @@ import { setImmediate } from 'node:timers/promises'
 import { KvError } from '../errors.ts'
 import type { CheckedEntries } from './checked-entries.ts'
 import { openDatabase } from './database.ts'
-import { reasonOf } from './disk.ts'
+import { diskIsFull, reasonOf } from './disk.ts'
 import { Files } from './files.ts'
 import { entriesOf } from './inspection.ts'
+import { reclaim } from './reclaim.ts'
 import {
   maxMetaRecords,
   type Storage,
@@ -12,6 +13,7 @@ import {
   type StorageDamage,
   type StoredEntry,
 } from './storage.ts'
+import { freeBytes, LOG_BYTES, MIB, roomToContinue, usageOf } from './usage.ts'
 
 /** How much one sync writes at most, so that preparing it does not block the event loop. */
 const GROUP_BYTES = 1_048_576
@@ -28,6 +30,8 @@ export interface Found {
   readonly damage?: StorageDamage | undefined
   /** Undefined if the disk did not allow writing. */
   readonly files?: Files
+  /** The size of the current records. It is needed only if `files` is undefined. */
+  readonly liveBytes?: number
   readonly entries: CheckedEntries
 }
 
@@ -35,17 +39,28 @@ export interface Found {
 export class DiskStorage implements Storage {
   readonly damage: StorageDamage | undefined
   private readonly path: string
+  private readonly maxBytes: number
   private readonly meta: Map<string, Uint8Array>
   /** Undefined once they are loaded, or outdated by a write. */
   private entries: CheckedEntries | undefined
   private files: Files | undefined
+  /** The size of the current records at the time when the disk began to refuse writes. */
+  private liveBytes: number
+  /** Reclaiming reads the whole store, so it is tried only once until the database opens again. */
+  private hasTriedReclaiming = false
   /** Bound: the store limits what waits to be stored. */
   private waiting: WaitingWrite[] = []
   private writing: Promise<void> | undefined
   private closed: Promise<void> | undefined
 
-  constructor(path: string, { files, entries, meta, damage }: Found) {
+  constructor(
+    path: string,
+    { files, entries, meta, damage, liveBytes = 0 }: Found,
+    maxBytes: number,
+  ) {
     this.path = path
+    this.maxBytes = maxBytes
+    this.liveBytes = liveBytes
     this.files = files
     this.entries = entries
     this.meta = meta
@@ -88,23 +103,31 @@ export class DiskStorage implements Storage {
   private async writeAll(): Promise<void> {
     // Include what the caller writes within the same turn.
     await Promise.resolve()
+    let isRetry = false
     while (this.waiting.length > 0) {
       const group = this.takeGroup()
       try {
         this.files ??= await this.reopen()
         this.entries = undefined
-        await this.files.write(group.map(({ batch }) => batch))
-        for (const { resolve } of group) resolve()
+        await this.files.write(
+          group.map(({ batch }) => batch),
+          this.maxBytes,
+        )
+        isRetry = false
+        for (const { resolve } of group.splice(0)) resolve()
         await this.files.confirm()
       } catch (error) {
         // After a failed write, LevelDB's log may end in the middle of a record. Later records in that
         // log could not be read again. Opening the database again starts a new log.
         const files = this.files
         this.files = undefined
+        this.liveBytes = files?.liveBytes ?? this.liveBytes
         await files?.[Symbol.asyncDispose]().catch(() => undefined)
-        const refused = [...group, ...this.waiting]
-        this.waiting = []
-        for (const { reject } of refused) reject(this.refusal(error))
+        this.waiting.unshift(...group)
+        isRetry = !isRetry && diskIsFull(error) && (await this.makeRoom().catch(() => false))
+        if (isRetry) continue
+        const refusal = await this.refusal(error)
+        for (const { reject } of this.waiting.splice(0)) reject(refusal)
       }
     }
     this.writing = undefined
@@ -126,16 +149,34 @@ export class DiskStorage implements Storage {
   private async reopen(): Promise<Files> {
     // Checking reads the whole store, so we first find out whether LevelDB has room to open at all.
     await (await openDatabase(this.path, { checksTables: false })).close()
+    this.hasTriedReclaiming = false
     const files = await Files.open(this.path)
     if (files.fault === undefined) return files
     await files[Symbol.asyncDispose]()
     throw new Error(`it is damaged (${files.fault}); start again, and it is rebuilt`)
   }
 
-  private refusal(error: unknown): KvError {
-    const { text } = reasonOf(error)
+  /** Removes dead records from the full disk, and returns whether another attempt may succeed. */
+  private async makeRoom(): Promise<boolean> {
+    if (this.hasTriedReclaiming || this.closed !== undefined) return false
+    this.hasTriedReclaiming = true
+    const { recordBytes } = await usageOf(this.path)
+    return recordBytes > this.liveBytes + LOG_BYTES && (await reclaim(this.path))
+  }
+
+  /** A sentence on how much free space the store needs. Empty if the disk has that much. */
+  private async missingRoom(): Promise<string> {
+    const neededMiB = Math.ceil(roomToContinue(this.liveBytes) / MIB)
+    const freeMiB = Math.floor((await freeBytes(this.path)) / MIB)
+    if (freeMiB >= neededMiB) return ''
+    return ` It needs ${neededMiB} MiB of free space, and has ${freeMiB} MiB.`
+  }
+
+  private async refusal(error: unknown): Promise<KvError> {
+    const room = diskIsFull(error) ? await this.missingRoom().catch(() => '') : ''
+    const message = `${this.path} cannot be written: ${reasonOf(error).text}.${room}`
     const data = { reason: 'write', path: this.path }
-    return new KvError('ERR_KV_STORAGE', `${this.path} cannot be written: ${text}.`, data, error)
+    return new KvError('ERR_KV_STORAGE', message, data, error)
   }
 
   close(): Promise<void> {

@@ -8,11 +8,15 @@ export function reasonOf(error: unknown): { code: string | undefined; text: stri
   return { code: (error as NodeJS.ErrnoException).code, text: error.message }
 }
 
+/** Whether the error says that the disk is full, or that the user's quota is used up. */
+export function diskIsFull(error: unknown): boolean {
+  return /no space left|not enough space|quota exceeded/i.test(reasonOf(error).text)
+}
+
 /** Whether the disk is full, read-only or broken, by what Node or LevelDB say: both quote the system. */
 export function diskRefuses(error: unknown): boolean {
-  return /no space left|not enough space|quota exceeded|read-only file system|write.protected|i(nput)?\/o(utput)? error/i.test(
-    reasonOf(error).text,
-  )
+  const isBroken = /read-only file system|write.protected|i(nput)?\/o(utput)? error/i
+  return diskIsFull(error) || isBroken.test(reasonOf(error).text)
 }
 
 /**

@@ -1,49 +1,76 @@
+// LevelDB writes files when it opens a database, which fails on a full or read-only disk. The
+// functions here give LevelDB a temporary directory on another disk, with links to the real files.
 import { mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { CheckedEntries } from './checked-entries.ts'
-import { openDatabase } from './database.ts'
+import type { CheckedEntries } from './checked-entries.ts'
+import { type Database, openDatabase } from './database.ts'
+import { diskRefuses, reasonOf } from './disk.ts'
 import { confirmedPath } from './files.ts'
 import { type Inspection, inspect } from './inspection.ts'
 import { namesIn } from './snapshot.ts'
 import { readConfirmed } from './witness.ts'
 
-/** Where there may be room if the disk of the data directory is full. The first one is in memory. */
+/** Directories that may have room when the data directory's disk is full. The first is in memory. */
 const places = ['/dev/shm', tmpdir()]
 
-export interface Read extends Pick<Inspection, 'meta' | 'fault'> {
-  readonly entries: CheckedEntries
+/**
+ * Reads and checks a database without needing to write to its disk.
+ * @param entries receives the intact entries
+ */
+export async function readElsewhere(path: string, entries?: CheckedEntries): Promise<Inspection> {
+  const names = (await namesIn(path)).filter((name) => name !== 'LOCK')
+  return withLinks(path, names, async (database) =>
+    inspect(database, await readConfirmed(confirmedPath(path)), entries),
+  )
 }
 
-/** LevelDB writes when it opens: so it gets a directory elsewhere, with links to the files. */
-export async function readElsewhere(path: string): Promise<Read> {
+/** Keeps other processes from opening the database, by opening an empty one with the same lock file. */
+export function whileLocked<Result>(path: string, work: () => Promise<Result>): Promise<Result> {
+  return withLinks(path, ['LOCK'], work)
+}
+
+async function withLinks<Result>(
+  path: string,
+  names: readonly string[],
+  use: (database: Database) => Promise<Result>,
+): Promise<Result> {
   let failure: unknown
   for (const place of places) {
+    let links: string | undefined
+    let database: Database | undefined
     try {
-      return await readIn(place, path)
+      links = await mkdtemp(join(place, 'hearsay-'))
+      for (const name of names) await symlink(resolve(path, name), join(links, name))
+      database = await openLinks(links, names)
+      return await use(database)
     } catch (error) {
+      if (database !== undefined) throw error
       failure = error
+    } finally {
+      await database?.close()
+      if (links !== undefined) await rm(links, { recursive: true, force: true })
     }
   }
   throw failure
 }
 
-async function readIn(place: string, path: string): Promise<Read> {
-  const links = await mkdtemp(join(place, 'hearsay-'))
+/**
+ * A failed compaction leaves tables that the database does not use. LevelDB may give a new table
+ * the name of such a leftover, and then writes through the link to the full disk. In that case we
+ * remove the link and try again.
+ */
+async function openLinks(links: string, names: readonly string[]): Promise<Database> {
   try {
-    for (const name of await namesIn(path)) {
-      if (name !== 'LOCK') await symlink(resolve(path, name), join(links, name))
-    }
-    const database = await openDatabase(links)
-    try {
-      const entries = new CheckedEntries()
-      const confirmed = await readConfirmed(confirmedPath(path))
-      const { meta, fault } = await inspect(database, confirmed, entries)
-      return { meta, fault, entries }
-    } finally {
-      await database.close()
-    }
-  } finally {
-    await rm(links, { recursive: true, force: true })
+    return await openDatabase(links)
+  } catch (error) {
+    const { text } = reasonOf(error)
+    const leftover = names.find((name) => name.endsWith('.ldb') && text.includes(name))
+    if (leftover === undefined || !diskRefuses(error)) throw error
+    await rm(join(links, leftover), { force: true })
+    return openLinks(
+      links,
+      names.filter((name) => name !== leftover),
+    )
   }
 }

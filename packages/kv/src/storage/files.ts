@@ -16,12 +16,12 @@ export function confirmedPath(path: string): string {
 
 /** The database, open for writing, with its ledger and witness: they show what is missing. */
 export class Files implements AsyncDisposable {
-  readonly database: Database
+  database: Database
   readonly meta: Map<string, Uint8Array>
   /** What is wrong, as the middle of a sentence. Undefined if nothing is. */
   readonly fault: string | undefined
   private readonly ledger: Ledger
-  private readonly compactor: Compactor
+  private compactor: Compactor
   private readonly witness: FileHandle
 
   private constructor(database: Database, witness: FileHandle, found: Inspection) {
@@ -59,7 +59,15 @@ export class Files implements AsyncDisposable {
     return this.ledger.line.count - this.meta.size
   }
 
-  async write(batches: readonly StorageBatch[]): Promise<void> {
+  get liveBytes(): number {
+    return this.ledger.liveBytes
+  }
+
+  /** @param maxBytes the size limit of the store, which decides when the files are compacted */
+  async write(batches: readonly StorageBatch[], maxBytes: number): Promise<void> {
+    await this.compactor.beforeWrite()
+    if (this.compactor.isReopeningDue) await this.reopen()
+    const bytesBefore = this.ledger.liveBytes + this.ledger.deadBytes
     const operations: Operation[] = []
     for (const { entries = [], meta = [] } of batches) {
       for (const { key, record } of entries) {
@@ -69,10 +77,27 @@ export class Files implements AsyncDisposable {
         this.prepare(storedKey(spaces.meta, Buffer.from(name)), record, operations)
       }
     }
-    const line = storedValue(ledgerKey, encodeLine(this.ledger.advance()))
-    operations.push({ type: 'put', key: ledgerKey, value: line })
+    this.ledger.advance()
+    operations.push({ type: 'put', key: ledgerKey, value: this.storedLine })
     await writeDurably(this.database, operations)
-    void this.compactor.afterWrite()
+    const writtenBytes = this.ledger.liveBytes + this.ledger.deadBytes - bytesBefore
+    void this.compactor.afterWrite(writtenBytes, maxBytes)
+  }
+
+  private get storedLine(): Buffer {
+    return storedValue(ledgerKey, encodeLine(this.ledger.line))
+  }
+
+  /** Makes LevelDB start new report files. The records were checked before, and are not read again. */
+  private async reopen(): Promise<void> {
+    const { location } = this.database
+    await this.database.close()
+    this.database = await openDatabase(location, { createIfMissing: false, checksTables: false })
+    this.compactor = new Compactor(this.database, this.ledger)
+    // The lock was released for a moment, in which another process could have written.
+    if (!(await this.database.get(ledgerKey))?.equals(this.storedLine)) {
+      throw new Error('its content changed while it was being reopened')
+    }
   }
 
   /** Call this after `write`. You need not wait for it. */

@@ -4,6 +4,11 @@ import { Checksums } from './checksums.ts'
 
 const VERSION = 1
 const SUM_MODULUS = 2 ** 40
+/** About how many bytes LevelDB adds to each record in a table. */
+const RECORD_OVERHEAD_BYTES = 12
+/** The size of the ledger's own record in a table. Each batch replaces that record. */
+const LINE_BYTES = 24 + RECORD_OVERHEAD_BYTES
+const SAMPLES_PER_RANGE = 16
 
 /** The content of the ledger, which is stored with every batch. */
 export interface LedgerLine {
@@ -22,6 +27,8 @@ export interface LedgerLine {
  * number of records.
  */
 export class Ledger {
+  /** The total size of the records that were overwritten or deleted since the database was opened. */
+  deadBytes = 0
   private sequence = 0
   private sum = 0
   private count = 0
@@ -31,9 +38,22 @@ export class Ledger {
     return { sequence: this.sequence, count: this.count, sum: this.sum }
   }
 
-  /** The size of all stored keys and values. */
-  get bytes(): number {
-    return this.checksums.bytes
+  /** About how large the tables would be if they contained only the current records. */
+  get liveBytes(): number {
+    return this.checksums.bytes + this.count * RECORD_OVERHEAD_BYTES
+  }
+
+  /** Whether this value has the checksum of the key's current value. */
+  has(key: Buffer, value: Buffer): boolean {
+    return this.checksums.get(key) === checksumOf(value)
+  }
+
+  /** Returns sorted keys that divide the records into about this many ranges of similar sizes. */
+  splitKeys(ranges: number): Buffer[] {
+    if (ranges <= 1) return []
+    const sample = this.checksums.sample(ranges * SAMPLES_PER_RANGE).sort(Buffer.compare)
+    const step = Math.ceil(sample.length / ranges)
+    return sample.filter((_, index) => index > 0 && index % step === 0)
   }
 
   set(key: Buffer, value: Buffer): void {
@@ -51,9 +71,11 @@ export class Ledger {
 
   /** Returns false if there is no such record, so that nothing needs to be done. */
   delete(key: Buffer): boolean {
+    const { liveBytes } = this
     const before = this.checksums.take(key)
     if (before === undefined) return false
     this.count--
+    this.deadBytes += liveBytes - this.liveBytes
     this.add(-before)
     return true
   }
@@ -64,6 +86,7 @@ export class Ledger {
 
   advance(): LedgerLine {
     this.sequence++
+    this.deadBytes += LINE_BYTES
     return this.line
   }
 

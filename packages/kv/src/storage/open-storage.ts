@@ -41,10 +41,12 @@ export function openStorage(
 /**
  * Its type does not name `DiskStorage`, whose declaration needs the optional classic-level.
  * @param onProgress follows the opening, and then the first `load`
+ * @param maxBytes the size limit of the store. The files are then kept below twice that size
  */
 export async function openStorageWithProgress(
   directory: string,
   onProgress?: OnProgress,
+  maxBytes = Number.POSITIVE_INFINITY,
 ): ReturnType<typeof openStorage> {
   const path = join(directory, 'entries')
   try {
@@ -54,13 +56,13 @@ export async function openStorageWithProgress(
     try {
       const found = await openOrRebuild(path, snapshot, onProgress)
       if (!isMarked) await markFormat(directory)
-      return new DiskStorage(path, found)
+      return new DiskStorage(path, found, maxBytes)
     } finally {
       // Windows refuses if another process has the database open. The next start removes it then.
       await removeAll(snapshot).catch(() => undefined)
     }
   } catch (error) {
-    if (diskRefuses(error)) return new DiskStorage(path, await readOnly(path, error))
+    if (diskRefuses(error)) return new DiskStorage(path, await readOnly(path, error), maxBytes)
     if (error instanceof KvError) throw error
     throw unusable(directory, reasonOf(error).text, error)
   }
@@ -153,9 +155,10 @@ async function rebuilt(
 /** @param why the disk refuses to have it opened for writing */
 async function readOnly(path: string, why: unknown): Promise<Found> {
   const { text } = reasonOf(why)
-  const { fault, ...found } = await readElsewhere(path).catch((error: unknown) => {
+  const entries = new CheckedEntries()
+  const { fault, meta, ledger } = await readElsewhere(path, entries).catch((error: unknown) => {
     throw unusable(path, `${text}; and reading it failed: ${reasonOf(error).text}`, why)
   })
-  if (fault === undefined) return found
+  if (fault === undefined) return { meta, entries, liveBytes: ledger.liveBytes }
   throw unusable(path, `it is damaged (${fault}), and there is no room to rebuild it: ${text}`, why)
 }

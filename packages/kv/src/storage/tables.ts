@@ -33,7 +33,14 @@ export async function* damagedTables(
   }
 }
 
-function hasFooter(table: Buffer): boolean {
+/** The data blocks of a table. Undefined if one of them is damaged or compressed. */
+export function intactBlocks(table: Buffer): Block[] | undefined {
+  const blocks = dataBlocks(table)
+  const isReadable = (block: Block): boolean => isIntact(table, block) && table[block[1] - 1] === 0
+  return blocks?.every(isReadable) ? blocks : undefined
+}
+
+export function hasFooter(table: Buffer): boolean {
   return table.length >= FOOTER_BYTES && table.subarray(-MAGIC.length).equals(MAGIC)
 }
 

@@ -1,11 +1,15 @@
-import { promises, readdirSync, statSync } from 'node:fs'
+import { Buffer } from 'node:buffer'
+import { promises, readdirSync, statSync, truncateSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, describe, expect, test, vi } from 'vitest'
 import { Compactor } from '../../src/storage/compactor.ts'
-import { openStorage } from '../../src/storage/open-storage.ts'
+import { Ledger } from '../../src/storage/ledger.ts'
+import { openStorage, openStorageWithProgress } from '../../src/storage/open-storage.ts'
 import { batchOf, contents, temporaryDirectory } from './contents.ts'
+
+const MIB = 2 ** 20
 
 afterEach(() => {
   vi.restoreAllMocks()
@@ -15,37 +19,150 @@ afterEach(() => {
 const values = { a: 'a'.repeat(3e6), b: 'b'.repeat(3e6), kept: 'value' }
 const deletions = { a: 'tombstone', b: undefined }
 
-/** Opens, writes, and returns the size of the files once every compaction has ended. */
-async function bytesAfter(directory, batches, freeMiB = 100) {
-  vi.spyOn(promises, 'statfs').mockResolvedValue({ bavail: freeMiB, bsize: 2 ** 20 })
-  syncBuiltinESMExports()
-  const afterWrite = vi.spyOn(Compactor.prototype, 'afterWrite')
-  const storage = await openStorage(directory)
-  for (const batch of batches) await storage.write(batchOf(batch))
-  await Promise.all(afterWrite.mock.results.map(({ value }) => value))
-  await storage.close()
+function bytesIn(directory) {
   const path = join(directory, 'entries')
   return readdirSync(path).reduce((sum, name) => sum + statSync(join(path, name)).size, 0)
 }
 
-test('Deleting values frees their disk space, and keeps the other records', async () => {
-  const directory = temporaryDirectory()
-  expect(await bytesAfter(directory, [values, deletions])).toBeLessThan(1e5)
-  await using storage = await openStorage(directory)
-  expect(storage.damage).toBeUndefined()
-  expect(await contents(storage)).toEqual({ a: 'tombstone', kept: 'value' })
+/** Opens a storage whose `write` also waits for the compaction that the write starts. */
+async function openSettling(directory, { freeMiB = 100, maxBytes = undefined } = {}) {
+  vi.spyOn(promises, 'statfs').mockResolvedValue({ bavail: freeMiB, bsize: MIB })
+  syncBuiltinESMExports()
+  const afterWrite = vi.spyOn(Compactor.prototype, 'afterWrite')
+  const storage = await openStorageWithProgress(directory, undefined, maxBytes)
+  return {
+    async write(entries) {
+      await storage.write(batchOf(entries))
+      await afterWrite.mock.results.at(-1).value
+    },
+    [Symbol.asyncDispose]: () => storage.close(),
+  }
+}
+
+/** Writes the batches, and returns the largest and the last size of the files. */
+async function sizesDuring(directory, batches, options) {
+  await using storage = await openSettling(directory, options)
+  const sizes = []
+  for (const batch of batches) {
+    await storage.write(batch)
+    sizes.push(bytesIn(directory))
+  }
+  return { largest: Math.max(...sizes), last: sizes.at(-1) }
+}
+
+/** Writes 1 MiB under each of `count` keys in order, and deletes all but the newest `kept`. */
+function* orderedKeys(count, kept) {
+  const name = (number) => `events/${1_000 + number}`
+  for (let number = 0; number < count; number++) {
+    yield { [name(number)]: 'v'.repeat(MIB), [name(number - kept)]: undefined }
+  }
+}
+
+describe('The files of a storage', () => {
+  test('shrink when values are deleted, and keep the other records', async () => {
+    const directory = temporaryDirectory()
+    expect((await sizesDuring(directory, [values, deletions])).last).toBeLessThan(1e5)
+    await using storage = await openStorage(directory)
+    expect(storage.damage).toBeUndefined()
+    expect(await contents(storage)).toEqual({ a: 'tombstone', kept: 'value' })
+  })
+
+  test('are not compacted until the disk has room, which may be after a restart', async () => {
+    const directory = temporaryDirectory()
+    const { last } = await sizesDuring(directory, [values, deletions], { freeMiB: 1 })
+    expect(last).toBeGreaterThan(6e6)
+    expect((await sizesDuring(directory, [{}])).last).toBeLessThan(1e5)
+  })
+
+  test('are not compacted after a restart, or after each value was overwritten once', async () => {
+    const directory = temporaryDirectory()
+    const compactRange = vi.spyOn(ClassicLevel.prototype, 'compactRange')
+    await sizesDuring(directory, [values, values])
+    await sizesDuring(directory, [{}])
+    expect(compactRange).not.toHaveBeenCalled()
+  })
+
+  test.for([
+    ['about twice the size of its records', Number.POSITIVE_INFINITY, 48],
+    ['a little more than its size limit if it is full', 20 * MIB, 34],
+  ])(
+    'stay at %s, when keys are written and deleted in order',
+    { tags: 'slow', timeout: 60_000 },
+    async ([, maxBytes, mostMiB]) => {
+      const { largest } = await sizesDuring(temporaryDirectory(), orderedKeys(80, 20), { maxBytes })
+      expect(largest / MIB).toBeLessThan(mostMiB)
+    },
+  )
+
+  test('are not compacted again and again if compacting does not shrink them', {
+    tags: 'slow',
+    timeout: 60_000,
+  }, async () => {
+    const compactRange = vi.spyOn(ClassicLevel.prototype, 'compactRange').mockResolvedValue()
+    const directory = temporaryDirectory()
+    await using storage = await openSettling(directory)
+    for (const batch of orderedKeys(32, 32)) await storage.write(batch)
+    await promises.writeFile(join(directory, 'entries', 'stray.ldb'), '')
+    truncateSync(join(directory, 'entries', 'stray.ldb'), 100 * MIB)
+    // The files are measured after the second and the fourth of these writes.
+    for (let count = 0; count < 5; count++) await storage.write({ 'events/1000': 'w'.repeat(MIB) })
+    const compactions = compactRange.mock.calls.filter(([, end]) => end[0] === 255)
+    expect(compactions).toHaveLength(1)
+  })
+
+  test("do not keep LevelDB's reports of its compactions for ever", async () => {
+    const directory = temporaryDirectory()
+    {
+      await using storage = await openSettling(directory)
+      await storage.write({ a: 'a'.repeat(MIB) })
+      truncateSync(join(directory, 'entries', 'LOG'), 2 * MIB)
+      await storage.write({ a: '1' })
+      await storage.write({ b: '2' })
+      expect(statSync(join(directory, 'entries', 'LOG')).size).toBeLessThan(1e4)
+    }
+    await using storage = await openStorage(directory)
+    expect(storage.damage).toBeUndefined()
+    expect(await contents(storage)).toEqual({ a: '1', b: '2' })
+  })
 })
 
-test('A compaction waits until the disk has room for it, also across a restart', async () => {
-  const directory = temporaryDirectory()
-  expect(await bytesAfter(directory, [values, deletions], 1)).toBeGreaterThan(6e6)
-  expect(await bytesAfter(directory, [{}])).toBeLessThan(1e5)
+test('A writer that outruns a compaction waits until the compaction ends', async () => {
+  const [started, ended] = [signal(), signal()]
+  vi.spyOn(ClassicLevel.prototype, 'compactRange').mockImplementation(() => {
+    started.resolve()
+    return ended.promise
+  })
+  const beforeWrite = vi.spyOn(Compactor.prototype, 'beforeWrite')
+  await using storage = await openStorageWithProgress(temporaryDirectory(), undefined, 6 * MIB)
+  for (const batch of [values, deletions]) await storage.write(batchOf(batch))
+  await started.promise
+  // This write is accepted during the compaction, and uses up what may be added meanwhile.
+  await storage.write(batchOf(values))
+  const waiting = storage.write(batchOf({ c: '1' }))
+  await vi.waitUntil(() => beforeWrite.mock.calls.length === 4, 5_000)
+  await new Promise(setImmediate)
+  const wasAdmitted = beforeWrite.mock.settledResults.map(({ type }) => type === 'fulfilled')
+  ended.resolve()
+  await waiting
+  expect(wasAdmitted).toEqual([true, true, true, false])
 })
 
-test('Overwrites and restarts of a store that keeps its size ask for no compaction', async () => {
-  const directory = temporaryDirectory()
-  const compactRange = vi.spyOn(ClassicLevel.prototype, 'compactRange')
-  await bytesAfter(directory, [values, values])
-  await bytesAfter(directory, [{}])
-  expect(compactRange).not.toHaveBeenCalled()
+function signal() {
+  const made = {}
+  made.promise = new Promise((resolve) => {
+    made.resolve = resolve
+  })
+  return made
+}
+
+test('A ledger splits the keys into ranges by the sizes of their records', () => {
+  const ledger = new Ledger()
+  for (let n = 0; n < 5_000; n++) ledger.setNew(Buffer.from(`a${n}`), Buffer.alloc(4))
+  for (let n = 10; n < 26; n++) ledger.setNew(Buffer.from(`b${n}`), Buffer.alloc(MIB))
+  const [first, second, third, ...more] = ledger.splitKeys(4).map((key) => key.toString())
+  expect([first, second, third, ...more]).toEqual([
+    expect.stringMatching(/^b1[34]$/),
+    expect.stringMatching(/^b1[78]$/),
+    expect.stringMatching(/^b2[12]$/),
+  ])
 })

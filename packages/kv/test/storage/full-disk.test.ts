@@ -9,7 +9,7 @@ const program = join(import.meta.dirname, 'small-disk.ts')
 
 /** Runs a command where a small file system is mounted at the directory, for it alone. */
 function onSmallDisk(directory: string, ...command: string[]) {
-  const script = 'mount -t tmpfs -o size=24m tmpfs "$0" && exec "$@"'
+  const script = 'mount -t tmpfs -o size=32m tmpfs "$0" && exec "$@"'
   return spawnSync('unshare', ['-rm', 'sh', '-c', script, directory, ...command], {
     encoding: 'utf8',
   })
@@ -24,6 +24,13 @@ describe('A disk that takes no writes', { timeout: 60_000 }, () => {
     ['loses nothing that was stored, and takes writes again', 'under writes'],
     ['is retried without reading the tables again', 'retried'],
     ['can be started on, and is written to when there is room', 'at the start'],
+    [
+      'is cleared of dead values, and the write that filled it succeeds',
+      'dead values under writes',
+    ],
+    ['is cleared of dead values after a restart', 'dead values at the start'],
+    ['causes an error that names enough free space to continue', 'needed room'],
+    ['can be read although a failed compaction has left tables behind', 'leftover tables'],
     ['can be started on with nothing there', 'at the very first start'],
     ['can be started on while it is read-only', 'read-only'],
   ])('%s', (_, scenario) => {

@@ -1,8 +1,19 @@
 import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
 import { execFileSync } from 'node:child_process'
-import { closeSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs'
 import { join } from 'node:path'
+import { Compactor } from '../../src/storage/compactor.ts'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import type { Storage } from '../../src/storage/storage.ts'
 
@@ -61,6 +72,21 @@ async function keysAfterRestart(storage: Storage): Promise<string[]> {
   return keys
 }
 
+/** Stores the key `kept`, and 12 MB of values that are deleted but not compacted. */
+async function storeDeadValues(): Promise<Storage> {
+  Compactor.prototype.afterWrite = () => Promise.resolve()
+  const storage = await openStorage(data)
+  const dead = ['dead-1', 'dead-2', 'dead-3', 'dead-4', 'dead-5', 'dead-6']
+  for (const key of dead) await write(storage, key, 2_000_000)
+  await write(storage, 'kept', 300_000)
+  await storage.write({
+    entries: dead.map((key) => ({ key: Buffer.from(key), record: undefined })),
+  })
+  // Opening turns the logs into tables, so that LevelDB writes nothing in the background later.
+  await storage.close()
+  return openStorage(data)
+}
+
 const scenarios: Record<string, () => Promise<void>> = {
   /** Until LevelDB's log, or a compaction, finds no room. */
   async 'under writes'() {
@@ -114,6 +140,48 @@ const scenarios: Record<string, () => Promise<void>> = {
     makeRoom()
     await write(storage, 'd')
     assert.deepEqual(await keysAfterRestart(storage), ['a', 'b', 'd'])
+  },
+
+  async 'dead values under writes'() {
+    const storage = await storeDeadValues()
+    fill()
+    await write(storage, 'new', 1_000_000)
+    assert.deepEqual(await keysAfterRestart(storage), ['kept', 'new'])
+  },
+
+  async 'dead values at the start'() {
+    await (await storeDeadValues()).close()
+    fill()
+    const storage = await openStorage(data)
+    assert.deepEqual(await keysOf(storage), ['kept'])
+    await write(storage, 'new', 1_000_000)
+    assert.deepEqual(await keysAfterRestart(storage), ['kept', 'new'])
+  },
+
+  async 'needed room'() {
+    const storage = await openStorage(data)
+    await write(storage, 'a', 3_000_000)
+    fill()
+    const refusal = await write(storage, 'b', 100_000).then(String, String)
+    const neededMiB = Number(
+      /It needs (\d+) MiB of free space, and has 0 MiB\.$/.exec(refusal)?.[1],
+    )
+    assert.equal(neededMiB, 20, refusal)
+    truncateSync(filler, statSync(filler).size - neededMiB * 1_048_576)
+    for (let count = 0; count < 30; count++) await write(storage, 'b', 1_000_000)
+    assert.deepEqual(await keysAfterRestart(storage), ['a', 'b'])
+  },
+
+  async 'leftover tables'() {
+    const before = await openStorage(data)
+    // LevelDB turns the log into a table when it opens.
+    await write(before, 'a', 300_000)
+    await before.close()
+    const entries = join(data, 'entries')
+    assert.ok(!readdirSync(entries).some((name) => name.endsWith('.ldb')))
+    for (const number of [4, 5, 6]) writeFileSync(join(entries, `00000${number}.ldb`), '')
+    mount('ro')
+    assert.deepEqual(await keysOf(await openStorage(data)), ['a'])
   },
 
   async 'at the very first start'() {

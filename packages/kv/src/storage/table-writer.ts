@@ -1,0 +1,83 @@
+import { Buffer } from 'node:buffer'
+import { open, rename, rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { ByteWriter } from '@hearsay/memberlist/wire'
+import type { StoredPair } from './database.ts'
+import { checksum, FOOTER_BYTES, MAGIC } from './tables.ts'
+
+/** The end of a block's content: the offset 0, the number of offsets, and the flag for no compression. */
+const BLOCK_END = Buffer.from([0, 0, 0, 0, 1, 0, 0, 0, 0])
+/** An upper bound for the size of a table's two index blocks, without the one key in them. */
+const INDEX_BYTES = 48
+
+/**
+ * Atomically replaces a LevelDB table by one with these pairs, which must be a subset of its own,
+ * in the same order. Hard links to the file keep the original.
+ *
+ * LevelDB has recorded the length of the original, and looks for the footer there. So the new table
+ * is written at the end of a file of that length. The unwritten start takes no space on the disk.
+ */
+export async function replaceTable(
+  file: string,
+  pairs: readonly StoredPair[],
+  length: number,
+): Promise<void> {
+  const { start, bytes } = encodeTable(pairs, length)
+  // LevelDB deletes a file with such a name when it opens, in case we are killed before the rename.
+  const temporary = join(dirname(file), '000000.dbtmp')
+  try {
+    const handle = await open(temporary, 'w')
+    try {
+      // On a full disk, a write can succeed in part. The next one then throws.
+      for (let at = 0; at < bytes.length; ) {
+        at += (await handle.write(bytes, at, bytes.length - at, start + at)).bytesWritten
+      }
+      await handle.sync()
+    } finally {
+      await handle.close()
+    }
+    await rename(temporary, file)
+  } finally {
+    await rm(temporary, { force: true })
+  }
+}
+
+/** Returns the bytes of the table from the position `start` to `length`. */
+function encodeTable(
+  pairs: readonly StoredPair[],
+  length: number,
+): { start: number; bytes: Buffer } {
+  const data = encodeBlock(pairs)
+  const lastKeys = pairs.slice(-1).map(([key]) => key)
+  const mostBytes = data.length + 4 + (lastKeys[0]?.length ?? 0) + INDEX_BYTES + FOOTER_BYTES
+  const start = Math.max(0, length - mostBytes)
+  const writer = new ByteWriter(mostBytes)
+  /** Appends a block, and returns its position and size as the index and the footer encode them. */
+  const add = (content: Uint8Array): Buffer => {
+    const place = new ByteWriter().uint(start + writer.length).uint(content.length - 1)
+    const sum = Buffer.alloc(4)
+    sum.writeUInt32LE(checksum(content, [0, content.length]))
+    writer.raw(content).raw(sum)
+    return Buffer.from(place.take())
+  }
+  const dataPlace = add(data)
+  const places = [add(encodeBlock([])), add(encodeBlock(lastKeys.map((key) => [key, dataPlace])))]
+  const blocksBytes = length - start - FOOTER_BYTES
+  if (writer.length > blocksBytes) throw new Error('a rewritten table is longer than the original')
+  const blocks = Buffer.concat([writer.take()], blocksBytes)
+  const footer = Buffer.concat(places, FOOTER_BYTES - MAGIC.length)
+  return { start, bytes: Buffer.concat([blocks, footer, MAGIC]) }
+}
+
+function encodeBlock(pairs: readonly StoredPair[]): Uint8Array {
+  const writer = new ByteWriter()
+  let before: Buffer = Buffer.alloc(0)
+  for (const [key, value] of pairs) {
+    let shared = 0
+    while (shared < key.length && key[shared] === before[shared]) shared++
+    const own = key.subarray(shared)
+    writer.uint(shared).uint(own.length).uint(value.length).raw(own).raw(value)
+    before = key
+  }
+  return writer.raw(BLOCK_END).take()
+}
