@@ -1,4 +1,4 @@
-// How fast a burst of `sendReliable` calls arrives, with Go and with hearsay.
+// How fast a burst of `sendReliable` calls arrives, with Go, and with hearsay with and without links.
 //   npm run bench -- burst
 import { randomBytes, randomInt } from 'node:crypto'
 import { Process } from './support/process.mjs'
@@ -8,8 +8,8 @@ import { inTurns, mean } from './support/turns.ts'
 const TITLE = 'Bursts of messages'
 const KEY = randomBytes(32).toString('base64')
 const flags = readFlags(TITLE, {
-  turns: [3, 'bursts of each kind'],
-  warmup: [5, 'bursts before the first that counts'],
+  turns: [8, 'bursts of each kind'],
+  warmup: [4, 'bursts of each kind before the first that counts'],
   messages: [1_000, 'messages in a burst'],
 })
 
@@ -18,25 +18,38 @@ interface Pair {
   readonly receiver: Process
 }
 
-async function connect(sender: Process, receiver: Process): Promise<Pair> {
+/** The time until the receiver has every message, and the CPU time of both processes. */
+interface Cost {
+  readonly seconds: number
+  readonly cpuSeconds: number
+}
+
+async function connect(sender: Process, receiver: Process, hasLinks = false): Promise<Pair> {
   const common = { members: 1, key: KEY, compression: true, counting: true }
   await sender.call('start', { ...common, name: 'sender' })
   const { addresses } = await receiver.call<{ addresses: string[] }>('start', {
     ...common,
     name: 'receiver',
   })
+  if (hasLinks) await Promise.all([sender.call('openLinks'), receiver.call('openLinks')])
   await sender.call('pull', { index: 0, target: addresses[0] })
   return { sender, receiver }
 }
 
-/** Returns the seconds until the receiver has every message. */
-async function burst({ sender, receiver }: Pair, bytes: Buffer): Promise<number> {
+async function burst({ sender, receiver }: Pair, bytes: Buffer): Promise<Cost> {
   const count = flags.messages
+  const cpuSeconds = async (): Promise<number> => ((await sender.cpuUs()) + (await receiver.cpuUs())) / 1e6
+  const cpuBefore = await cpuSeconds()
   const startedAt = performance.now()
   await sender.call('burst', { node: 'receiver', count, payload: bytes.toString('base64') })
   const received = await receiver.call<{ count: number }>('received', { count, seconds: 20 })
   if (received.count !== count) throw new Error(`${received.count} of ${count} messages arrived.`)
-  return (performance.now() - startedAt) / 1_000
+  const seconds = (performance.now() - startedAt) / 1_000
+  return { seconds, cpuSeconds: (await cpuSeconds()) - cpuBefore }
+}
+
+function compared([go, ours, linked]: readonly number[]): string[] {
+  return [whole(go), whole(ours), ratio(ours / go), whole(linked), ratio(linked / go)]
 }
 
 function json(length: number): Buffer {
@@ -45,8 +58,8 @@ function json(length: number): Buffer {
 }
 
 const report = new Report(TITLE, flags, {
-  setup: `one process sends another ${whole(flags.messages)} messages at once, with encryption and compression. A lost message fails the benchmark`,
-  figures: `means of ${flags.turns} bursts, after a warm-up`,
+  setup: `one process sends another ${whole(flags.messages)} messages at once, with a key and the default settings. A lost message fails the benchmark`,
+  figures: `means of ${flags.turns} bursts, after a warm-up. The CPU time is that of both processes`,
 })
 const payloads = {
   '20 kB of JSON': json(20_000),
@@ -56,19 +69,28 @@ const payloads = {
 const pairs = [
   await connect(await Process.go(), await Process.go()),
   await connect(await Process.node(flags), await Process.node(flags)),
+  await connect(await Process.node(flags), await Process.node(flags), true),
   await connect(await Process.go(), await Process.node(flags)),
 ]
-const rows: string[][] = []
+const rates: string[][] = []
+const costs: string[][] = []
 try {
-  await inTurns('warming up', pairs, flags.warmup, (pair) => burst(pair, payloads['20 kB of JSON']))
   for (const [title, bytes] of Object.entries(payloads)) {
+    await inTurns(`${title}, warming up`, pairs, flags.warmup, (pair) => burst(pair, bytes))
     const series = await inTurns(title, pairs, flags.turns, (pair) => burst(pair, bytes))
-    const [go, ours, mixed] = series.map((seconds) => flags.messages / mean(seconds))
-    report.keep(title, { go, ours, mixed })
-    rows.push([title, whole(go), whole(ours), ratio(ours / go), whole(mixed)])
+    const per = (figure: keyof Cost): number[] =>
+      series.map((turns) => flags.messages / mean(turns.map((turn) => turn[figure])))
+    const [go, ours, linked, mixed] = per('seconds')
+    report.keep(title, { go, ours, linked, mixed })
+    rates.push([title, ...compared(per('seconds')), whole(mixed)])
+    costs.push([title, ...compared(per('cpuSeconds'))])
   }
+  const { streams } = await pairs[2].receiver.call<{ streams: number }>('verdicts')
+  if (streams >= flags.messages) throw new Error(`${streams} streams were opened despite the links.`)
 } finally {
   await Promise.all(pairs.flatMap(({ sender, receiver }) => [sender.stop(), receiver.stop()]))
 }
-report.table(['Messages per second', 'Go', 'hearsay', 'hearsay ÷ Go', 'From Go to hearsay'], rows)
+const columns = ['Go', 'hearsay', 'hearsay ÷ Go', 'With links', 'With links ÷ Go']
+report.table(['Messages per second', ...columns, 'From Go to hearsay'], rates)
+report.table(['Messages per CPU second', ...columns], costs)
 report.finish()

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 
-const { Memberlist, lan } = await import(pathToFileURL(`${process.argv[2]}/index.js`).href)
+const { MemberLinks, Memberlist, lan } = await import(pathToFileURL(`${process.argv[2]}/index.js`).href)
 
 /** Members that answer, and do nothing by themselves. */
 const quietSettings = {
@@ -14,10 +14,10 @@ const quietSettings = {
   gossipIntervalMs: 0,
   // Not 0, with which a member gossips more of what it learns than it does by default.
   pushPullIntervalMs: 24 * 3_600_000,
-  reconnectIntervalMs: 0,
 }
 
 const members = []
+const links = []
 let received = 0
 let watch
 let watched
@@ -40,6 +40,11 @@ const operations = {
       members.push(member)
     }
     return { addresses: members.map(({ bound }) => `${bound.host}:${bound.port}`) }
+  },
+
+  async openLinks() {
+    await Promise.all(members.map(async (member) => links.push(await MemberLinks.open(member))))
+    return {}
   },
 
   /** All join the target at once, and go on trying by themselves. */
@@ -150,4 +155,5 @@ for await (const line of createInterface({ input: process.stdin })) {
     answer({ error: error.message })
   }
 }
+await Promise.all(links.map((each) => each[Symbol.asyncDispose]()))
 await Promise.all(members.map((member) => member.shutdown()))
