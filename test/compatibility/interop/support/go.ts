@@ -1,6 +1,6 @@
 // Builds the Go programs of interop/ into .cache/interop.
 
-import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { modfileArguments, RELEASES } from '../../../../interop/releases.mjs'
 import { cached, root, runOutside } from '../../../support/index.ts'
@@ -19,7 +19,8 @@ export async function build(program, release = RELEASES[0]) {
 
 /**
  * Whether the module proxy refuses a module that the program needs. Some proxies serve no very old
- * releases, and no forks. The answer is kept in `.cache/interop`.
+ * releases, and no forks. Only a successful download is cached, so the next run asks again after a
+ * refusal.
  */
 export async function isRefused(program, release = RELEASES[0]) {
   const list = [
@@ -31,14 +32,16 @@ export async function isRefused(program, release = RELEASES[0]) {
     '-buildvcs=false',
     ...modfileArguments(release),
   ]
-  const folder = await cached(`interop/proxy-${program}-${release}`, list, async (into) => {
-    mkdirSync(into, { recursive: true })
-    await runOutside(list, sources).catch((error) => {
-      if (!error.message.includes('403 Forbidden')) throw error
-      writeFileSync(join(into, 'refused'), error.message)
+  try {
+    await cached(`interop/modules-${program}-${release}`, list, async (into) => {
+      mkdirSync(into, { recursive: true })
+      await runOutside(list, sources)
     })
-  })
-  return existsSync(join(folder, 'refused'))
+    return false
+  } catch (error) {
+    if (error.message.includes('403 Forbidden')) return true
+    throw error
+  }
 }
 
 /** The path of a release of Serf's own command. */
