@@ -6,15 +6,18 @@ import { decodeKeyResponse, encodeKeyRequest, type KeyResponse } from './wire/pa
 
 export type KeyOptions = Pick<QueryOptions, 'relayFactor' | 'timeoutMs' | 'signal'>
 
-/** The answer of each member, by its name. */
+/** Each member's response to a key operation, by member name. */
 export type KeyResponses = ReadonlyMap<string, KeyResponse>
 
 type Query = (name: string, payload: Uint8Array, options: KeyOptions) => AsyncIterable<QueryReply>
 
 /**
- * The gossip keys of the whole cluster. To rotate: `install` the new key, `use` it, `remove` the old.
- * A call fails with ERR_KEY unless every live member confirms; `data.failures` says who did not,
- * and why. The others keep the change, and repeating a call is safe.
+ * Manages the gossip keys of the whole cluster. To rotate a key, `install` the new key, `use` it,
+ * and then `remove` the old key.
+ *
+ * A call fails with ERR_KEY unless every live member confirms it. The error's `data.failures` lists
+ * the members that did not confirm, with the reasons. The other members keep the change, and it is
+ * safe to repeat the call.
  */
 export interface ClusterKeys {
   install(key: Uint8Array, options?: KeyOptions): Promise<KeyResponses>
@@ -56,7 +59,8 @@ async function collect(
   replies: AsyncIterable<QueryReply>,
 ): Promise<KeyResponses> {
   const responses = new Map<string, KeyResponse>()
-  // The current members count, so that one that joins meanwhile is not left with the old key.
+  // Compare with the current member list, so that a member that joins during the operation is not
+  // silently left with the old key.
   const silent = (): string[] =>
     list.members.flatMap(({ name }) => (responses.has(name) ? [] : name))
   for await (const { from, payload } of replies) {

@@ -3,7 +3,10 @@ import type { DropReason } from './protocol/effects.ts'
 
 const WARNING_INTERVAL_MS = 60_000
 
-/** The application cannot notice a lost event by itself, so these drops also cause a warning. */
+/**
+ * The warnings for lost user events. Other drops are only counted, but an application cannot notice
+ * a lost event by itself.
+ */
 const warnings: Partial<Record<DropReason, (total: number) => SerfWarning>> = {
   'missed-event': (total) => ({
     type: 'warning',
@@ -21,7 +24,10 @@ const warnings: Partial<Record<DropReason, (total: number) => SerfWarning>> = {
   }),
 }
 
-/** Counts what was dropped, and warns of each kind of lost event once a minute. */
+/**
+ * Counts dropped and missed messages by reason. For each kind of lost user event, it also emits a
+ * warning, at most once a minute.
+ */
 export class Drops {
   readonly counts: Partial<Record<DropReason, number>> = {}
   private readonly warnedAt = new Map<DropReason, number>()

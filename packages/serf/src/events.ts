@@ -14,9 +14,15 @@ export interface UserEvent {
   readonly type: 'user'
   readonly name: string
   readonly payload: Uint8Array
-  /** Its Lamport time. Events may arrive out of order. One that waits may be sent with a later time. */
+  /**
+   * The event's Lamport time. Events may arrive out of order. If our own event has to wait in the
+   * queue, other members may receive it with a later time than our listeners did.
+   */
   readonly time: number
-  /** Whether the sender allows handlers to skip it for a later event of the same name. */
+  /**
+   * Whether the sender allows handlers to skip this event in favour of a later event with the same
+   * name.
+   */
   readonly coalesce: boolean
 }
 
@@ -24,11 +30,12 @@ export interface QueryEvent {
   readonly type: 'query'
   readonly name: string
   readonly payload: Uint8Array
-  /** The name of the member that asks. Older releases of Serf leave it empty. */
+  /** The name of the member that sent the query. Older releases of Serf leave it empty. */
   readonly from: string
   readonly timeoutMs: number
   /**
-   * Sends the response. Returns false, and sends nothing, after the timeout or a first response.
+   * Sends the response to the query. Returns false and sends nothing if the query has timed out or
+   * was already answered.
    * @throws MemberlistError ERR_TOO_LARGE
    */
   readonly respond: (payload: string | Uint8Array) => boolean
@@ -38,7 +45,7 @@ export interface SerfWarning {
   readonly type: 'warning'
   readonly code: 'callback-failed' | 'bad-argument' | 'overload' | 'events-missed' | 'events-unsent'
   readonly text: string
-  /** With `callback-failed`: what was thrown. */
+  /** The value that the callback threw, if the code is `callback-failed`. */
   readonly error?: unknown
 }
 
@@ -50,24 +57,31 @@ export type SerfListener<Type extends SerfEvent['type']> = (
 
 /** A queue that is read with `for await`. Leaving the loop or aborting the signal closes it. */
 export function openQueue(signal: AbortSignal | undefined): Readable {
-  // Node's own error would quote the value.
+  // Check the signal here, because Node's own error would quote the value, which may be a secret.
   check(!signal || 'aborted' in Object(signal), 'signal', 'an AbortSignal')
   const queue = new Readable({ objectMode: true, read: () => undefined, signal })
-  // An abort is thrown in the reader's loop. Without a reader it must not end the process.
+  // An abort is thrown in the reader's loop. If there is no reader, this listener keeps the abort
+  // error from crashing the process.
   return queue.on('error', () => undefined)
 }
 
-/** Delivers events after the protocol's call has ended. A listener that fails causes a warning. */
+/**
+ * Delivers events to listeners and iterators, after the current call into the protocol has
+ * returned. A listener that throws or rejects causes a warning.
+ */
 export class SerfEmitter {
   readonly listeners = new EventEmitter().setMaxListeners(0)
-  /** Takes the warnings about arguments. */
+  /** Receives the warnings about invalid arguments of public calls. */
   readonly mistakes = {
     warn: (text: string): void => {
       if (this.listeners.listenerCount('warning') === 0) printWarning(text)
       this.emit({ type: 'warning', code: 'bad-argument', text })
     },
   }
-  /** When a callback's failure was last written to stderr. Bound: the types of events. */
+  /**
+   * When each callback's failure was last written to stderr. It has at most one entry for each
+   * event type, and one for `saveKeys`.
+   */
   private readonly printedAt = new Map<string, number>()
   private readonly queues = new Set<Readable>()
   private isClosed = false
@@ -94,7 +108,10 @@ export class SerfEmitter {
     this.queues.clear()
   }
 
-  /** @param isEmitted false for a listener for warnings, which would fail again */
+  /**
+   * Reports that a callback has failed, as a warning event or, without a listener, on stderr.
+   * @param isEmitted false if the callback is a warning listener, which would only fail again
+   */
   failed(what: string, error: unknown, isEmitted = true): void {
     const text = `${what} failed: ${error instanceof Error ? String(error) : reasonOf(error)}`
     if (isEmitted) this.emit({ type: 'warning', code: 'callback-failed', text, error })

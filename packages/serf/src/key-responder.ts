@@ -12,12 +12,12 @@ export const KEY_QUERIES = {
   list: '_serf_list-keys',
 } as const
 
-/** The size of a response without its payload and the member's name. */
+/** The encoded size of a response, without its payload and the member's name. */
 const ENVELOPE_BYTES = 56
 const MESSAGE_CHARACTERS = 200
 const success: KeyResponse = { ok: true, message: '', keys: [], primary: '' }
 
-/** Carries out the cluster's key operations on this member's keyring. */
+/** Applies the key operations that the cluster requests to this member's keyring. */
 export class KeyResponder {
   private readonly list: Memberlist
   private readonly save: SerfOptions['saveKeys']
@@ -28,7 +28,9 @@ export class KeyResponder {
     this.save = save
   }
 
-  /** Ignores queries that are no key operations. */
+  /**
+   * Performs the key operation in a query, and responds with the result. Other queries are ignored.
+   */
   async answer({ name, payload, respond }: QueryEvent): Promise<void> {
     if (!Object.values<string>(KEY_QUERIES).includes(name)) return
     try {
@@ -45,7 +47,8 @@ export class KeyResponder {
   private get keyring(): Keyring {
     const { keyring, settings } = this.list
     if (keyring === undefined || keyring.size === 0) throw new Error('Encryption is not enabled.')
-    // Otherwise somebody without the key could replace it, or read it off the network.
+    // With unencrypted gossip, an attacker without the key could replace the key, or read it from
+    // the network.
     if (settings.gossipVerifyIncoming && settings.gossipVerifyOutgoing) return keyring
     throw new Error('Key operations are refused while this member allows unencrypted gossip.')
   }
@@ -58,7 +61,7 @@ export class KeyResponder {
     else if (operation === KEY_QUERIES.remove) keyring.remove(key)
     else if (keyring.size < serfLimits.keys || keyring.has(key)) keyring.add(key)
     else throw new Error(`The keyring already has ${keyring.size} keys.`)
-    // One save at a time, so that a slow one cannot overwrite a later one.
+    // Run one save at a time, so that a slow save cannot overwrite a later one.
     const save = (): unknown => this.save?.(keyring.keys)
     this.saved = this.saved.then(save, save)
     await this.saved

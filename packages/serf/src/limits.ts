@@ -1,37 +1,72 @@
-/** The bounds of Serf's layer. Sizes are those of the encoded message, and are Serf's defaults. */
+/**
+ * The limits of the Serf layer. The size limits apply to the encoded message, and are Serf's
+ * defaults.
+ */
 export const serfLimits = {
-  /** A user event of ours. A larger one fails with ERR_TOO_LARGE. */
+  /** The maximum size of a user event that we send. A larger event fails with ERR_TOO_LARGE. */
   eventBytes: 512,
-  /** A query of ours, with its filters. A larger one fails with ERR_TOO_LARGE. */
+  /**
+   * The maximum size of a query that we send, including its filters. A larger query fails with
+   * ERR_TOO_LARGE.
+   */
   queryBytes: 1_024,
-  /** A response of ours. A larger one fails with ERR_TOO_LARGE. */
+  /** The maximum size of a response that we send. A larger response fails with ERR_TOO_LARGE. */
   responseBytes: 1_024,
-  /** A message from the network. This is the most that Serf can be configured to send. */
+  /** The maximum size of a received message. Serf cannot be configured to send larger ones. */
   receivedBytes: 9 * 1_024,
-  /** Msgpack values in the state of a push/pull: two for each member, up to ten for each event. */
+  /**
+   * The maximum number of msgpack values in the Serf state of a push/pull. Each member takes two
+   * values, and each event up to ten.
+   */
   stateValues: 262_144,
-  /** How far behind the Lamport clock an event or a query may be. Older ones are ignored. */
+  /**
+   * How many ticks an event or a query may be behind the Lamport clock. Older messages are ignored.
+   */
   historyTicks: 512,
-  /** Events, and queries, that are remembered to recognize duplicates. The oldest go first. */
+  /**
+   * How many events, and how many queries, are remembered to recognize duplicates. The oldest are
+   * forgotten first.
+   */
   historyEntries: 2_048,
-  /** Our events wait while one that is still being gossiped is this far behind the clock. */
+  /**
+   * Our new events wait in the queue while one of our events that is still being gossiped is this
+   * many ticks behind the clock.
+   */
   gossipedTicks: 128,
-  /** Our events that wait to be gossiped. A further one fails with ERR_OVERLOAD. */
+  /**
+   * The maximum number of our events that wait to be gossiped. A further event fails with
+   * ERR_OVERLOAD.
+   */
   waitingEvents: 4_096,
-  /** How long an event waits for this member to join a cluster. Then it is counted as unsent. */
+  /**
+   * How long an event may wait for this member to join a cluster. After a later join, the event is
+   * dropped and counted as unsent.
+   */
   eventWaitMs: 60_000,
-  /** How far one message may move a Lamport clock. The state of a push/pull may move it further. */
+  /**
+   * How far a single gossip message may advance a Lamport clock. The state in a push/pull may
+   * advance it further.
+   */
   clockJump: 2 ** 32,
-  /** Intents that wait for their member to appear. The oldest go first. */
+  /**
+   * The maximum number of stored join and leave messages about members that we do not know yet. The
+   * oldest are dropped first.
+   */
   earlyIntents: 4_096,
-  /** Failed and left members that are remembered. The oldest go first. */
+  /** How many failed and left members are remembered. The oldest are forgotten first. */
   departedMembers: 16_384,
-  /** Queries of ours that wait for responses. A further one fails with ERR_OVERLOAD. */
+  /**
+   * The maximum number of our queries that wait for responses. A further query fails with
+   * ERR_OVERLOAD.
+   */
   openQueries: 1_024,
-  /** Replies to one query from names that are no members. Further ones are dropped. */
+  /** The maximum number of replies to one query from unknown members. Further ones are dropped. */
   unknownResponders: 256,
-  /** All tag expressions of a query: about their length, with counted repetitions written out. */
+  /**
+   * The maximum size of all tag expressions of a query together. The size is roughly their length,
+   * with repetitions such as `{3}` written out.
+   */
   expressionSize: 4_096,
-  /** Keys in the keyring. Installing a further one is refused. */
+  /** The maximum number of keys in the keyring. A request to install a further key is refused. */
   keys: 1_024,
 } as const

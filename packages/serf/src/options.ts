@@ -12,14 +12,20 @@ import type { Tags } from './wire/tags.ts'
 export const INTERNAL_PREFIX = '_serf_'
 const MAX_TIMEOUT_MS = 2 ** 31 - 1
 
-/** What Serf needs of memberlist. Serf's agent speaks version 5, Consul 4, and both accept both. */
+/**
+ * The memberlist settings that Serf requires. Serf's agent uses delegate protocol version 5 and
+ * Consul uses version 4. Each accepts both versions.
+ */
 export const serfSettings = {
   delegateProtocolMin: 2,
   delegateProtocolMax: 5,
   delegateProtocolVersion: 5,
 } as const
 
-/** The version is not corrected, since that would split the Node clusters that run with it. */
+/**
+ * The warning for a delegate protocol version that Serf refuses. We only warn, because correcting
+ * the version would split Node clusters that already run with it.
+ */
 export function protocolWarning(version: number): string {
   return (
     `Serf.create: delegateProtocolVersion is ${version}, so this member cannot join Serf or Consul. ` +
@@ -30,16 +36,25 @@ export function protocolWarning(version: number): string {
 
 /** The options of `Serf.create`. */
 export interface SerfCreateOptions extends Omit<CreateOptions, 'meta' | 'delegate'> {
-  /** At most 512 bytes when encoded. */
+  /**
+   * This member's tags, which all other members can read. They may take at most 512 bytes when
+   * encoded. Default: none.
+   */
   readonly tags?: Tags | undefined
-  /** Whether joining delivers the cluster's recent user events. Default: false. */
+  /**
+   * Whether this member receives the cluster's recent user events when it joins. Default: false.
+   */
   readonly replayEvents?: boolean | undefined
   /**
-   * Stores the keys, primary first, after a cluster-wide operation has changed them. Without it, a
-   * restarted process has only the keys of its configuration. If it fails, so does the operation.
+   * Called to store the gossip keys, primary key first, after a cluster-wide key operation has
+   * changed them. If this callback fails, so does the operation. By default the keys are not
+   * stored, so a restarted process has only the keys in its configuration.
    */
   readonly saveKeys?: ((keys: readonly Uint8Array[]) => void | Promise<void>) | undefined
-  /** The hooks of memberlist that Serf does not need for itself. */
+  /**
+   * The hooks of memberlist's delegate that remain available, because Serf does not use them
+   * itself.
+   */
   readonly delegate?:
     | Pick<Delegate, 'alive' | 'choosePartners' | 'merge' | 'mergeWhen' | 'disableTcpPingsFor'>
     | undefined
@@ -55,11 +70,18 @@ export interface QueryOptions {
   readonly members?: readonly string[] | undefined
   /** Asks only members whose tags match all these expressions, in Go's syntax and not anchored. */
   readonly tags?: Tags | undefined
-  /** Whether members also confirm that the query has arrived. Default: false. */
+  /**
+   * Whether each member also sends an ack to confirm that the query has arrived. Default: false.
+   */
   readonly ack?: boolean | undefined
-  /** Through how many other members each reply is sent as well, from 0 (default) to 255. */
+  /**
+   * The number of other members that relay an extra copy of each reply, from 0 (default) to 255.
+   */
   readonly relayFactor?: number | undefined
-  /** Default: 16 gossip intervals for each digit of the number of members; 3.2 s for up to nine. */
+  /**
+   * How long the query waits for replies. Default: 16 gossip intervals for each digit of the number
+   * of members, which is 3.2 s for up to nine members.
+   */
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
 }

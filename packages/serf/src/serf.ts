@@ -43,18 +43,24 @@ import { encodeTags, type Tags } from './wire/tags.ts'
 const REAP_INTERVAL_MS = 15_000
 const BROADCAST_TIMEOUT_MS = 5_000
 const EVENTS_POLL_MS = 20
-/** For how many gossip intervals a member that has left still answers, while the news spreads. */
+/**
+ * After leaving, a member keeps answering for this many gossip intervals, while the news of its
+ * leave spreads.
+ */
 const LINGER_INTERVALS = 5
 
 export interface SerfStats {
   readonly clocks: Readonly<Record<'member' | 'event' | 'query', number>>
-  /** Input from the network that was dropped or missed, and our own unsent events, by reason. */
+  /**
+   * Counts, by reason, of received messages that were dropped, messages that were missed, and our
+   * own events that were not sent.
+   */
   readonly dropped: Readonly<Partial<Record<DropReason, number>>>
 }
 
 /** A member of a Serf cluster. It runs Serf's protocol on a `Memberlist` of its own. */
 export class Serf implements AsyncDisposable {
-  /** The layer below, for its statistics, warnings and links. */
+  /** The underlying `Memberlist`. Use it for its statistics, warnings and links. */
   readonly memberlist: Memberlist
   readonly keys: ClusterKeys
   private readonly engine: SerfEngine
@@ -62,13 +68,17 @@ export class Serf implements AsyncDisposable {
   private readonly output = new SerfEmitter()
   private readonly drops = new Drops((warning) => this.output.emit(warning))
   private readonly reaper: NodeJS.Timeout
-  /** Ends each wait that is under way, for shutdown. */
+  /** A function for each running `wait`, which `shutdown` calls to end that wait early. */
   private readonly waits = new Set<() => void>()
   private joins = 0
   private left: Promise<void> | undefined
   private isShutDown = false
 
-  /** @throws MemberlistError as `Memberlist.create` */
+  /**
+   * Starts a Serf member, and resolves once it listens. The member is alone until it calls `join`,
+   * or another member joins it.
+   * @throws MemberlistError as `Memberlist.create`
+   */
   static create(options: SerfCreateOptions = {}): Promise<Serf> {
     return calls.create('Serf.create', arguments, (warn) => Serf.start(options, warn))
   }
@@ -86,7 +96,8 @@ export class Serf implements AsyncDisposable {
       await options.transport?.[Symbol.asyncDispose]()
       throw error
     }
-    // Only input from the network calls these hooks, and none is read before `serf` is set.
+    // The hooks below can safely use `serf`: only network input calls them, and no input is read
+    // before `serf` is assigned.
     const list = await Memberlist.create({
       ...below,
       delegateProtocolMin: below.delegateProtocolMin ?? serfSettings.delegateProtocolMin,
@@ -143,7 +154,8 @@ export class Serf implements AsyncDisposable {
       broadcast: (bytes, finished) => this.broadcast(bytes, finished),
       send: (to, bytes) => this.send(to, bytes),
       memberChanged: (type, member) => {
-        // As in Go, an agent that an operator has taken out must not be pulled back in.
+        // As in Go, we must not reconnect to an agent that an operator has taken out of the
+        // cluster.
         if (type === 'member-leave') list.dismiss(member.name)
         this.output.emit({ type, member })
       },
@@ -161,7 +173,10 @@ export class Serf implements AsyncDisposable {
     return this.engine.self
   }
 
-  /** All members, with those that failed or left within `reconnectTimeoutMs` (24 hours). */
+  /**
+   * All members, including those that failed or left within the last `reconnectTimeoutMs` (24 hours
+   * by default).
+   */
   get members(): readonly SerfMember[] {
     return this.engine.members.all
   }
@@ -170,7 +185,10 @@ export class Serf implements AsyncDisposable {
     return this.engine.members.get(name)
   }
 
-  /** @throws MemberlistError as `Memberlist.join` */
+  /**
+   * Joins a cluster through the members at these addresses, like `Memberlist.join`.
+   * @throws MemberlistError as `Memberlist.join`
+   */
   async join(addresses: readonly string[], options?: JoinOptions): Promise<JoinResult> {
     this.checkPresent()
     this.engine.outbox.joining()
@@ -179,7 +197,7 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Replaces all tags, and resolves when the change was gossiped.
+   * Replaces all tags of this member, and resolves when the change has been gossiped.
    * @throws MemberlistError ERR_CONFIG, and as `Memberlist.updateMeta`
    */
   async setTags(tags: Tags, options?: Pick<QueryOptions, 'timeoutMs' | 'signal'>): Promise<void> {
@@ -188,8 +206,8 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Gossips an event to all members, this one included. Events of a burst wait for their turn, and
-   * those sent before a join wait for the join.
+   * Gossips a user event to all members, including this one. In a burst, the events are queued and
+   * sent in turn. Events that are sent before a join are queued until the join succeeds.
    * @throws MemberlistError ERR_CONFIG, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   userEvent(
@@ -207,8 +225,8 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Asks all members that pass the filters, this one included. Yields at most one ack and one
-   * response of each, and ends at the timeout.
+   * Sends a query to all members that match the filters, including this one. The iterator yields at
+   * most one ack and one response from each member, and ends at the timeout.
    * @throws MemberlistError ERR_CONFIG, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   query(
@@ -219,7 +237,10 @@ export class Serf implements AsyncDisposable {
     return this.startQuery(checkedName(name), payloadBytes(payload), options)
   }
 
-  /** A member's coordinate, by default our own. Undefined until we have probed that member. */
+  /**
+   * Returns a member's network coordinate, by default our own. Returns undefined until we have
+   * probed that member.
+   */
   coordinate(name: string = this.local.name): Coordinate | undefined {
     const { own, peers } = this.engine.vivaldi
     return name === this.local.name ? own : peers.get(name)?.coordinate
@@ -233,7 +254,8 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Marks a failed member as left everywhere; with `prune`, removes it. A live member refutes this.
+   * Marks a failed member as left in the whole cluster. With `prune`, the member is also removed
+   * from the member lists. A member that is still running refutes this and stays.
    * @throws MemberlistError ERR_CONFIG, ERR_CLOSED
    */
   async forceLeave(
@@ -248,9 +270,11 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Gossips the events that wait, and tells the cluster that this member leaves. Events that did not
-   * get out in time cause the warning `events-unsent`. It keeps running until `shutdown`. Idempotent.
-   * @throws MemberlistError ERR_TIMEOUT if the news did not get out in time; it has left anyway
+   * Gossips the queued events, and then tells the cluster that this member leaves. Events that
+   * could not be sent in time cause the warning `events-unsent`. The member keeps running until
+   * `shutdown`. A second call waits for the first.
+   * @throws MemberlistError ERR_TIMEOUT if the leave was not gossiped in time. The member has left
+   * anyway
    */
   async leave({
     timeoutMs = BROADCAST_TIMEOUT_MS,
@@ -262,7 +286,10 @@ export class Serf implements AsyncDisposable {
     await this.left
   }
 
-  /** Stops and releases everything. Without `leave`, the others see a failure. Idempotent. */
+  /**
+   * Stops this member and closes its sockets. Call `leave` first, or the other members report this
+   * one as failed. It is safe to call this twice.
+   */
   async shutdown(): Promise<void> {
     this.isShutDown = true
     clearInterval(this.reaper)
@@ -307,7 +334,10 @@ export class Serf implements AsyncDisposable {
     return this.off(type, listener)
   }
 
-  /** All events from now until shutdown. A reader that is 4,096 behind gets a warning in place of more. */
+  /**
+   * Returns an iterator over all events from now until `shutdown`. If you fall 4,096 events behind,
+   * further events are dropped, and you get the warning `overload` in their place.
+   */
   events(
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): AsyncIterableIterator<SerfEvent> {
@@ -378,7 +408,7 @@ export class Serf implements AsyncDisposable {
     const remainingMs = (): number => Math.max(1, Math.round(deadline - performance.now()))
     await this.gossipEvents(deadline - timeoutMs / 2)
     const intent = engine.intend(performance.now(), 'leave')
-    // If another process holds our name, the intent would be about that process.
+    // If another process has our name, the cluster would apply our leave intent to that process.
     if (list.nameTakenBy === undefined) await this.spread(intent, remainingMs() / 2)
     clearInterval(this.reaper)
     engine.members.gone(performance.now(), this.local.name, true)
@@ -388,8 +418,9 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Waits until our events were gossiped, or for a running join if there is nobody to tell. It keeps
-   * the pace of gossip, at which the others relay them.
+   * Waits until our queued events have been gossiped. If we have no peers yet, it waits only while
+   * a join is running. The events are sent at the normal rate of gossip, because the other members
+   * relay them at that rate.
    */
   private async gossipEvents(deadline: number): Promise<void> {
     const isOwed = (): boolean => this.engine.outbox.size > 0 && (this.hasPeers || this.joins > 0)
@@ -403,7 +434,7 @@ export class Serf implements AsyncDisposable {
     if (this.hasPeers) await this.wait(timeoutMs, finished)
   }
 
-  /** Resolves after the time, at shutdown, or with `sooner`. */
+  /** Resolves after `timeoutMs`, at shutdown, or when `sooner` resolves, whichever comes first. */
   private wait(timeoutMs: number, sooner?: Promise<unknown>): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
@@ -431,7 +462,8 @@ export class Serf implements AsyncDisposable {
   private send({ name, host, port }: Address, bytes: Uint8Array): void {
     const member = this.memberlist.member(name)
     const to = member?.host === host && member.port === port ? member : { host, port }
-    // A reply may be lost like any packet, and the transport counts what it cannot send.
+    // Ignore send errors: a reply may be lost like any packet, and the transport counts the packets
+    // that it cannot send.
     this.memberlist.send(to, bytes).catch(() => undefined)
   }
 

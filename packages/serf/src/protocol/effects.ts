@@ -18,22 +18,31 @@ export type DropReason =
   | 'missed-query'
   | 'unsent-event'
 
-/** Everything that the protocol does to the outside. */
+/**
+ * The callbacks through which the Serf protocol sends messages, reports events and gets random
+ * numbers.
+ */
 export interface Effects {
-  /** A number from 0 up to, but not including, 1. */
+  /** Returns a random number from 0 up to, but not including, 1. */
   random(): number
   hasPeers(): boolean
-  /** `finished` is called later, when the message has left the queue of broadcasts. */
+  /**
+   * Queues a message for gossip. `finished` is called later, when the message has left the
+   * broadcast queue.
+   */
   broadcast(bytes: Uint8Array, finished?: (isSent: boolean) => void): void
   send(to: Address, bytes: Uint8Array): void
   memberChanged(type: MemberEventType, member: SerfMember): void
   userEvent(event: EventMessage): void
-  /** A new query has passed its filters here. */
+  /** Delivers a new query whose filters match this member. */
   query(query: QueryMessage): void
   dropped(reason: DropReason, count?: number): void
 }
 
-/** @throws MemberlistError ERR_TOO_LARGE */
+/**
+ * Encodes a message, and checks that it has at most `limit` bytes.
+ * @throws MemberlistError ERR_TOO_LARGE
+ */
 export function encodeWithin(message: Message, limit: number): Uint8Array {
   const bytes = encodeMessage(message)
   if (bytes.length <= limit) return bytes

@@ -17,12 +17,20 @@ import { SerfOutbox } from './outbox.ts'
 import { Queries } from './queries.ts'
 import { Vivaldi } from './vivaldi.ts'
 
-/** A member as memberlist knows it. */
+/** A member as memberlist reports it, with its tags still encoded in the metadata. */
 interface Node extends Address {
   readonly meta: Uint8Array
 }
 
-/** Serf's protocol for one member. It has no sockets, timers or randomness of its own. */
+/**
+ * The Serf protocol for one member. It has no sockets, timers or randomness of its own.
+ *
+ * Memberlist detects which members are running. On top of that, Serf gossips user events, queries
+ * and intents. An intent is a message that says that a member joins or leaves on purpose. Each of
+ * the three kinds has its own Lamport clock, which orders the messages and lets members recognize
+ * old ones. A push/pull carries the clocks, the intents' times and the recent events, so that a
+ * member catches up on missed gossip.
+ */
 export class SerfEngine {
   readonly members: SerfMembership
   readonly queries: Queries
@@ -32,7 +40,7 @@ export class SerfEngine {
     this.effects.dropped('missed-event', count),
   )
   readonly outbox: SerfOutbox
-  /** Whether it has merged any peer's state yet. */
+  /** Whether this member has merged the state of any peer yet. */
   hasSynced = false
   private readonly name: string
   private readonly effects: Effects
@@ -63,14 +71,20 @@ export class SerfEngine {
     this.members.present({ name, host, port, tags: Object.freeze(tags ?? {}) })
   }
 
-  /** Applies a new intent here, and returns the message for the caller to broadcast. */
+  /**
+   * Creates a join or leave intent and applies it locally. Returns the encoded message, which the
+   * caller must broadcast.
+   */
   intend(now: number, type: Intent['type'], name = this.name, prune = false): Uint8Array {
     const intent = { type, name, prune, time: this.memberClock.time++ }
     this.members.apply(now, intent)
     return encodeMessage(intent)
   }
 
-  /** @throws MemberlistError ERR_TOO_LARGE, ERR_OVERLOAD */
+  /**
+   * Queues a user event for gossip, and delivers it to the local listeners at once.
+   * @throws MemberlistError ERR_TOO_LARGE, ERR_OVERLOAD
+   */
   sendEvent(now: number, name: string, payload: Uint8Array, coalesce: boolean): void {
     this.deliver(this.outbox.add(now, { name, payload, coalesce }))
   }
@@ -95,7 +109,8 @@ export class SerfEngine {
     this.outbox.found()
     const state = this.members.state()
     const intentTimes = new Map(state.intentTimes)
-    // Peers read these times as joins. At the time of our leave, they would ignore the leave itself.
+    // Peers read each of these times as a join intent. A peer that got the time of our leave intent
+    // this way would later ignore the leave intent itself as old.
     if (this.self.status === 'leaving') intentTimes.delete(this.name)
     return encodeState({
       intentTimes,
@@ -107,7 +122,11 @@ export class SerfEngine {
     })
   }
 
-  /** @param skipsEvents whether to ignore, for good, the events from before this moment */
+  /**
+   * Merges a peer's state from a push/pull.
+   * @param skipsEvents whether to ignore all events from before this merge, even if they arrive
+   * later
+   */
   mergeState(now: number, bytes: Uint8Array, skipsEvents: boolean): void {
     const state = decodeState(bytes)
     if (state === undefined) {
@@ -123,8 +142,10 @@ export class SerfEngine {
     this.events.clock.witness(state.eventTime - 1)
     this.queries.history.clock.witness(state.queryTime - 1)
     this.mergeIntents(now, state)
-    // Only now is our clock ahead of what an earlier process with our name has said.
-    // A later time than our own means that the peer has a leave intent which we never heard.
+    // We announce our join after the first merge, because only then is our clock ahead of the
+    // intents of an earlier process with our name. We announce it again if the peer has a later
+    // time for us than we do, which means that it has a leave intent about us that we never
+    // received.
     const isOutdated = (state.intentTimes.get(this.name) ?? 0) > this.members.timeOf(this.name)
     if (!this.hasSynced || isOutdated) this.announce(now)
     this.hasSynced = true
@@ -136,7 +157,8 @@ export class SerfEngine {
   private mergeIntents(now: number, { intentTimes, left }: State): void {
     for (const [name, time] of intentTimes) {
       if (!left.has(name)) this.takeIntent(now, { type: 'join', name, time, prune: false })
-      // Repeating a known leave would raise its time with every exchange, past a later join.
+      // Skip members that we already know as left. Applying their leave again would raise its time
+      // with every push/pull, until it overrode a later join.
       else if (this.members.get(name)?.status !== 'left') {
         this.takeIntent(now, { type: 'leave', name, time: time + 1, prune: false })
       }
@@ -167,7 +189,8 @@ export class SerfEngine {
   private takeIntent(now: number, intent: Intent): boolean {
     this.memberClock.witness(intent.time)
     if (intent.name !== this.name) return this.members.apply(now, intent)
-    // At the time of our own join, a leave has won wherever it arrived first.
+    // Refute a leave intent about us even if its time only equals that of our join, because the
+    // leave wins at every member that received it first.
     if (intent.type === 'leave' && intent.time >= this.members.timeOf(this.name)) this.announce(now)
     return false
   }
@@ -183,7 +206,7 @@ export class SerfEngine {
   }
 
   private deliver(event: EventMessage): void {
-    // The application gets a copy, since the original goes into push/pulls.
+    // The application gets a copy of the payload, because the original is sent in later push/pulls.
     this.effects.userEvent({ ...event, payload: event.payload.slice() })
   }
 }

@@ -5,13 +5,17 @@ import type { SerfMember } from './membership.ts'
 
 type Predicate = (member: Pick<SerfMember, 'name' | 'tags'>) => boolean
 
-/** Compiling these walks Unicode tables, which takes as long as matching that many characters. */
+/**
+ * The size that a Unicode class or range counts as. Compiling one walks Unicode tables, which takes
+ * as long as matching this many characters.
+ */
 const UNICODE_CLASS_SIZE = 64
 const UNICODE_RANGE_SIZE = 512
 
 /**
- * Compiles the filters of a query, or says why it cannot. Expressions have Go's syntax and are not
- * anchored. RE2 matches in time proportional to the size of the expression times that of the tag.
+ * Compiles the filters of a query into a predicate, or returns the reason why they are invalid.
+ * Expressions have Go's syntax and are not anchored. RE2's matching time is proportional to the
+ * size of the expression times the size of the tag.
  */
 export function compileFilters(filters: readonly Filter[]): Predicate | string {
   const size = filters.reduce((sum, each) => sum + ('tag' in each ? sizeOf(each.expression) : 0), 0)
@@ -32,7 +36,10 @@ function compile(filter: Filter): Predicate {
     pattern.matcher(Object.hasOwn(tags, filter.tag) ? tags[filter.tag] : '').find()
 }
 
-/** An upper estimate from the text alone, because compiling a large expression is the costly part. */
+/**
+ * Estimates an upper bound for the compiled size of an expression. It looks only at the text,
+ * because compiling a large expression is the expensive step that the limit must prevent.
+ */
 function sizeOf(expression: string): number {
   const count = (pattern: RegExp): number => expression.match(pattern)?.length ?? 0
   let length = expression.length

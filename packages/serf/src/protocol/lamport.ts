@@ -3,28 +3,36 @@ import { serfLimits } from '../limits.ts'
 import type { EventMessage } from '../wire/messages.ts'
 
 export class LamportClock {
-  /** The time that our next message gets. */
+  /** The Lamport time that our next message gets. */
   time = 1
 
   witness(time: number): void {
     this.time = Math.max(this.time, time + 1)
   }
 
-  /** One message with a time near the end of the range would otherwise stop the clock for good. */
+  /**
+   * Whether a received time is close enough to ours. Without this check, one message with a time
+   * near the largest safe integer would stop the clock permanently.
+   */
   isPlausible(time: number): boolean {
     return time - this.time <= serfLimits.clockJump
   }
 }
 
-/** Two events of one time are the same if their keys are. */
+/**
+ * The key by which duplicate events are recognized. Two events are the same if they have the same
+ * Lamport time and the same key.
+ */
 export function eventKey({ name, payload }: EventMessage): string {
   return `${Buffer.from(payload).toString('base64')} ${name}`
 }
 
 /**
- * The recent messages on one clock. It accepts each at most once: when it forgets the messages of a
- * time, it also stops accepting that time. Only a message advances the clock, so a time that is
- * forgotten without any message stands for one that was missed.
+ * The recent messages of one Lamport clock, used to accept each message at most once. When the
+ * history forgets the messages of a time, it also stops accepting messages with that time.
+ *
+ * Only a message advances the clock. So if the history forgets a time for which it has no message,
+ * this member has missed a message.
  */
 export class History<Item> {
   readonly clock = new LamportClock()
@@ -38,12 +46,12 @@ export class History<Item> {
     this.missed = missed
   }
 
-  /** Messages before this time are from before we joined, and do not count as missed. */
+  /** Sets the time at which we joined. Messages with an earlier time do not count as missed. */
   expectFrom(time: number): void {
     this.expectedFrom = time
   }
 
-  /** Returns false for a message that is a duplicate or too old. */
+  /** Records a message. Returns false if it is a duplicate or too old. */
   add(time: number, key: string, item: Item): boolean {
     this.clock.witness(time)
     this.forgetBefore(this.clock.time - serfLimits.historyTicks)

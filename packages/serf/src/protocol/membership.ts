@@ -5,7 +5,7 @@ import type { Tags } from '../wire/tags.ts'
 
 const EARLY_INTENT_MS = 5 * 60_000
 
-/** A member as it was at one moment. */
+/** A snapshot of a Serf member, which does not change later. */
 export interface SerfMember extends Address {
   readonly tags: Tags
   readonly status: 'alive' | 'leaving' | 'left' | 'failed'
@@ -15,9 +15,9 @@ export type MemberEventType = `member-${'join' | 'update' | 'leave' | 'failed' |
 
 interface Entry {
   member: SerfMember
-  /** The Lamport time of its latest intent. */
+  /** The Lamport time of the latest intent about this member. */
   time: number
-  /** Whether to forget it as soon as it has left. */
+  /** Whether to forget the member as soon as it has left. */
   prune: boolean
 }
 
@@ -30,9 +30,9 @@ interface Entry {
  */
 export class SerfMembership {
   private readonly entries = new Map<string, Entry>()
-  /** When each failed or left member went, oldest first. */
+  /** When each failed or left member departed, by name, oldest first. */
   private readonly departed = new Map<string, number>()
-  /** Intents that arrived before their member, oldest first. */
+  /** Intents about members that memberlist has not reported yet, by name, oldest first. */
   private readonly early = new Map<string, { readonly intent: Intent; readonly at: number }>()
   private readonly changed: (type: MemberEventType, member: SerfMember) => void
 
@@ -59,7 +59,7 @@ export class SerfMembership {
     }
   }
 
-  /** Memberlist reports a member as new, back, or changed. */
+  /** Records that memberlist has reported a member as new, returned or changed. */
   present(node: Omit<SerfMember, 'status'>): void {
     const { name } = node
     const known = this.entries.get(name)
@@ -77,7 +77,10 @@ export class SerfMembership {
     this.changed('member-join', member)
   }
 
-  /** Unlike Serf, we believe memberlist's own leave even if the intent was lost. */
+  /**
+   * Records that memberlist has reported a member as failed or left. Unlike Serf, we accept
+   * memberlist's report of a leave even if the member's leave intent was lost.
+   */
   gone(now: number, name: string, hasLeft: boolean): void {
     const entry = this.entries.get(name)
     if (entry === undefined) return
@@ -92,7 +95,10 @@ export class SerfMembership {
     if (this.departed.size > serfLimits.departedMembers) this.reap(oldest)
   }
 
-  /** Returns whether the intent was news. */
+  /**
+   * Applies a join or leave intent. Returns false if we already have an intent about that member
+   * with the same or a later time.
+   */
   apply(now: number, intent: Intent): boolean {
     const { type, name, time } = intent
     if (time <= this.timeOf(name)) return false

@@ -10,17 +10,21 @@ interface Waiting {
 }
 
 /**
- * Our own events on their way out.
+ * The queue of the user events that this member sends.
  *
  * Every Serf member drops an event whose Lamport time is 512 ticks behind its clock, and gossip
- * sends the newest first. So an event gets its final time only when it can be gossiped at once: our
- * clock has caught up with the cluster's, and gossip has caught up with our earlier events.
+ * sends the newest events first. So an event gets its final time only when it can be gossiped at
+ * once. That is the case when our clock has caught up with the cluster's clock, and gossip has
+ * caught up with our earlier events.
  */
 export class SerfOutbox {
-  /** `alone`: nobody knows this member. `joining`: it expects a cluster, whose clock it lacks. */
+  /**
+   * `alone`: no other member knows this one. `joining`: this member expects a cluster, but does not
+   * have the cluster's event clock yet. `synced`: it has merged a peer's clock.
+   */
   private phase: 'alone' | 'joining' | 'synced' = 'alone'
   private readonly waiting: Waiting[] = []
-  /** The times of the events that are being gossiped, the oldest first. */
+  /** The Lamport times of our events that are being gossiped, oldest first. */
   private readonly gossiped = new Set<number>()
   private readonly history: History<EventMessage>
   private readonly effects: Effects
@@ -30,13 +34,14 @@ export class SerfOutbox {
     this.effects = effects
   }
 
-  /** How many events the cluster is still owed. */
+  /** How many of our events still have to be sent to the cluster. */
   get size(): number {
     return this.phase === 'alone' ? 0 : this.waiting.length + this.gossiped.size
   }
 
   /**
-   * Returns the event with the time that it gets unless the clock moves meanwhile.
+   * Queues an event, and returns it with a provisional Lamport time. The final time is later if the
+   * clock advances while the event waits.
    * @throws MemberlistError ERR_TOO_LARGE, ERR_OVERLOAD
    */
   add(now: number, content: Omit<EventMessage, 'type' | 'time'>): EventMessage {
@@ -50,19 +55,28 @@ export class SerfOutbox {
     return event
   }
 
-  /** This member sets out to join a cluster, which will get the events so far. */
+  /**
+   * Called when this member starts to join a cluster. The queued events will be sent to that
+   * cluster.
+   */
   joining(): void {
     if (this.phase === 'alone') this.phase = 'joining'
   }
 
-  /** Another member has found this one. The events so far are past, and it may replay them. */
+  /**
+   * Called when another member has found this one. If this member never tried to join, its queued
+   * events move to the history without being gossiped, so only members that ask for a replay get
+   * them.
+   */
   found(): void {
     if (this.phase !== 'alone') return
     while (this.waiting.length > 0) this.takeNext()
     this.phase = 'joining'
   }
 
-  /** The clock has caught up with a peer's. */
+  /**
+   * Called when our event clock has caught up with a peer's, so that the queued events can be sent.
+   */
   synced(now: number): void {
     if (this.phase !== 'synced') {
       const stale = this.waiting.filter(({ since }) => now - since > serfLimits.eventWaitMs)
@@ -72,7 +86,10 @@ export class SerfOutbox {
     this.release()
   }
 
-  /** Gives up on all events that are left. */
+  /**
+   * Drops all events that are queued or still being gossiped, and counts them as unsent unless this
+   * member was always alone.
+   */
   close(): void {
     this.drop(this.size)
     this.waiting.length = 0
@@ -81,7 +98,8 @@ export class SerfOutbox {
 
   release(): void {
     while (this.phase === 'synced' && this.waiting.length > 0) {
-      // Without peers, gossip would never finish. Members that return get the event by push/pull.
+      // Without peers, the broadcast would never finish, so the event goes only into the history.
+      // Members that return get it by push/pull.
       if (!this.effects.hasPeers()) this.takeNext()
       else if (this.hasRoom) this.gossip(this.takeNext())
       else return
@@ -102,7 +120,8 @@ export class SerfOutbox {
         { data: { waiting: this.waiting.length } },
       )
     }
-    // A member may stay on its own for good, and its listeners must keep getting its events.
+    // Before the first sync, make room instead of throwing. A member may stay alone forever, and
+    // its own listeners must keep getting its events.
     if (this.phase === 'alone') this.takeNext()
     else this.drop(this.waiting.splice(0, 1).length)
   }

@@ -15,7 +15,7 @@ import type { SerfMember, SerfMembership } from './membership.ts'
 export type QueryRequest = Omit<QueryMessage, 'type' | 'time' | 'id' | 'source' | 'broadcast'>
 
 export interface QueryReply {
-  /** An ack says that the query has arrived, and has an empty payload. */
+  /** An `ack` only confirms that the query has arrived, and has an empty payload. */
   readonly type: 'ack' | 'response'
   readonly from: string
   readonly payload: Uint8Array
@@ -28,10 +28,13 @@ interface OpenQuery {
   unknownResponders: number
 }
 
-/** Queries spread by gossip. Replies go straight to the source, and through relays if it asks. */
+/**
+ * Sends and answers queries. A query spreads by gossip. Each reply goes straight to the query's
+ * sender, and also through other members if the query has a relay factor.
+ */
 export class Queries {
   readonly history = new History<undefined>((count) => this.effects.dropped('missed-query', count))
-  /** Our queries that still take replies, by Lamport time. */
+  /** Our queries that still accept replies, by Lamport time. */
   private readonly open = new Map<number, OpenQuery>()
   private readonly self: () => SerfMember
   private readonly members: SerfMembership
@@ -43,7 +46,7 @@ export class Queries {
     this.effects = effects
   }
 
-  /** Returns the function that ends the query. */
+  /** Sends a query, and calls `replied` for each reply. Returns a function that ends the query. */
   start(request: QueryRequest, packetBytes: number, replied: OpenQuery['replied']): () => void {
     if (this.open.size >= serfLimits.openQueries) {
       throw new MemberlistError(
@@ -73,7 +76,8 @@ export class Queries {
 
   receive(query: QueryMessage, bytes: Uint8Array): void {
     if (!this.history.add(query.time, String(query.id), undefined)) return
-    // Members that the filters exclude pass it on too, or it would not reach the others.
+    // Gossip the query even if its filters exclude us, or it might not reach the members that
+    // match.
     if (query.broadcast) this.effects.broadcast(bytes)
     const matches = compileFilters(query.filters)
     if (typeof matches === 'string') this.effects.dropped('filter')
@@ -84,7 +88,10 @@ export class Queries {
     }
   }
 
-  /** @throws MemberlistError ERR_TOO_LARGE */
+  /**
+   * Sends an ack or a response to the query's sender, directly and through the relays.
+   * @throws MemberlistError ERR_TOO_LARGE
+   */
   respond({ time, id, source, relayFactor }: QueryMessage, payload: Uint8Array, ack = false): void {
     const { name } = this.self()
     const message: ReplyMessage = { type: 'reply', time, id, from: name, ack, payload }
@@ -119,14 +126,20 @@ export class Queries {
     query.replied({ type, from, payload })
   }
 
-  /** Forwards only to members, so that nobody can have us send their bytes to an outside address. */
+  /**
+   * Forwards another member's reply. The destination must be a member, so that an attacker cannot
+   * make us send data to an address outside the cluster.
+   */
   relay({ to, reply }: RelayMessage): void {
     const member = this.members.all.find(({ host, port }) => host === to.host && port === to.port)
     if (member === undefined) this.effects.dropped('unknown-member')
     else this.effects.send(member, reply)
   }
 
-  /** A Serf agent whose name is disputed shuts down unless most members name its address. */
+  /**
+   * Answers a query about a name conflict with the address that we know for that name. A Serf agent
+   * whose name is disputed shuts down unless most members answer with its address.
+   */
   private vote(query: QueryMessage): void {
     const name = textFromBytes(query.payload)
     if (name !== this.self().name)

@@ -4,7 +4,10 @@ import { type Coordinate, DIMENSIONS, isPlausible } from '../wire/payloads.ts'
 
 const MAX_ERROR = 1.5
 const MIN_HEIGHT = 1e-5
-/** The paper's c_e and c_c: how much one sample may change the error and the position. */
+/**
+ * The constants c_e and c_c of the Vivaldi paper: how much one sample may change our error estimate
+ * and our position.
+ */
 const GAIN = 0.25
 const MEDIAN_SAMPLES = 3
 const ADJUSTMENT_SAMPLES = 20
@@ -19,7 +22,7 @@ const ORIGIN: Coordinate = {
   height: MIN_HEIGHT,
 }
 
-/** The estimated round-trip time between two coordinates. */
+/** Estimates the round-trip time between two coordinates. */
 export function estimateSeconds(a: Coordinate, b: Coordinate): number {
   const adjusted = distance(a, b) + a.adjustment + b.adjustment
   return adjusted > 0 ? adjusted : distance(a, b)
@@ -35,7 +38,7 @@ function difference(a: Coordinate, b: Coordinate): number[] {
 
 export class Vivaldi {
   own = ORIGIN
-  /** The latest coordinate and round trips of each member that we have probed. */
+  /** The latest coordinate and round-trip times of each member that we have probed, by name. */
   readonly peers = new Map<string, { readonly coordinate: Coordinate; readonly rtts: number[] }>()
   private residuals: number[] = []
   private readonly random: () => number

@@ -1,4 +1,5 @@
-// Serf's messages, which travel as user messages of memberlist: a type byte and a msgpack map.
+// Encodes and decodes Serf's messages. Each travels as a user message of memberlist, and consists
+// of a type byte and a msgpack map.
 import { Buffer } from 'node:buffer'
 import { bytesFromHost, type Endpoint, hostFromBytes, limits } from '@hearsay/memberlist'
 import { serfLimits } from '../limits.ts'
@@ -24,7 +25,10 @@ const ACK = 1
 const NO_BROADCAST = 2
 const NANOSECONDS_PER_MS = 1e6
 
-/** In all messages, `time` is a Lamport time. */
+/**
+ * Says that a member joins or leaves on purpose. Here and in all other messages, `time` is a
+ * Lamport time.
+ */
 export interface Intent {
   readonly type: 'join' | 'leave'
   readonly time: number
@@ -67,7 +71,10 @@ export interface ReplyMessage {
   readonly payload: Uint8Array
 }
 
-/** On the wire, the encoded reply directly follows the map. */
+/**
+ * A query reply that another member should forward. On the wire, the encoded reply directly follows
+ * the msgpack map.
+ */
 export interface RelayMessage {
   readonly type: 'relay'
   readonly to: Address
@@ -75,7 +82,7 @@ export interface RelayMessage {
 }
 
 export interface Address extends Endpoint {
-  /** Empty in the messages of older releases of Serf. */
+  /** The member's name. It is empty in messages from older releases of Serf. */
   readonly name: string
 }
 
@@ -160,7 +167,8 @@ export const decodeMessage = orUndefined((bytes): Message => {
     case TYPES.relay: {
       const address = asMap(fields.get('DestAddr'))
       const to = asAddress(address.get('IP'), address.get('Port'), fields.get('DestName'))
-      // A relay inside a relay would let one packet bounce between members.
+      // Only a reply may be relayed. A nested relay message would let one packet bounce between
+      // members.
       if (bytes[decoder.position] !== TYPES.reply) throw new Malformed()
       return { type: 'relay', to, reply: asBytes(bytes.subarray(decoder.position)) }
     }
@@ -169,7 +177,7 @@ export const decodeMessage = orUndefined((bytes): Message => {
   }
 })
 
-/** Whether a `message` event of memberlist belongs to Serf's layer. */
+/** Whether the bytes of a memberlist `message` event are a message of the Serf protocol. */
 export function isSerfMessage(bytes: Uint8Array): boolean {
   return bytes.length <= serfLimits.receivedBytes && decodeMessage(bytes) !== undefined
 }

@@ -14,12 +14,12 @@ export type Encodable =
 
 export type Value = null | boolean | number | Uint8Array | Value[] | Map<string, Value>
 
-/** Thrown for bytes that are not what the protocol defines. */
+/** Thrown by the decoders for input that does not follow the protocol. */
 export class Malformed extends Error {}
 
 const MAX_DEPTH = 8
 
-/** A type byte followed by one value, which is the form of everything that Serf sends. */
+/** Encodes a type byte followed by one msgpack value. All of Serf's messages have this form. */
 export function encode(type: number, value: Encodable): Uint8Array {
   return Buffer.concat([Buffer.of(type), ...parts(value)])
 }
@@ -55,7 +55,10 @@ function numberBytes(value: number): Uint8Array {
   return bytes
 }
 
-/** Reads what follows a type byte. A length in the input allocates nothing by itself. */
+/**
+ * Reads the msgpack values after a message's type byte. It never allocates memory merely because
+ * the input announces a length.
+ */
 export class Decoder {
   position = 1
   private readonly bytes: Buffer
@@ -134,7 +137,9 @@ export function asList(field: Field): Value[] {
   throw new Malformed()
 }
 
-/** Returns a copy, so that a small field does not keep a large input in memory. */
+/**
+ * Returns a copy of the field's bytes, so that a small field does not keep a large input in memory.
+ */
 export function asBytes(field: Field): Uint8Array {
   const value = field ?? new Uint8Array()
   if (value instanceof Uint8Array) return new Uint8Array(value)
@@ -159,7 +164,9 @@ export function asUnsigned(field: Field, max: number = Number.MAX_SAFE_INTEGER):
   throw new Malformed()
 }
 
-/** The fields of the map after the given type byte. */
+/**
+ * Decodes a message that consists of the given type byte and a map, and returns the map's fields.
+ */
 export function fieldsOf(type: number, bytes: Uint8Array, maxValues?: number): Map<string, Value> {
   if (bytes[0] !== type) throw new Malformed()
   return asMap(new Decoder(bytes, maxValues).value())

@@ -1,4 +1,5 @@
-// What travels inside acks, and inside Serf's internal queries and their responses.
+// Encodes and decodes the network coordinates in acks, and the payloads of Serf's internal queries
+// and their responses.
 import { bytesFromHost } from '@hearsay/memberlist'
 import type { Address } from './messages.ts'
 import {
@@ -17,14 +18,17 @@ const CONFLICT_RESPONSE = 6
 const KEY_REQUEST = 7
 const KEY_RESPONSE = 8
 const COORDINATE_VALUES = 64
-/** No network is this many seconds wide. Larger values would overflow in our own coordinate. */
+/**
+ * The largest accepted component of a coordinate, in seconds. No real network is this slow, and
+ * much larger values would make our own coordinate overflow.
+ */
 const MAX_COMPONENT = 1_000
 export const DIMENSIONS = 8
 
 /** A Vivaldi network coordinate. Distances are in seconds, as in Serf and Consul. */
 export interface Coordinate {
   readonly vector: readonly number[]
-  /** The relative error of its estimates, from 0 to 1.5. */
+  /** The relative error of the round-trip times that this coordinate predicts, from 0 to 1.5. */
   readonly error: number
   readonly adjustment: number
   readonly height: number
@@ -53,7 +57,10 @@ export function isPlausible({ vector, error, adjustment, height }: Coordinate): 
   return isNear && vector.length === DIMENSIONS && error >= 0 && height >= 0
 }
 
-/** Serf reads only the address of the member that holds the disputed name. */
+/**
+ * Encodes our response to a query about a name conflict. Serf reads only the address of the member
+ * that has the disputed name, so the other fields are left out.
+ */
 export function encodeConflictResponse(holder: Address | undefined): Uint8Array {
   if (holder === undefined) return encode(CONFLICT_RESPONSE, null)
   const { name, host, port } = holder
@@ -68,12 +75,14 @@ export const decodeKeyRequest = orUndefined((bytes) =>
   asBytes(fieldsOf(KEY_REQUEST, bytes).get('Key')),
 )
 
-/** One member's answer to a key operation. Keys are in base64, and only a listing has them. */
+/**
+ * One member's response to a key operation. Only the response to `list` contains keys, in base64.
+ */
 export interface KeyResponse {
   readonly ok: boolean
   readonly message: string
   readonly keys: readonly string[]
-  /** Empty in the answers of older releases of Serf. */
+  /** The member's primary key. It is empty in responses from older releases of Serf. */
   readonly primary: string
 }
 

@@ -1,4 +1,5 @@
-// What Serf adds to a push/pull, so that members catch up on what gossip missed.
+// Encodes and decodes the state that Serf adds to a push/pull, from which members catch up on
+// gossip that they missed.
 import { limits } from '@hearsay/memberlist'
 import { serfLimits } from '../limits.ts'
 import { asName, type EventMessage } from './messages.ts'
@@ -16,14 +17,17 @@ import {
 } from './msgpack.ts'
 
 const STATE = 2
-/** Leaves a clock that takes this time enough room to keep counting exactly. */
+/**
+ * The largest Lamport time that we accept in a peer's state. A clock that adopts it still has
+ * enough room to count in exact integers.
+ */
 const MAX_TIME = 2 ** 52
 
 export interface State {
   readonly memberTime: number
   readonly eventTime: number
   readonly queryTime: number
-  /** The time of each member's latest intent. */
+  /** The Lamport time of the latest intent about each member, by name. */
   readonly intentTimes: ReadonlyMap<string, number>
   readonly left: ReadonlySet<string>
   readonly events: readonly EventMessage[]

@@ -5,14 +5,14 @@ const TAGS = 0xff
 
 export type Tags = Readonly<Record<string, string>>
 
-/** The metadata of a member with these tags. */
+/** Encodes tags as the metadata of a member. */
 export function encodeTags(tags: Tags): Uint8Array {
   return encode(TAGS, tags)
 }
 
 /**
- * The tags in a member's metadata, or undefined if they are malformed. As in Serf, metadata without
- * the marker of tags is the value of the tag `role`.
+ * Decodes the tags in a member's metadata, or returns undefined if they are malformed. As in Serf,
+ * metadata that does not begin with the marker byte 0xff is read as the value of the tag `role`.
  */
 export const decodeTags = orUndefined((meta): Tags => {
   if (meta.length === 0) return {}
