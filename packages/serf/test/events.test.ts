@@ -21,7 +21,7 @@ const numbers = (count) => Array.from({ length: count }, (_, index) => String(in
 
 async function member(name, options = {}) {
   const transport = await cluster.network.transport({ host: addressOf(name), port: 7946 })
-  // No push/pull makes up for what gossip misses.
+  // Push/pulls are off, so that they cannot hide an event that gossip has lost.
   const serf = await Serf.create({ ...quick, pushPullIntervalMs: 0, ...options, name, transport })
   running.push(serf)
   const [heard, warnings] = [[], []]
@@ -39,7 +39,7 @@ async function pair() {
   return [a, b]
 }
 
-/** A cluster whose event clock is further ahead than Serf looks back. */
+/** Starts a member whose event clock is more than 512 ticks ahead of a new member's. */
 async function oldCluster() {
   const a = await member('a')
   for (const name of numbers(600)) a.userEvent(name)
@@ -48,8 +48,8 @@ async function oldCluster() {
   return a
 }
 
-describe('a burst of events', () => {
-  test('arrives whole, each event once', { tags: 'slow' }, async () => {
+describe('a burst of user events', () => {
+  test('is delivered completely, and each event only once', { tags: 'slow' }, async () => {
     const [a, b] = await pair()
     for (const name of numbers(1_000)) a.userEvent(name)
     await cluster.until(() => b.heard.length >= 1_000)
@@ -58,7 +58,7 @@ describe('a burst of events', () => {
     expect([a.stats().dropped, b.stats().dropped]).toEqual([{}, {}])
   })
 
-  test('is refused where the queue ends', { tags: 'slow' }, async () => {
+  test('fails with ERR_OVERLOAD once the queue is full', { tags: 'slow' }, async () => {
     const [a] = await pair()
     for (const name of numbers(serfLimits.gossipedTicks + serfLimits.waitingEvents))
       a.userEvent(name)
@@ -67,7 +67,7 @@ describe('a burst of events', () => {
     expect(a.heard).not.toContain('more')
   })
 
-  test('is not refused by a member that is alone, or has become so', { tags: 'slow' }, async () => {
+  test('is accepted by a member that has no peers, or whose peers have left', { tags: 'slow' }, async () => {
     const [a, b] = await pair()
     await cluster.finish(b[Symbol.asyncDispose]())
     for (const lone of [a, await member('c')]) {
@@ -77,7 +77,7 @@ describe('a burst of events', () => {
     }
   })
 
-  test('from a sender that gossips the newest first is counted where it is missed', {
+  test('that arrives newest first is delivered for the last 512 ticks, and the older events are counted as missed', {
     tags: 'slow',
   }, async () => {
     const [a, b] = await pair()
@@ -90,8 +90,10 @@ describe('a burst of events', () => {
     expect([b.heard.length, b.stats().dropped]).toEqual([512, { 'missed-event': 488 }])
     expect(b.warnings).toEqual(['events-missed'])
   })
+})
 
-  test('of queries is counted where it is missed', () => {
+describe('a query with a Lamport time far ahead of ours', () => {
+  test('makes the member count the skipped queries as missed', () => {
     const [a, b] = [engineOf('a'), engineOf('b')]
     b.engine.mergeState(0, a.engine.localState(), true)
     b.hear({ ...query, time: 1_000 })
@@ -99,11 +101,11 @@ describe('a burst of events', () => {
   })
 })
 
-describe('an event that is sent before the first sync', () => {
+describe('a user event that is sent before the member has merged any peer state', () => {
   test.each([
     ['before the join', (send, join) => [send(), join()]],
     ['during the join', (send, join) => [join(), send()]],
-  ])('arrives once: %s', { tags: 'slow' }, async (_, order) => {
+  ])('is delivered once if it is sent %s', { tags: 'slow' }, async (_, order) => {
     const [a, b] = [await oldCluster(), await member('b', { pushPullIntervalMs: 100 })]
     await Promise.all(
       order(
@@ -116,7 +118,7 @@ describe('an event that is sent before the first sync', () => {
     expect([a.stats().dropped, b.stats().dropped]).toEqual([{}, {}])
   })
 
-  test('arrives when a retry of the join succeeds, though the member has found itself', async () => {
+  test('is delivered when a retry of the join succeeds, even if the first attempt reached only the member itself', async () => {
     const b = await member('b')
     await join(b, 'a', 'b').catch(() => undefined)
     b.userEvent('early')
@@ -125,14 +127,14 @@ describe('an event that is sent before the first sync', () => {
     expect(a.heard).toEqual(['early'])
   })
 
-  test('is counted instead if the join comes much later', async () => {
+  test('is dropped and counted as unsent if the join takes longer than eventWaitMs', async () => {
     const [a, b] = [engineOf('a'), engineOf('b')]
     b.engine.sendEvent(0, 'stale', Uint8Array.of(), false)
     b.engine.mergeState(serfLimits.eventWaitMs + 1, a.engine.localState(), true)
     expect([b.did.dropped, b.engine.events.items()]).toEqual([['unsent-event'], []])
   })
 
-  test('is past for those who join that member, unless they replay', async () => {
+  test('reaches members that join the sender later only if they set replayEvents', async () => {
     const a = await member('a')
     a.userEvent('old')
     const [b, c] = [await member('b'), await member('c', { replayEvents: true })]
@@ -141,7 +143,7 @@ describe('an event that is sent before the first sync', () => {
     expect([a.heard, b.heard, c.heard]).toEqual([['old'], [], ['old']])
   })
 
-  test('does not count as missed for a member that replays', async () => {
+  test('is not counted as missed by a replaying member if it is too old to be replayed', async () => {
     await oldCluster()
     const b = await member('b', { replayEvents: true })
     await join(b, 'a')
@@ -149,15 +151,15 @@ describe('an event that is sent before the first sync', () => {
   })
 })
 
-describe('leaving', () => {
-  test('gossips the events that wait first', { tags: 'slow' }, async () => {
+describe('a Serf member that stops with queued user events', () => {
+  test('gossips the events before it leaves', { tags: 'slow' }, async () => {
     const [a, b] = await pair()
     for (const name of numbers(300)) a.userEvent(name)
     await cluster.finish(a[Symbol.asyncDispose]())
     expect([b.heard.length, b.member('a').status, a.warnings]).toEqual([300, 'left', []])
   })
 
-  test('ends in time, and reports at least the events that did not arrive', {
+  test('leaves within the timeout, and counts every undelivered event as unsent', {
     tags: 'slow',
   }, async () => {
     const [a, b] = await pair()
@@ -171,7 +173,7 @@ describe('leaving', () => {
     expect(unsent).toBeLessThanOrEqual(4_000 - b.heard.length + serfLimits.gossipedTicks)
   })
 
-  test('by shutdown alone reports them too', async () => {
+  test('counts the events as unsent if it shuts down without leaving', async () => {
     const [a] = await pair()
     a.userEvent('last')
     await a.shutdown()

@@ -8,8 +8,8 @@ import { engineOf, nodeOf, payload, query } from './samples.ts'
 
 const intent = (type, name, time, prune = false) => ({ type, name, time, prune })
 
-describe('membership', () => {
-  test('the latest intent decides, in whatever order intents and the member arrive', () => {
+describe('Serf membership', () => {
+  test('the latest intent decides the status of a member, in whatever order the intents and the member arrive', () => {
     const steps = [
       intent('join', 'e', 1),
       intent('leave', 'e', 2),
@@ -29,14 +29,14 @@ describe('membership', () => {
     )
   })
 
-  test('a leave in our name is refuted once, with a later join', () => {
+  test('a member refutes a leave intent about itself once, with a later join intent', () => {
     const { did, hear } = engineOf('a')
     hear(intent('leave', 'a', 9, true))
     hear(intent('leave', 'a', 9, true))
     expect(did.broadcast.map(decodeMessage)).toEqual([intent('join', 'a', 10)])
   })
 
-  test('a leave in our name that we never heard is refuted after a push/pull', () => {
+  test('a member refutes a leave intent about itself that it learns of only by push/pull', () => {
     const [a, b] = [engineOf('a'), engineOf('b')]
     a.engine.mergeState(0, b.engine.localState(), true)
     b.hear(intent('leave', 'a', 9))
@@ -45,7 +45,7 @@ describe('membership', () => {
     expect(b.engine.members.get('a').status).toBe('alive')
   })
 
-  test('our state does not hide our leave intent from a peer that gets the state first', () => {
+  test('a peer applies our leave intent even if it has merged our state first', () => {
     const [a, b] = [engineOf('a'), engineOf('b')]
     const leave = a.engine.intend(0, 'leave')
     b.engine.mergeState(0, a.engine.localState(), false)
@@ -53,7 +53,7 @@ describe('membership', () => {
     expect(b.engine.members.get('a').status).toBe('leaving')
   })
 
-  test('a failed member is reaped when it is pruned or its time is up, unless it came back', () => {
+  test('a failed member is removed when it is pruned or expires, unless it has come back', () => {
     const { engine, hear } = engineOf('a')
     const names = () => engine.members.all.map(({ name }) => name).join('')
     for (const name of 'bcd') engine.members.gone(0, name, false)
@@ -65,7 +65,7 @@ describe('membership', () => {
     expect(names()).toBe('ac')
   })
 
-  test('a message cannot make a clock jump to the end of its range', () => {
+  test('a message with a huge Lamport time is dropped and does not advance the clock', () => {
     const { engine, did, hear } = engineOf('a')
     hear(intent('join', 'b', Number.MAX_SAFE_INTEGER))
     expect([engine.memberClock.time, did.dropped]).toEqual([1, ['clock-jump']])
@@ -73,7 +73,7 @@ describe('membership', () => {
 })
 
 describe('user events', () => {
-  test('those from before the join are skipped, and missed ones come once by push/pull', () => {
+  test('events from before the join are skipped, and missed events are delivered once by push/pull', () => {
     const [a, b] = [engineOf('a'), engineOf('b')]
     a.engine.outbox.synced(0)
     a.engine.sendEvent(0, 'old', payload, false)
@@ -85,7 +85,7 @@ describe('user events', () => {
     expect(b.did.userEvent).toHaveLength(1)
   })
 
-  test('a full history stays bounded and still accepts nothing twice', () => {
+  test('the history stays within its limit, and accepts no event twice when it is full', () => {
     const history = new History(() => undefined)
     const keys = Array.from({ length: 5_000 }, (_, index) => index)
     const accepted = () => keys.filter((key) => history.add(key >> 6, String(key), key)).length
@@ -95,13 +95,13 @@ describe('user events', () => {
 })
 
 describe('queries', () => {
-  test('one that excludes us is passed on once, and not acknowledged', () => {
+  test('a query whose filters exclude this member is gossiped once, and is not acknowledged', () => {
     const { did, hear } = engineOf('a')
     for (let copy = 0; copy < 2; copy++) hear({ ...query, filters: [{ names: ['c'] }] })
     expect([did.broadcast.length, did.send, did.query]).toEqual([1, [], []])
   })
 
-  test('replies go to the source and to distinct relays, which forward only to members', () => {
+  test('a reply goes to the sender and to distinct relays, and a relay forwards only to members', () => {
     const { did, hear } = engineOf('a')
     hear({ ...query, relayFactor: 2 })
     hear({ type: 'relay', to: nodeOf('stranger'), reply: Uint8Array.of(5) })
@@ -115,14 +115,14 @@ describe('queries', () => {
     ['role', '^(a+)+$', false],
     ['constructor', '^$', true],
     ['id', '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}', false],
-  ])('the tag %s matches %s: %s', (tag, expression, matches) => {
+  ])('a filter on the tag %s with the expression %s returns %s', (tag, expression, matches) => {
     expect(compileFilters([{ tag, expression }])({ tags: { role: `${'a'.repeat(400)}!` } })).toBe(
       matches,
     )
   })
 
   test.each(['(', '(abcdefgh){1000}', '(abcdefgh)\\Q\\E{1,1000}', `(?i)[${'B-𞤀'.repeat(9)}]`])(
-    'the expression %s is counted and dropped',
+    'a query with the invalid or oversized expression %s is dropped and counted',
     (expression) => {
       const { did, hear } = engineOf('a')
       hear({ ...query, filters: [{ tag: 'role', expression }] })
@@ -131,7 +131,7 @@ describe('queries', () => {
   )
 })
 
-test("our coordinate moves as that of Serf's own client", () => {
+test('Vivaldi computes the same coordinate as Go Serf from the same probes', () => {
   const { vivaldi } = engineOf('a').engine
   for (let probe = 0; probe < 50; probe++) {
     const other = {

@@ -46,19 +46,19 @@ async function restartSeed(kind, end) {
   return { ours, again }
 }
 
-describe('a Serf member at our join address that is restarted on its own', () => {
+describe('a seed that is restarted without a join address', () => {
   test.each([
     ['Go', 'left', 'stays out'],
     ['Go', 'was forced to leave', 'stays out'],
     ['Go', 'crashed', 'is joined again'],
     ['Node', 'left', 'is joined again'],
     ['Node', 'was forced to leave', 'is joined again'],
-  ])('if it runs %s and %s, %s', async (kind, end, outcome) => {
+  ])('if it is a %s member that %s, it %s', async (kind, end, outcome) => {
     const { again } = await restartSeed(kind, end)
     expect(again.members).toHaveLength(outcome === 'stays out' ? 1 : 2)
   })
 
-  test('is joined after it left if the application asks for that, also by a retry', async () => {
+  test('is joined again after a leave if the application calls join with its address', async () => {
     const { ours, again } = await restartSeed('Go', 'left')
     await again.shutdown()
     await expect(cluster.finish(ours.join([SEED]))).rejects.toMatchObject({ code: 'ERR_JOIN' })

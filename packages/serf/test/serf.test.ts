@@ -23,7 +23,7 @@ async function pair(ofA, ofB) {
   return [a, b]
 }
 
-test('an iterator gets tag changes, events and the leave, and ends at shutdown', async () => {
+test('events() yields tag changes, user events and leaves, and ends at shutdown', async () => {
   const [a, b] = await pair()
   const events = a.events()
   await Promise.all([next(a, 'member-update'), b.setTags({ role: 'db' })])
@@ -39,7 +39,7 @@ test('an iterator gets tag changes, events and the leave, and ends at shutdown',
   expect(() => b.userEvent('late')).toThrow(/has left/)
 })
 
-test('a query takes one response of a member, and ends with its signal or at shutdown', async () => {
+test('a query accepts one response from each member, and ends when its signal fires or at shutdown', async () => {
   const a = await member('a')
   const stop = new AbortController()
   const replies = a.query('load', '', { ...patient, signal: stop.signal })
@@ -58,7 +58,7 @@ test('a query takes one response of a member, and ends with its signal or at shu
   expect((await pending).done).toBe(true)
 })
 
-test('bad arguments are refused at the call, and nothing is sent', async () => {
+test('Serf rejects invalid arguments at the call, and sends nothing', async () => {
   const a = await member('a')
   expect(() => a.userEvent('big', 'x'.repeat(512))).toThrow(/limit is 512/)
   expect(() => a.userEvent('object', {})).toThrow(/payload must be/)
@@ -80,20 +80,20 @@ test.each([
   [{ saveKeys: () => Promise.reject(new Error('disk full')) }, /at a: disk full/],
   [{ gossipVerifyIncoming: false }, /at a: .* unencrypted gossip/],
 ])(
-  'a key operation fails with the reason of the member that did not confirm',
+  'a key operation fails with the reason given by the member that refused it',
   async (options, reason) => {
     const [, b] = await pair({ secretKey: key(1), ...options }, { secretKey: key(1) })
     await expect(b.keys.install(key(2), patient)).rejects.toThrow(reason)
   },
 )
 
-test('a key operation fails if a member stays silent', async () => {
+test('a key operation fails if a member does not respond', async () => {
   const [a, b] = await pair({ secretKey: key(1) }, { secretKey: key(1) })
   await a.shutdown()
   await expect(b.keys.install(key(2), { timeoutMs: 1 })).rejects.toThrow(/at a.* no valid response/)
 })
 
-test('a listing has as many keys as fit, and says so', async () => {
+test('keys.list() returns as many keys as fit into a response, and says that the list is incomplete', async () => {
   const a = await member('a'.repeat(255), {
     keyring: new Keyring(Array.from({ length: 40 }, (_, index) => key(index))),
   })
@@ -104,7 +104,7 @@ test('a listing has as many keys as fit, and says so', async () => {
 test.each([
   [1, undefined],
   [0, { host: '127.0.0.1', port: 1 }],
-])('leaving sends %i intents if the name is taken by %j', async (intents, holder) => {
+])('leave() broadcasts %i leave intents if the other process with our name is %j', async (intents, holder) => {
   const a = await member('a')
   vi.spyOn(a.memberlist, 'nameTakenBy', 'get').mockReturnValue(holder)
   const broadcast = vi.spyOn(a.memberlist, 'broadcast')

@@ -74,7 +74,7 @@ test.each([
     decodeKeyResponse,
   ],
 ])(
-  '%s are read as they were written, and refused when cut off',
+  '%s survive encoding and decoding, and are rejected if truncated',
   { tags: 'slow' },
   (_name, values, write, read) => {
     fc.assert(
@@ -87,7 +87,7 @@ test.each([
   },
 )
 
-test('a query is read as Serf wrote it', () => {
+test('decodeMessage reads a query that was captured from Go Serf', () => {
   const captured =
     '\x04\x8b\xa4Addr\xa4\x7f\0\0\x01\xa7Filters\xc0\xa5Flags\x01\xa2ID\xce\x46\xba\xf9\xe2\xa5LTime\x03\xa4Name\xa6uptime\xa7Payload\xc0\xa4Port\xcd\x6e\xf0\xabRelayFactor\0\xaaSourceNode\xa2s1\xa7Timeout\xce\x3b\x9a\xca\0'
   expect(decodeMessage(Buffer.from(captured, 'latin1'))).toMatchObject({
@@ -100,12 +100,12 @@ test('a query is read as Serf wrote it', () => {
   })
 })
 
-test('promised lengths, deep nesting and times beyond exact numbers are refused', () => {
+test('decodeMessage rejects false lengths, deep nesting and times that are not safe integers', () => {
   expect(decodeMessage(Buffer.from('03ddffffffff', 'hex'))).toBeUndefined()
   expect(decodeMessage(Buffer.alloc(100_000, 0x91))).toBeUndefined()
   expect(decodeMessage(encode(1, { LTime: 2 ** 64, Node: 'a' }))).toBeUndefined()
 })
 
-test('damaged input never throws in the protocol', { tags: 'slow' }, () => {
+test('the Serf engine never throws on corrupted input', { tags: 'slow' }, () => {
   expect(fuzzTarget(serfTarget, 1, 1_000)).toBeUndefined()
 })

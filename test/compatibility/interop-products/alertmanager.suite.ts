@@ -30,7 +30,7 @@ class Alertmanager extends Process {
       `--web.listen-address=127.0.0.1:${web}`,
       '--cluster.probe-interval=500ms',
       '--cluster.probe-timeout=250ms',
-      // It tells a silence four times, and all four may go to the same member.
+      // Alertmanager gossips a silence four times, and all copies may go to one member.
       '--cluster.pushpull-interval=2s',
       '--log.level=debug',
       ...more,
@@ -90,13 +90,13 @@ const carries =
     type === 'message' && Buffer.from(bytes).includes(comment)
 
 clusterTest(
-  'a member of ours shows in the status of Alertmanager, and hears its silences',
+  'Alertmanager lists our member in its status, and our member receives its silences',
   async (cluster) => {
     const first = await Alertmanager.start(cluster, 'first')
     const node = await cluster.node('ours')
     await node.join(first)
     await first.shows(node)
-    // One that joins by ours learns of the first, and the two share silences.
+    // An Alertmanager that joins through our member finds the first one and gets its silences.
     const second = await Alertmanager.start(cluster, 'second', `--cluster.peer=${node.address}`)
     await eventually('three', () => assert.equal(node.list.members.length, 3))
     await eventually(
@@ -115,7 +115,7 @@ clusterTest(
         ['quiet please'],
       )
     })
-    // Whoever joins later gets it as state, and may hand it back to those that lost it.
+    // A member that joins later receives the silence in the state of its push/pull.
     const late = await cluster.node('late')
     await late.join(second)
     await late.log.waitFor('state', ({ type, length }) => type === 'state' && length > 100)
@@ -128,7 +128,7 @@ clusterTest(
 )
 
 clusterTest(
-  'an agent of ours that keeps a map has Alertmanager log nothing of it',
+  'Alertmanager logs no warning while our agent writes keys',
   async (cluster) => {
     const alertmanager = await Alertmanager.start(cluster, 'alertmanager')
     const ours = await cluster.agent('ours', '--join', alertmanager.address)
@@ -141,7 +141,7 @@ clusterTest(
 )
 
 clusterTest(
-  'over TLS, the example reads and makes a silence, and an agent joins',
+  'over TLS, the Alertmanager example reads and creates silences, and our agent joins Alertmanager',
   async (cluster) => {
     // Over TLS, packets need a connection as push/pulls do, and either may meet a member that is just
     // closing: as in Go, a member probes until it shuts down, so an ack can come too late.

@@ -8,7 +8,7 @@ import { build, isRefused } from '../interop/support/go.ts'
 import { authority, tlsFlags } from './certificates.ts'
 import { runExample } from './programs.ts'
 
-// It needs Grafana's fork of memberlist, which not every module proxy serves.
+// dskit needs Grafana's fork of memberlist, which not every module proxy serves.
 const skip = await isRefused('dskit')
 const program = skip ? undefined : await build('dskit')
 
@@ -68,7 +68,7 @@ for (const [compression, isTls] of [
   }
 
   clusterTest(
-    `dskit joins ours, and packets of over 1 MiB go both ways (${variant})`,
+    `dskit joins our member, and the two exchange packets of over 1 MiB (${variant})`,
     { skip },
     async (cluster) => {
       const { tls, settings } = setUp()
@@ -109,7 +109,7 @@ for (const [compression, isTls] of [
   )
 
   clusterTest(
-    `the example lists the ring, and an agent joins and leaves (${variant})`,
+    `the dskit-ring example lists the ring, and our agent joins and leaves dskit (${variant})`,
     { skip },
     async (cluster) => {
       // A packet may be on its way to a member at the moment when that one closes.

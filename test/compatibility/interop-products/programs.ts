@@ -1,6 +1,6 @@
 import { ON_SOURCES, root, run } from '../../support/index.ts'
 
-/** Whatever the agent's store does of itself has been done by then, several times over. */
+/** Writes keys for 3 s, in which the agent's store runs its background work several times. */
 export async function writeForAWhile(agent) {
   const until = Date.now() + 3_000
   for (let turn = 0; Date.now() < until; turn++) {

@@ -36,7 +36,7 @@ function burstAt(agent) {
 }
 
 clusterTest(
-  'Serf gets all of a burst that we send before joining, and we leave',
+  'Go Serf receives every event of a burst that we queue before joining, and then our leave',
   async (cluster) => {
     const go = await SerfAgent.startAt(serf, cluster, 'go', '-profile=local')
     const ours = await member()
@@ -48,7 +48,7 @@ clusterTest(
   },
 )
 
-clusterTest('of a burst that Serf sends, we count what we cannot deliver', async (cluster) => {
+clusterTest('every event of a burst from Go Serf is either delivered or counted as missed', async (cluster) => {
   cluster.expectLine(/queue depth|received old event/)
   const go = await SerfAgent.startAt(serf, cluster, 'go', '-profile=local')
   const ours = await member()

@@ -46,7 +46,7 @@ for (const [release, path] of variants([SERF_RELEASE, newestSerf], ['Debian', de
   const test = (name, body) => clusterTest(`Serf ${release}: ${name}`, body)
   const start = (cluster, ...given) => SerfAgent.startAt(path, cluster, ...given)
 
-  test('its commands treat our agent like one of its own', async (cluster) => {
+  test('the serf commands work on our agent as on a Go agent', async (cluster) => {
     const keys = keyringFile()
     const go = await start(cluster, 'go', `-keyring-file=${keyringFile().path}`)
     const flags = [
@@ -113,7 +113,7 @@ for (const [release, path] of variants([SERF_RELEASE, newestSerf], ['Debian', de
     await go.shows('ours', { status: 'left', tags })
   })
 
-  test('events, queries and key operations from Node reach it', async (cluster) => {
+  test('the Go agent receives events, queries and key operations from Node', async (cluster) => {
     const keys = keyringFile()
     const go = await start(
       cluster,
@@ -143,13 +143,13 @@ for (const [release, path] of variants([SERF_RELEASE, newestSerf], ['Debian', de
     assert.deepEqual(ours.stats().dropped, {})
   })
 
-  test('replies find their way through a relay of either kind', async (cluster) => {
+  test('query replies are relayed by both Go and Node members', async (cluster) => {
     const go = await start(cluster, 'go', '-event-handler=query:echo=cat')
     const transport = await UdpTcpTransport.open(loopback)
     const one = await member('one', go, { transport, enableCompression: false })
     const two = await member('two', go)
     await eventually('all know all', () => assert.equal(one.members.length, 3))
-    // One's direct replies are lost, so whatever arrives has gone through the third member.
+    // Drop the direct replies of the member `one`, so that any reply that arrives was relayed.
     const send = transport.sendPacket.bind(transport)
     const isDirect = (bytes) => bytes.includes('one got') && !bytes.includes('DestAddr')
     transport.sendPacket = (bytes, ...to) => isDirect(Buffer.from(bytes)) || send(bytes, ...to)
@@ -173,7 +173,7 @@ for (const [release, path] of variants([SERF_RELEASE, newestSerf], ['Debian', de
     })
   })
 
-  test('it replays the events in our state, and wins a name conflict with our vote', async (cluster) => {
+  test('the Go agent replays the events in our state, and wins a name conflict with our vote', async (cluster) => {
     cluster.expectLine(/conflict/i)
     const ours = await Serf.create({ name: 'ours', bind: loopback })
     defer(() => ours.shutdown())
@@ -193,7 +193,7 @@ for (const [release, path] of variants([SERF_RELEASE, newestSerf], ['Debian', de
 }
 
 clusterTest(
-  'force-leave from Node marks a failed member as left in Serf, and dismisses it in our agent',
+  'force-leave from Node marks a failed member as left in Serf, and makes our agent forget it',
   async (cluster) => {
     cluster.expectFailures()
     const go = await SerfAgent.startAt(newestSerf, cluster, 'go')

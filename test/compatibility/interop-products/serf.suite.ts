@@ -6,7 +6,7 @@ import { decode, encode } from '../interop/support/msgpack.ts'
 import { writeForAWhile } from './programs.ts'
 import { SerfAgent as Agent } from './serf-agent.ts'
 
-/** Serf speaks 2 to 5. */
+/** Serf supports the delegate protocol versions 2 to 5. */
 const versions = { delegateProtocolMin: 2, delegateProtocolMax: 5, delegateProtocolVersion: 5 }
 
 const TAGS = 255
@@ -17,7 +17,7 @@ const USER_EVENT = 3
 const message = (type, body) => Buffer.concat([Buffer.of(type), encode(body)])
 const tags = (given) => message(TAGS, given)
 
-/** What a member of Serf tells in a push/pull: clocks, and who is known to have left. */
+/** Serf's state in a push/pull: its clocks, and the members that are known to have left. */
 const state = (clock, name) =>
   message(PUSH_PULL, {
     LTime: clock,
@@ -29,7 +29,7 @@ const state = (clock, name) =>
   })
 
 clusterTest(
-  'a member of ours shows in serf members, with tags, and an agent joins it',
+  'serf members lists a plain Memberlist with its tags, and a Serf agent can join through it',
   async (cluster) => {
     const first = await Agent.start(cluster, 'first', '-tag', 'role=web', '-tag', 'dc=a')
     const node = await cluster.node('node', { settings: versions, meta: tags({ role: 'db' }) })
@@ -56,7 +56,7 @@ clusterTest(
 )
 
 clusterTest(
-  'without the versions of Serf a member is refused, and both say why',
+  'Serf refuses a member with other delegate protocol versions, and both sides report the reason',
   async (cluster) => {
     cluster.expectRejected('version')
     cluster.expectLine(/protocol version \(0\) is incompatible/)
@@ -67,7 +67,7 @@ clusterTest(
   },
 )
 
-clusterTest('user events of Serf are heard by ours, and ours by Serf', async (cluster) => {
+clusterTest('a plain Memberlist and Serf exchange user events', async (cluster) => {
   const agent = await Agent.start(cluster, 'agent')
   const node = await cluster.node('node', {
     settings: versions,
@@ -81,7 +81,7 @@ clusterTest('user events of Serf are heard by ours, and ours by Serf', async (cl
   const { bytes } = await node.log.waitFor('the event', isDeploy)
   const { LTime, Payload } = decode(bytes, 1)
   assert.equal(Payload, 'release 7')
-  // Serf takes what is later than its own clock.
+  // Use the next Lamport time, so that Serf accepts the event as new.
   const event = { LTime: LTime + 1, Name: 'restart', Payload: 'from ours', CC: false }
   await node.broadcast(message(USER_EVENT, event))
   await agent.printed(/Received event: user-event: restart/)
@@ -94,14 +94,14 @@ clusterTest('user events of Serf are heard by ours, and ours by Serf', async (cl
 })
 
 clusterTest(
-  'serf members tells a member of ours that left from one that failed, and ours an agent',
+  'Serf and a plain Memberlist each distinguish a member that left from one that failed',
   async (cluster) => {
     cluster.expectFailures()
     cluster.expectLine(/Serf shutdown detected/)
     const agent = await Agent.start(cluster, 'agent', '-profile=local')
     const other = await Agent.start(cluster, 'other', '-profile=local')
     const leaving = await cluster.node('leaving', {
-      // Only agents pass on what it says: often enough for each to hear it.
+      // Only the Serf agents relay the leave intent, so send enough copies to reach each one.
       settings: { ...versions, retransmitMultiplier: 40 },
       meta: tags({}),
       state: state(3, 'leaving'),
@@ -111,7 +111,7 @@ clusterTest(
     await other.command('join', agent.address)
     for (const node of [leaving, failing, staying]) await node.join(agent)
     await agent.shows('failing', { status: 'alive', tags: {} })
-    // Serf wants to be told first: whoever leaves memberlist alone has failed.
+    // Send the leave intent first. Without it, Serf reports a member that leaves as failed.
     await leaving.broadcast(message(LEAVE, { LTime: 9, Node: 'leaving', Prune: false }))
     await agent.shows('leaving', { status: 'leaving', tags: {} })
     await leaving.leave()
@@ -129,7 +129,7 @@ clusterTest(
 )
 
 clusterTest(
-  'an agent of ours that keeps a map has Serf log nothing of it, and has left once it is stopped',
+  'Serf logs no warning while our agent writes keys, and lists the agent as left after it stops',
   async (cluster) => {
     const serf = await Agent.start(cluster, 'serf')
     const settings = Object.entries(versions).flatMap(([name, value]) => [
@@ -144,7 +144,7 @@ clusterTest(
   },
 )
 
-clusterTest('an agent with a key and a member of ours with the same', async (cluster) => {
+clusterTest('a plain Memberlist joins a Serf agent that has the same encryption key', async (cluster) => {
   const key = Buffer.alloc(32, 9)
   const agent = await Agent.start(cluster, 'agent', `-encrypt=${key.toString('base64')}`)
   const node = await cluster.node('node', {

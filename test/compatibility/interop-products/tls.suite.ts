@@ -22,7 +22,7 @@ const pemOf = (files) => ({ cert: readFileSync(files.certFile), key: readFileSyn
 const BURSTS = /^(packets can be answered|drain (hands|does|ends))/
 
 for (const open of [openTlsTransport, openTcpTransport]) {
-  test(`${open.name} with TLS passes the checks for transports`, async () => {
+  test(`${open.name} with TLS passes the transport conformance checks`, async () => {
     const lab = { open: (options) => open({ ...loopback, tls: valid, ...options }) }
     const checks = transportChecks(lab).filter(
       ({ name }) => open === openTlsTransport || !BURSTS.test(name),
@@ -57,7 +57,7 @@ for (const [which, dial, reason] of [
   ['no certificate', (to) => connect({ ...to, ca }), /127.0.0.1 .* presented no certificate/],
   ['no TLS', connectPlain, /does not use TLS/],
 ] as const) {
-  test(`a client with ${which} is refused with the reason`, async () => {
+  test(`the TLS transport refuses a client with ${which}, and warns with the reason`, async () => {
     const { list, transport, warns } = await member(valid)
     const socket = dial(list.bound)
       .on('error', () => {})
@@ -74,7 +74,7 @@ for (const [which, files, code] of [
   ['a foreign certificate', foreign, /UNABLE_TO_VERIFY/],
   ['the certificate of another address', issue({ names: 'IP:127.0.0.9' }), /ALTNAME/],
 ] as const) {
-  test(`a server with ${which} is refused with the reason`, async () => {
+  test(`the TLS transport refuses a server with ${which}, and reports the reason`, async () => {
     const server = createServer(pemOf(files)).listen(loopback)
     defer(() => server.close())
     await once(server, 'listening')
@@ -84,14 +84,14 @@ for (const [which, files, code] of [
   })
 }
 
-test('serverName stands in for the address in certificates', async () => {
+test('with serverName, certificates are checked against that name instead of the address', async () => {
   const tls = { ...issue({ names: 'DNS:gossip.test' }), serverName: 'gossip.test' }
   const [one, two] = [await member(tls), await member(tls)]
   assert.equal((await one.list.join([two.address])).joined, 1)
 })
 
 for (const encoding of ['utf8', 'utf16le']) {
-  test(`files in ${encoding} with byte order marks work, also when they are joined`, async () => {
+  test(`the TLS transport reads PEM files in ${encoding} with byte order marks, also concatenated ones`, async () => {
     const saved = (name, ...sources) => {
       const texts = sources.map((file) => `\uFEFF${readFileSync(file, 'utf8')}`)
       const path = join(folder, `${encoding}-${name}.pem`)
@@ -107,7 +107,7 @@ for (const encoding of ['utf8', 'utf16le']) {
   })
 }
 
-test('a member knows that its certificate has expired, until it has read a renewed one', async () => {
+test('a member reports its certificate as expired until it has loaded a renewed one', async () => {
   const [files, renewed] = [issue(), issue({ days: 9 })]
   const { list, transport } = await member(files)
   assert.equal(list.isCertificateExpired, false)
@@ -119,7 +119,7 @@ test('a member knows that its certificate has expired, until it has read a renew
   assert.equal(list.isCertificateExpired, false)
 })
 
-test('a transport does not open with files that cannot work', async () => {
+test('openTlsTransport fails with ERR_CONFIG if its certificate files are unusable', async () => {
   const large = join(folder, 'large.pem')
   writeFileSync(large, Buffer.alloc(2 ** 20 + 1))
   for (const [tls, message] of [
@@ -138,7 +138,7 @@ test('a transport does not open with files that cannot work', async () => {
   }
 })
 
-test('renewed files are picked up without a restart, and half a renewal changes nothing', async () => {
+test('the TLS transport loads renewed files without a restart, and keeps the old ones while certificate and key do not match', async () => {
   const files = issue()
   const [renewing, former, next] = [await member(files), await member(valid), await member(foreign)]
   await assert.rejects(next.list.join([renewing.address]))
