@@ -26,7 +26,9 @@ export function checkPrefix(prefix: string): void {
   if (prefix !== '') checkKey(prefix)
 }
 
-/** Encodes a string as UTF-8, and checks the size in bytes. */
+/**
+ * Returns the bytes of a value, with a string encoded as UTF-8. Throws if the value is too large.
+ */
 export function valueBytes(value: Uint8Array | string): Uint8Array {
   const bytes = typeof value === 'string' ? Buffer.from(value) : value
   checkValue(bytes)
@@ -70,10 +72,17 @@ export function checkWriteOptions(options: WriteOptions) {
 export const IN_SECONDS =
   'expiresAt seems to be in seconds, so the key expires at once. Give milliseconds, as Date.now() does.'
 
-/** In milliseconds, these times are in 1970. In seconds, they are from 2001 to 2286. */
+/**
+ * Whether a timestamp seems to be in seconds. The numbers in this range would be in 1970 as
+ * milliseconds, and are from 2001 to 2286 as seconds.
+ */
 export const isInSeconds = (time = 0): boolean => time >= 1e9 && time < 1e10
 
-/** @param version what the key has now, if it is there. @throws KvError ERR_KV_CONDITION */
+/**
+ * Checks a write's `ifAbsent` or `ifVersion` against the key's current version.
+ * @param version undefined if the key does not exist
+ * @throws KvError ERR_KV_CONDITION
+ */
 export function checkCondition(
   key: string,
   version: string | undefined,

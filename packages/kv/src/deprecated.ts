@@ -9,13 +9,13 @@ import {
 } from './storage/storage.ts'
 
 export interface DeprecatedSettings {
-  /** @deprecated Use `compareMs`, which this sets. */
+  /** @deprecated Use `compareMs`. This option is its old name. */
   readonly pullMs?: number | undefined
-  /** @deprecated It has no effect. */
+  /** @deprecated This option has no effect. */
   readonly roundMs?: number | undefined
-  /** @deprecated It has no effect. */
+  /** @deprecated This option has no effect. */
   readonly announceMs?: number | undefined
-  /** @deprecated It has no effect. */
+  /** @deprecated This option has no effect. */
   readonly pushMs?: number | undefined
 }
 
@@ -28,12 +28,13 @@ export const deprecatedDefaults: Readonly<Record<keyof DeprecatedSettings, numbe
 
 const warned = new Set<string>()
 
-/** Returns the current settings that deprecated ones stand for, and warns once of each. */
+/** Translates deprecated settings into current ones, and warns once about each that is used. */
 export function fromDeprecated(given: DeprecatedSettings): { compareMs?: number } {
   const current: { compareMs?: number } = {}
   for (const [name, standard] of Object.entries(deprecatedDefaults)) {
     const value = given[name as keyof DeprecatedSettings] ?? standard
-    // A program that spreads `defaultKvSettings` has not chosen these.
+    // A program that spreads `defaultKvSettings` passes the default values without having chosen
+    // them, so those get no warning.
     if (value === standard) continue
     if (name === 'pullMs') current.compareMs = value
     if (warned.has(name)) continue
@@ -47,19 +48,19 @@ export function fromDeprecated(given: DeprecatedSettings): { compareMs?: number 
 export const deprecatedLimits = {
   /** @deprecated Use `ranges`. */
   intervals: 1_024,
-  /** @deprecated It limits nothing. */
+  /** @deprecated This limit no longer applies. */
   announcements: 8,
-  /** @deprecated It limits nothing. */
+  /** @deprecated This limit no longer applies. */
   gossipsPerSecond: 64,
-  /** @deprecated It limits nothing. */
+  /** @deprecated This limit no longer applies. */
   owedAcks: 16_384,
-  /** @deprecated It limits nothing. */
+  /** @deprecated This limit no longer applies. */
   partialMs: 600_000,
-  /** @deprecated It limits nothing. */
+  /** @deprecated This limit no longer applies. */
   pulls: 3,
-  /** @deprecated It limits nothing. */
+  /** @deprecated This limit no longer applies. */
   scanEntries: 20_000,
-  /** @deprecated It limits nothing. */
+  /** @deprecated This limit no longer applies. */
   shortPullEntries: 1_000,
 } as const
 
@@ -125,7 +126,7 @@ export class MemoryStorage implements Storage {
     return Promise.resolve()
   }
 
-  /** Closes this storage, and returns what a restarted process would find. */
+  /** Closes this storage, and returns a new one with the same contents, as after a restart. */
   reopen(): MemoryStorage {
     const storage = new MemoryStorage()
     storage.entries = new Map(this.entries)

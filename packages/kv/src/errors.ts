@@ -1,4 +1,4 @@
-/** Every code that an error of the store can carry. A closed set; new ones are a minor release. */
+/** All codes that a `KvError` can have. New codes are added only in a minor release. */
 export const kvErrorCodes = [
   /** An option is out of range or has the wrong type. Nothing changed. */
   'ERR_KV_OPTION',
@@ -16,14 +16,16 @@ export const kvErrorCodes = [
   'ERR_KV_OVERLOAD',
   /** The caller's signal aborted. `data.version` is set if the key was already written. */
   'ERR_KV_ABORTED',
-  /** The disk refuses writes. Nothing changed. The store takes writes again when the disk does. */
+  /**
+   * The disk refuses writes. Nothing changed. The store accepts writes again once the disk works.
+   */
   'ERR_KV_STORAGE',
   'ERR_KV_CLOSED',
   /** `ready` has timed out. `data.awaited` names the members whose keys are not copied yet. */
   'ERR_KV_TIMEOUT',
-  /** This store's wire format cannot do that. Nothing changed. */
+  /** This store's protocol does not support the option or value. Nothing changed. */
   'ERR_KV_UNSUPPORTED',
-  /** @deprecated It is never thrown: a wrong clock no longer refuses a write. */
+  /** @deprecated This code is never thrown, because a wrong clock no longer makes a write fail. */
   'ERR_KV_CLOCK',
 ] as const
 
@@ -32,10 +34,12 @@ export type KvErrorCode = (typeof kvErrorCodes)[number]
 export class KvError extends Error {
   override readonly name = 'KvError'
   readonly code: KvErrorCode
-  /** What a program needs to act: names, versions, ranges. Plain data. */
+  /** Details for programs, such as the key and its version, as plain data. */
   readonly data: Readonly<Record<string, unknown>>
 
-  /** Also true for the errors of another copy of this package, such as a bundled one. */
+  /**
+   * Makes `instanceof` also match errors from another copy of this package, such as a bundled one.
+   */
   static override [Symbol.hasInstance](value: unknown): boolean {
     // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this method
     const [isOwn, isBase] = [super[Symbol.hasInstance](value), this === KvError]

@@ -1,4 +1,4 @@
-// The entry point for our own packages: the replica without I/O, for the simulator and for tests.
+// The private entry point for our own packages: the agent, the toolkit and the simulator.
 
 export { MAP_QUESTION, ReplicaDriver, type Send } from './driver/replica-driver.ts'
 export { kvLimits } from './limits.ts'

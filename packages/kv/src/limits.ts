@@ -3,53 +3,102 @@ import { deprecatedLimits } from './deprecated.ts'
 const KiB = 1_024
 const MiB = 1_024 * KiB
 
-/** All bounds of the store that are not settings, and what happens at each of them. */
+/** The store's fixed limits, and what happens when each is reached. */
 export const kvLimits = {
-  /** A key in UTF-8. A longer one is refused with ERR_KV_KEY; from a peer, as `malformed`. */
+  /**
+   * The maximum size of a key in UTF-8. A longer key fails with ERR_KV_KEY, or counts as
+   * `malformed` if a peer sends it.
+   */
   keyBytes: 512,
-  /** A value. A larger one is refused with ERR_KV_TOO_LARGE; from a peer, as `malformed`. */
+  /**
+   * The maximum size of a value. A larger value fails with ERR_KV_TOO_LARGE, or counts as
+   * `malformed` if a peer sends it.
+   */
   valueBytes: 16 * MiB,
-  /** What an entry counts against `maxBytes` besides key and value: about half of its memory. */
+  /**
+   * The bytes that each entry counts against `maxBytes` in addition to its key and value. The real
+   * overhead in memory is about twice as much.
+   */
   entryOverheadBytes: 112,
-  /** Time to live: a hundred years. More is refused with ERR_KV_OPTION. */
+  /** The longest time to live, a hundred years. A longer one fails with ERR_KV_OPTION. */
   ttlMs: 100 * 365 * 86_400_000,
-  /** Local writes that are not stored yet. Further ones are refused with ERR_KV_OVERLOAD. */
+  /**
+   * The maximum number of local writes that are waiting to be stored. Further writes fail with
+   * ERR_KV_OVERLOAD.
+   */
   waitingWrites: 16_384,
-  /** Bytes of entries from anywhere that are not stored yet. Further ones are refused. */
+  /**
+   * The maximum size of all local and replicated entries that are waiting to be stored. Further
+   * entries are refused.
+   */
   waitingBytes: 64 * MiB,
-  /** Writes that wait for acknowledgements or are traced. Further ones are refused. */
+  /**
+   * The maximum number of writes that are traced or are waiting for acknowledgements. Further such
+   * writes are refused.
+   */
   askedWrites: 16_384,
-  /** How long we ask other members to confirm a write. */
+  /** For how long a member keeps asking the other members to confirm a write. */
   askMs: 30_000,
-  /** Traced writes that `spread` remembers; the oldest is forgotten. */
+  /** How many traced writes `spread` remembers. Beyond that, it forgets the oldest. */
   spreads: 256,
-  /** How far a watcher may fall behind before it starts again with the whole state. */
+  /** How many changes a watcher may fall behind before it gets a reset and the whole state. */
   changes: 8_192,
+  /** How many bytes of changes a watcher may fall behind before it gets a reset. */
   changeBytes: 32 * MiB,
-  /** Entries on one page of a list. */
+  /** The maximum number of entries on one page of `list`. */
   pageEntries: 1_000,
-  /** How many members a write is pushed to. The others get it by comparing. */
+  /**
+   * The maximum number of members that a write is pushed to. The remaining members get the write
+   * when they next compare their entries with a peer's.
+   */
   pushPeers: 512,
-  /** Our own writes that wait to be pushed. If there are more, the others get them by comparing. */
+  /**
+   * The maximum number of local writes that are waiting to be pushed. Peers get any excess writes
+   * when they next compare entries.
+   */
   pushedWrites: 20_000,
-  /** Values up to this size are sent with their write. Members fetch the larger ones. */
+  /**
+   * Values up to this size are pushed along with their write. Peers fetch larger values separately.
+   */
   pushValueBytes: 96 * KiB,
-  /** Size of one push. A link would send a frame of over 128 KiB in parts, and let others overtake it. */
+  /**
+   * The maximum size of one push. A link splits a frame of over 128 KiB into parts, and later
+   * frames could then overtake it.
+   */
   pushBytes: 120 * KiB,
-  /** Size of one message with writes, unless a single write is larger. */
+  /** The maximum size of one message that carries writes, unless a single write is larger. */
   messageBytes: 512 * KiB,
-  /** Digests in one request of a comparison, unless a single leaf has more. */
+  /**
+   * The maximum number of digests in one request of a comparison, unless a single leaf of the hash
+   * tree has more.
+   */
   questionDigests: 8_192,
-  /** Values that are being fetched. Others are found again by comparing. */
+  /**
+   * The maximum number of large values that are fetched at a time. A later comparison finds the
+   * remaining ones again.
+   */
   fetches: 1_024,
-  /** Answers that are on their way. A further request is not answered, and the peer asks again. */
+  /**
+   * The maximum number of replies in flight. A further request gets no reply, and the peer retries
+   * it.
+   */
   answers: 16,
-  /** Messages that wait for the storage. Further ones are dropped, and the peers ask again. */
+  /**
+   * The maximum number of outgoing messages that are waiting for the storage. Further messages are
+   * dropped, and the peers retry.
+   */
   waitingMessages: 4_096,
-  /** Processes whose writes we tell apart. Beyond, a key that was deleted long ago can return. */
+  /**
+   * How many writing processes (origins) a replica keeps a history of. With more origins, a key
+   * that was deleted long ago can reappear.
+   */
   origins: 1_024,
-  /** Ranges of write numbers to remember of each origin. Writes beyond are still accepted. */
+  /**
+   * How many ranges of write numbers the history keeps for each origin. Writes that do not fit into
+   * these ranges are still accepted.
+   */
   ranges: 1_024,
+  /** The maximum size of a member's name in UTF-8. */
   nameBytes: 255,
   ...deprecatedLimits,
 } as const

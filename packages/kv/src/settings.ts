@@ -2,17 +2,31 @@ import type { Optional } from '@hearsay/memberlist'
 import { checkRange } from './checks.ts'
 import { type DeprecatedSettings, deprecatedDefaults, fromDeprecated } from './deprecated.ts'
 
-/** Settings of the store. All members of a cluster should have the same, except for `maxBytes`. */
+/**
+ * The store's settings. Except for `maxBytes`, they should be the same on all members of a cluster.
+ */
 export interface KvSettings extends DeprecatedSettings {
-  /** How much keys, values and their overhead may take. Default 256 MiB; at least 64 KiB. */
+  /**
+   * The maximum total size of all keys, values and their overhead, at least 64 KiB. Default: 256
+   * MiB.
+   */
   readonly maxBytes: number
-  /** How long a deleted or expired key is remembered. Default 24 h; at least 1 s. */
+  /**
+   * How long the store remembers that a key was deleted or has expired, at least 1 s. Default: 24
+   * hours.
+   */
   readonly tombstoneLifeMs: number
-  /** How far our clock may be off before we use the others'. Default 5 s; at least 100 ms. */
+  /**
+   * If this machine's clock differs from the other members' clocks by more than this, the store
+   * uses their time. The minimum is 100 ms. Default: 5 s.
+   */
   readonly maxSkewMs: number
-  /** How long we wait for an answer before we ask again. Default 2 s. */
+  /** How long the store waits for another member's reply before it retries. Default: 2 s. */
   readonly answerMs: number
-  /** The least time between two comparisons. Default 1 s. */
+  /**
+   * The shortest time between two comparisons, in which the store looks for writes that it has
+   * missed. Default: 1 s.
+   */
   readonly compareMs: number
 }
 
@@ -25,7 +39,10 @@ export const defaultKvSettings: Readonly<Record<keyof KvSettings, number>> = {
   compareMs: 1_000,
 }
 
-/** Even a full store keeps a tombstone for this long: an hour, by default. */
+/**
+ * The shortest time for which a tombstone is kept, even in a full store. By default that is an
+ * hour.
+ */
 export const leastTombstoneLifeMs = (settings: KvSettings): number => settings.tombstoneLifeMs / 24
 
 type Name = Exclude<keyof KvSettings, keyof DeprecatedSettings>

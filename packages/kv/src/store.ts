@@ -2,66 +2,94 @@ import type { Delegate, MemberLinks, Memberlist } from '@hearsay/memberlist'
 import type { DeprecatedStats } from './deprecated.ts'
 import type { KvError } from './errors.ts'
 
-/** A key with its value, as this replica has it. */
+/** A key and its value in this member's copy of the map. */
 export interface Entry {
   readonly key: string
-  /** The store's own copy: do not change it. */
+  /**
+   * The value as bytes. Decode text with `Buffer.from(value).toString()`. The bytes belong to the
+   * store, so do not change them.
+   */
   readonly value: Uint8Array
   /**
    * Identifies this write in the whole cluster. You can use it as an ETag. Of two versions of a key,
    * the one that is greater as text wins.
    */
   readonly version: string
-  /** Name of the member that wrote it. */
+  /** The name of the member that wrote this value. */
   readonly origin: string
-  /** When it was written, by the writer's clock, in milliseconds since the epoch. */
+  /** When the value was written, by the writer's clock, in milliseconds since the epoch. */
   readonly modifiedAt: number
-  /** When it expires, in milliseconds since the epoch. Missing if it never does. */
+  /**
+   * When the key expires, in milliseconds since the epoch. The field is missing if the key never
+   * expires.
+   */
   readonly expiresAt?: number
 }
 
-/** An entry in a list: without its value. */
+/** An entry as `list` returns it, with the size of the value in place of the value. */
 export interface EntryHead extends Omit<Entry, 'value'> {
   /** Size of the value in bytes. */
   readonly bytes: number
 }
 
+/** The options of `put` and `delete`. */
 export interface WriteOptions {
   /** Time to live in milliseconds. Default: the key never expires. */
   readonly ttlMs?: number | undefined
-  /** When the key expires, in milliseconds since the epoch. Give this or `ttlMs`, not both. */
+  /**
+   * When the key expires, in milliseconds since the epoch. Give this or `ttlMs`, not both. Default:
+   * the key never expires.
+   */
   readonly expiresAt?: number | undefined
-  /** Write only if the key has this version in the local replica (compare and set). */
+  /**
+   * Writes only if the key has this version in this member's copy (compare and set). Default: no
+   * condition.
+   */
   readonly ifVersion?: string | undefined
-  /** Write only if the local replica does not have the key. */
+  /**
+   * Writes only if this member's copy does not have the key. Wait for `ready` first. Default:
+   * false.
+   */
   readonly ifAbsent?: boolean | undefined
-  /** Resolve when this many other members have stored the write. Default 0. */
+  /** How many other members must store the write before the call resolves. Default: 0. */
   readonly acks?: number | undefined
-  /** How long to wait for `acks`. Default 2,000. */
+  /** How long to wait for `acks`, in milliseconds, at most 30,000. Default: 2,000. */
   readonly timeoutMs?: number | undefined
-  /** Follow how the write spreads: see `spread(version)` and the event `spread`. */
+  /**
+   * Records which members receive the write, for `spread(version)` and the event `spread`. Default:
+   * false.
+   */
   readonly trace?: boolean | undefined
-  /** Stops waiting for `acks`. */
+  /**
+   * Stops the wait for `acks` when it fires. A write that was already made stays. Default: none.
+   */
   readonly signal?: AbortSignal | undefined
 }
 
+/** The result of `put` and `delete`. */
 export interface WriteResult {
   readonly version: string
-  /** Whether the key existed before. */
+  /** Whether the key existed before this write. */
   readonly existed: boolean
-  /** The members that have confirmed it so far. Empty without `acks` or `trace`. */
+  /**
+   * The members that have confirmed the write so far. The list is empty without `acks` or `trace`.
+   */
   readonly holders: readonly string[]
 }
 
+/** The options of `list`. */
 export interface ListOptions {
-  /** Default: all keys. */
+  /** Lists only the keys that begin with this text. Default: all keys. */
   readonly prefix?: string | undefined
-  /** Entries on a page, from 1 to 1,000. Default 100. */
+  /** The maximum number of entries on the page, from 1 to 1,000. Default: 100. */
   readonly limit?: number | undefined
-  /** Start after this key: the `next` of the previous page. */
+  /**
+   * Starts after this key. Pass the `next` of the previous page. Default: starts at the first key.
+   */
   readonly after?: string | undefined
 }
 
+/** The options of `ready`. */
 export interface ReadyOptions {
   /** How long to wait before the call rejects, in milliseconds. Default: 60,000. */
   readonly timeoutMs?: number | undefined
@@ -73,13 +101,13 @@ export interface ReadyOptions {
 export type ReadyResult = 'copied' | 'alone'
 
 export interface KeyPage {
-  /** Sorted by the bytes of the keys' UTF-8. */
+  /** The entries, sorted by the UTF-8 bytes of their keys. */
   readonly entries: readonly EntryHead[]
   /** Pass this as `after` to get the next page. Undefined on the last page. */
   readonly next: string | undefined
 }
 
-/** What happened to a key, as a watcher sees it. */
+/** A change of a key, as `watch` and the event `change` report it. */
 export type Change =
   | {
       readonly type: 'put'
@@ -88,9 +116,12 @@ export type Change =
       readonly origin: string
       readonly value: Uint8Array
       readonly expiresAt?: number
-      /** Set on the put that ends the state after a `reset`. */
+      /** Marks the final put of the whole state that follows a `reset`. */
       readonly last?: true
-      /** Pass this as `since` to continue from here, at the same store. */
+      /**
+       * Pass this as `since` to resume watching after this change. It is valid only for the same
+       * store.
+       */
       readonly cursor: string
     }
   | {
@@ -102,18 +133,21 @@ export type Change =
       readonly cursor: string
     }
   /**
-   * The watcher has missed changes: it was too slow, or `since` is too old or from another process.
-   * The whole state follows as puts. Forget everything else. The last of these puts has `last`, or
-   * the reset itself if there are none.
+   * The watcher has missed changes, because it was too slow, or `since` is too old or from another
+   * process. Discard your copy of the keys: the whole state follows as puts. The final put has
+   * `last` set. If there are no keys, the reset itself has it.
    */
   | { readonly type: 'reset'; readonly cursor: string; readonly last?: true }
 
+/** The options of `watch`. */
 export interface WatchOptions {
-  /** Watch one key. Without it, all keys, or those with `prefix`. */
+  /** Watches only this key. Default: all keys that match `prefix`. */
   readonly key?: string | undefined
+  /** Watches only the keys that begin with this text. Default: all keys. */
   readonly prefix?: string | undefined
-  /** Continue after this `cursor`. Default: only changes from now on. */
+  /** Resumes after the change with this `cursor`. Default: only changes from now on. */
   readonly since?: string | undefined
+  /** Ends the iteration when it fires. Default: none. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -121,15 +155,15 @@ export interface WatchOptions {
 export interface Spread {
   readonly version: string
   readonly key: string
-  /** When it was written, in milliseconds since the epoch. */
+  /** When the write was made, in milliseconds since the epoch. */
   readonly startedAt: number
-  /** How many other members with a store there were. */
+  /** How many other members had a store when the write was made. */
   readonly expected: number
-  /** The members that have it, and how long each took to confirm. */
+  /** The members that have confirmed the write, and how long each took. */
   readonly members: readonly { readonly name: string; readonly afterMs: number }[]
 }
 
-/** Something that an operator should know. The same warning comes once a minute at most. */
+/** A problem that an operator should know about. Each code is reported at most once a minute. */
 export interface KvWarning {
   readonly code:
     | 'clock'
@@ -149,33 +183,36 @@ export interface KvWarning {
     | 'bad-argument'
   /** What happened, and what to do. */
   readonly text: string
-  /** With `callback-failed`: what the listener threw. */
+  /** The error that a listener threw, if the code is `callback-failed`. */
   readonly error?: unknown
 }
 
-/** Why we refused an entry or a message from another member. */
+/** The reasons for which a store refuses an entry or a message from another member. */
 export const refusalReasons = [
-  /** It is malformed, or exceeds a limit. */
+  /** The entry or message is malformed, or exceeds a limit. */
   'malformed',
-  /** It has a version of the protocol that we do not know. */
+  /** The message has an unknown protocol version. */
   'version',
   /** The sender is not a member at the moment. */
   'unknown-member',
-  /** Its time is more than ten years in the future. */
+  /** The write's timestamp is more than ten years in the future. */
   'clock',
-  /** The store is full. The entry comes again when there is room. */
+  /** The store is full. It fetches the entry again when it has room. */
   'full',
-  /** Too much waits to be stored or sent. It comes again. */
+  /** Too much data is waiting to be stored or sent. The store fetches the entry again later. */
   'overload',
-  /** Its key was deleted so long ago that the tombstone is gone. We tell the sender. */
+  /**
+   * The key was deleted so long ago that its tombstone is gone. The store reports that to the
+   * sender.
+   */
   'deleted',
-  /** @deprecated Its count is always 0. */
+  /** @deprecated This reason is no longer used, so its count is always 0. */
   'stale',
 ] as const
 
 export type RefusalReason = (typeof refusalReasons)[number]
 
-/** Statistics of a store. Numbers that are not marked as a gauge only grow. */
+/** A store's statistics. A number that is not marked as a gauge is a counter, which only grows. */
 export interface KvStats extends DeprecatedStats {
   /** Gauge: keys with a value. */
   readonly keys: number
@@ -187,13 +224,16 @@ export interface KvStats extends DeprecatedStats {
   readonly tombstones: number
   /** Gauge: whether writes are refused because there is no room. */
   readonly full: boolean
-  /** Writes and deletes of this member. */
+  /** The number of puts and deletes made on this member. */
   readonly writes: number
   /** Writes of this member that were refused, by error code. */
   readonly writesRefused: Readonly<Record<string, number>>
   /** Entries accepted from other members. */
   readonly replicated: number
-  /** Entries from other members that we already had, or had something newer for. */
+  /**
+   * Entries from other members that were ignored, because this member already had the same or a
+   * newer version.
+   */
   readonly superseded: number
   /** Refused entries and messages of other members, by reason. */
   readonly refused: Readonly<Record<RefusalReason, number>>
@@ -207,63 +247,80 @@ export interface KvStats extends DeprecatedStats {
   readonly waitingBytes: number
   /** Gauge: other members with a store. */
   readonly peers: number
-  /** Gauge: members with entries that we do not have yet. */
+  /**
+   * Gauge: members that may have entries which this member lacks. To wait for their keys, use
+   * `ready`.
+   */
   readonly peersAhead: number
-  /** Comparisons with other members. */
+  /** The number of times that this member compared its entries with another member's. */
   readonly comparisons: number
   /** Comparisons that failed, because no answer came in time. */
   readonly comparisonsFailed: number
-  /** Keys that we dropped because the others had deleted them long ago. */
+  /** Keys that this member dropped because the other members had deleted them long ago. */
   readonly dropped: number
-  /** Keys that we wrote again, because another member took them for deleted without evidence. */
+  /**
+   * Keys that this member wrote again, because another member treated them as deleted without
+   * evidence.
+   */
   readonly rewritten: number
-  /** On the Go example's wire: writes that could not be delivered by stream, once for each member. */
+  /**
+   * Writes that the Go example's store could not deliver over TCP, counted once for each member
+   * that missed them.
+   */
   readonly missed: number
-  /** Messages between stores, and their bytes. */
+  /**
+   * The number of messages sent to other stores. The next fields count their bytes, and the same
+   * for received messages.
+   */
   readonly messagesSent: number
   readonly bytesSent: number
   readonly messagesReceived: number
   readonly bytesReceived: number
-  /** Gauge: processes whose writes we tell apart, including earlier ones of a member. */
+  /**
+   * Gauge: the writing processes that this member keeps a history of. Each restart of a member
+   * counts as a new process.
+   */
   readonly origins: number
   /**
    * Gauge: how far this machine's clock is ahead of the other members', in milliseconds. Negative if
    * it is behind, 0 if the difference is within `maxSkewMs`.
    */
   readonly clockErrorMs: number
-  /** Gauge: watchers. Below: how often one was too slow and had to start again. */
+  /** Gauge: open iterators of `watch`. */
   readonly watchers: number
+  /** How often a watcher got a reset and had to start again with the whole state. */
   readonly watcherResets: number
 }
 
 export interface KvEventMap {
   /** A member acknowledged a traced write. */
   spread: Spread
-  /** A key changed, here or elsewhere. */
+  /** A key has changed, through a write on this member or another one, or by expiring. */
   change: Exclude<Change, { readonly type: 'reset' }>
   /**
-   * These entries were dropped, because `member` says that they were deleted longer ago than
-   * tombstones live. The listener runs before the drop is stored, so it can keep a copy. What
-   * it throws is an uncaught exception, unlike with the other events.
+   * This member dropped these entries, because `member` reports that they were deleted more than
+   * `tombstoneLifeMs` ago. The listener runs before the drop is stored, so it can keep a copy.
+   * Unlike with other events, an error that the listener throws becomes an uncaught exception.
    */
   dropped: { readonly member: string; readonly entries: readonly Entry[] }
   /** The store became full, or has room again. */
   full: { readonly full: boolean; readonly bytes: number; readonly maxBytes: number }
-  /** Whether the disk takes writes. If not, `refusal` says why. */
+  /** The disk has stopped (false) or resumed (true) accepting writes. `refusal` has the reason. */
   writable: boolean
   warning: KvWarning
 }
 
 export type KvEventName = keyof KvEventMap
 
-/** What a store needs of the links of its member. */
+/** The methods of `MemberLinks` that a store uses. */
 export type StoreLinks = Pick<MemberLinks, 'answer' | 'ask'>
 
 /**
- * A map that all members of a cluster share. Write to it anywhere, and read it everywhere.
+ * The basic calls of a store. The stores that you open have the type `KvStore`, which adds `ready`,
+ * `close` and text values. Implement this smaller type if you need a stand-in for tests.
  *
- * When its member leaves or the store is closed, it first brings its writes to the other members. If
- * that does not finish in time, it emits the warning `unsent`.
+ * When its member leaves or the store is closed, a store first sends its writes to the other
+ * members. If that does not finish in time, it emits the warning `unsent`.
  */
 export interface KeyValueStore extends AsyncDisposable {
   readonly wire: 'native' | 'go-example'
@@ -271,12 +328,12 @@ export interface KeyValueStore extends AsyncDisposable {
   /** Pass this to `Memberlist.create({ delegate })`. */
   readonly delegate: Delegate
 
-  /** Why the disk refuses writes at the moment. Undefined while it works. */
+  /** The error with which the disk currently refuses writes, or undefined while the disk works. */
   readonly refusal: KvError | undefined
 
   /**
-   * The present members whose map this store cannot read, because they run the first release.
-   * Undefined unless this is a native store that is attached.
+   * The live members whose keys this store cannot read, because they run hearsay's first release.
+   * It is undefined unless this is a native store that is attached.
    */
   readonly unreadableMembers?: readonly string[] | undefined
 
@@ -287,36 +344,52 @@ export interface KeyValueStore extends AsyncDisposable {
    */
   attach(list: Memberlist, links?: StoreLinks): Promise<void>
 
-  /** The entry in this replica. @throws KvError ERR_KV_KEY */
+  /**
+   * Returns the key's entry in this member's copy, or undefined if there is none.
+   * @throws KvError ERR_KV_KEY
+   */
   get(key: string): Entry | undefined
 
   /**
-   * Writes a key. Resolves when the write is on disk here, and `acks` others have it. The value is
-   * copied during the call, so you can reuse its buffer right away.
+   * Writes a key. Resolves when this member has stored the write, and `acks` other members have
+   * too. The value is copied during the call, so you can reuse its buffer right away.
    * @throws KvError ERR_KV_KEY, ERR_KV_TOO_LARGE, ERR_KV_FULL, ERR_KV_CONDITION, ERR_KV_OVERLOAD,
-   * ERR_KV_ACKS, ERR_KV_ABORTED, ERR_KV_STORAGE, ERR_KV_CLOSED, ERR_KV_UNSUPPORTED,
-   * ERR_KV_OPTION
+   * ERR_KV_ACKS, ERR_KV_ABORTED, ERR_KV_STORAGE, ERR_KV_CLOSED, ERR_KV_UNSUPPORTED, ERR_KV_OPTION
    */
   put(key: string, value: Uint8Array, options?: WriteOptions): Promise<WriteResult>
 
   /**
-   * Deletes a key, even if it has not arrived here yet. Earlier writes of the key lose against this.
-   * @throws KvError as `put`; `ttlMs` does not apply
+   * Deletes a key, even if it has not reached this member yet. The delete wins over earlier writes
+   * of the key. The option `ttlMs` does not apply.
+   * @throws KvError with the same codes as `put`
    */
   delete(key: string, options?: WriteOptions): Promise<WriteResult>
 
-  /** One page of keys, sorted by the bytes of their UTF-8. @throws KvError ERR_KV_OPTION */
+  /**
+   * Returns one page of keys without their values, sorted by their UTF-8 bytes.
+   * @throws KvError ERR_KV_OPTION
+   */
   list(options?: ListOptions): KeyPage
 
-  /** Changes as they happen, until the signal aborts or the store closes. @throws KvError ERR_KV_KEY */
+  /**
+   * Returns an iterator over the changes from now on. It ends when the signal fires or the store
+   * closes.
+   * @throws KvError ERR_KV_KEY
+   */
   watch(options?: WatchOptions): AsyncIterableIterator<Change>
 
-  /** Who has a write that this store made with `trace`. It remembers the last 256. */
+  /**
+   * Returns which members have received a write that this store made with `trace`. The store
+   * remembers the last 256 such writes.
+   */
   spread(version: string): Spread | undefined
 
+  /** Adds a listener for one of the events in `KvEventMap`. */
   on<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): this
+  /** Removes a listener that was added with `on`. */
   off<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): this
 
+  /** Returns a snapshot of the store's counters and gauges. */
   stats(): KvStats
 }
 

@@ -8,17 +8,17 @@ import {
 import { MAP_QUESTION, type ReplicaDriver } from '../driver/replica-driver.ts'
 import type { StoreLinks } from '../store.ts'
 
-/** The content of a request or response is bytes, not JSON. */
+/** The `form` that marks a request or response as bytes rather than JSON. */
 const BYTES = 1
 const TAKEN = { form: BYTES, data: new Uint8Array() }
 
 /**
- * Connects a replica to a memberlist. Each message is a request over the member's links. Its empty
- * answer confirms that the message was received, so that we never send faster than the peer can
- * follow.
- * @param given links to use; if there are none, the replica opens its own
- * @returns ends the connection
- * @throws MemberlistError as `MemberLinks.open`
+ * Connects a replica to a memberlist. Each message of the replica is sent as a request over the
+ * member's links. The empty reply confirms receipt, so that we never send faster than the peer can
+ * read.
+ * @param given the links to use. If undefined, the replica opens its own
+ * @returns a function that disconnects the replica
+ * @throws MemberlistError with the same codes as `MemberLinks.open`
  */
 export async function attach(
   driver: ReplicaDriver,
@@ -43,7 +43,7 @@ export async function attach(
   driver.start(list.local.name, (member, data) =>
     links.ask(member, MAP_QUESTION, { form: BYTES, data }),
   )
-  // Members without a map (Go programs, Serf, some agents) get nothing.
+  // Only members that announce a map become peers. Go programs, Serf and some agents have none.
   const seen = ({ name, speaks, local }: Member): void => {
     if (local) return
     if (speaks?.map && speaks.links !== undefined) driver.present(name)
@@ -71,7 +71,7 @@ export async function attach(
   }
 }
 
-/** Tells the others that this member keeps no map any more, so that none of them waits for it. */
+/** Announces that this member no longer has a map, so that no other member waits for it. */
 function withdraw(list: Memberlist): void {
   try {
     list.announce({ map: false })

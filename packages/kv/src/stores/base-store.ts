@@ -25,13 +25,13 @@ import { type CopyProgress, Readiness } from './readiness.ts'
 
 export interface EntryPage {
   readonly entries: Entry[]
-  /** Where the next page goes on. Undefined on the last one. */
+  /** The key after which the next page starts, or undefined on the last page. */
   readonly next: string | undefined
 }
 
 /**
- * Deletes a key that this member does not have, since its write may still be on its way. Unlike
- * `store.delete`, any number of these calls leaves room for other writes.
+ * Deletes a key that this member does not have, in case a write of that key is still in transit.
+ * Unlike with `store.delete`, the tombstones from these calls cannot fill the store.
  */
 export async function deleteAbsent(
   store: KeyValueStore,
@@ -41,7 +41,10 @@ export async function deleteAbsent(
   await (store instanceof BaseStore ? store.deleteAbsent(key, options) : store.delete(key, options))
 }
 
-/** What the stores of both wires do alike: list, watch, tell listeners, and wait for the disk. */
+/**
+ * The code that the native store and the Go example's store share: listing, watching, events,
+ * waiting for the disk, `ready` and `close`.
+ */
 export abstract class BaseStore implements AsyncDisposable {
   readonly listeners: Listeners
   private readonly saver: Pick<Saver<never>, 'refusal' | 'stored'>
@@ -111,7 +114,7 @@ export abstract class BaseStore implements AsyncDisposable {
 
   watch({ key, prefix = '', since, signal }: WatchOptions = {}): Watcher {
     checkPrefix(prefix)
-    // Refuses a key that cannot be.
+    // `get` throws if the key is invalid.
     if (key !== undefined) this.get(key)
     const log = this.listeners.changes
     const source = {
@@ -149,7 +152,9 @@ export abstract class BaseStore implements AsyncDisposable {
     return this.off(name, listener)
   }
 
-  /** Does ahead of time, and with a time limit of its own, what the store does when its member leaves. */
+  /**
+   * Sends this store's writes to the other members now, as leaving would, but with its own timeout.
+   */
   async handOver(timeoutMs: number): Promise<void> {
     await this.departure?.send(timeoutMs)
   }
@@ -193,10 +198,10 @@ export abstract class BaseStore implements AsyncDisposable {
   /** Stops replicating and closes the storage. It runs after the last writes were handed over. */
   protected abstract stop(): Promise<void>
 
-  /** At most `most` entries after that key, in the order of their keys' bytes. */
+  /** Returns up to `most` entries with this prefix whose keys follow `after`, in byte order. */
   protected abstract page(prefix: string, after: string | undefined, most: number): EntryPage
 
-  /** An undefined `value` deletes the key. */
+  /** Writes the key, or deletes it if `value` is undefined. */
   protected abstract write(
     key: string,
     value: Uint8Array | undefined,

@@ -1,16 +1,20 @@
 import type { Memberlist } from '@hearsay/memberlist'
 import { namesText } from './names-text.ts'
 
-/** How long a store that is closed before its member leaves waits for the others. */
+/**
+ * How long `close` waits for other members to receive the writes, if the member has not left yet.
+ */
 const CLOSE_MS = 3_000
 
-/** How a store brings its writes to the other members. */
+/** The means by which a store sends its writes to the other members. */
 export interface Sender {
-  /** The other members that keep the map. */
+  /** Returns the names of the other members that have a store. */
   peers(): readonly string[]
-  /** Whether a member that has a write passes it on, so that one of them is enough. */
+  /**
+   * Whether members pass on the writes that they receive, so that reaching one member is enough.
+   */
   readonly isRelayed: boolean
-  /** Resolves with whether the member has every write up to now. Never rejects. */
+  /** Resolves with whether the member has received every write so far. It never rejects. */
   handOver(member: string): Promise<boolean>
 }
 
@@ -21,8 +25,9 @@ interface Store {
 }
 
 /**
- * Sends a store's writes before its member leaves or it is closed, whichever comes first, and warns
- * of what is left. Once a member has left, the others no longer listen to it.
+ * Hands a store's writes over to the other members before its member leaves or the store is closed,
+ * whichever comes first, and warns about unsent writes. This cannot wait until after the leave,
+ * because the other members ignore a member that has left.
  */
 export class Departure {
   private readonly list: Memberlist
@@ -31,7 +36,10 @@ export class Departure {
   private readonly unregister: readonly (() => void)[]
   private sending: Promise<void> = Promise.resolve()
   private hasLeft = false
-  /** How many writes there were when the last handover began. Undefined if nobody was there. */
+  /**
+   * The store's write count when the last handover began. It is undefined until a handover has
+   * found a peer.
+   */
   private writesSent: number | undefined
 
   constructor(list: Memberlist, sender: Sender, store: Store) {
@@ -90,8 +98,8 @@ export class Departure {
   }
 
   /**
-   * Returns the members to warn of. It waits for all peers, because the first one that has
-   * everything may be leaving too.
+   * Runs one handover, and returns the members that may lack writes and deserve a warning. It waits
+   * for all peers, because the first peer that receives everything may be leaving too.
    */
   private async handOver(timedOut: Promise<void>): Promise<readonly string[]> {
     const { list, sender } = this
@@ -103,7 +111,7 @@ export class Departure {
     await Promise.race([Promise.all(transfers), timedOut])
     const present = new Set(sender.peers())
     if (sender.isRelayed && [...holders].some((name) => present.has(name))) return []
-    // A member that has left does not count: when all stop, the map is meant to end.
+    // A peer that has left is no reason to warn: if all members stop, the map is meant to end.
     const counts = (name: string): boolean =>
       present.has(name) || list.member(name)?.state === 'failed'
     return asked.filter((name) => !holders.has(name) && counts(name))

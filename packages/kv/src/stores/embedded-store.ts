@@ -8,21 +8,30 @@ import { defaultKvSettings } from '../settings.ts'
 import type { KvStats, KvWarning } from '../store.ts'
 import { StoreWarnings } from '../watching/listeners.ts'
 
-/** A burst of writes is sent in parts of this size, and its writer yields after each. */
+/**
+ * A burst of writes is sent in batches of this many, and the writer yields to the event loop after
+ * each batch.
+ */
 const BURST_WRITES = 512
 
 export interface StoreHost extends KvRuntime {
   readonly memory?: MemoryLimit
-  /** Is called in the middle of a change, so it must not write. An undefined value is a removal. */
+  /**
+   * Reports a changed key, with an undefined value if it was removed. The store calls this in the
+   * middle of a change, so the callback must not write to the store.
+   */
   changed(key: string, value: Uint8Array | undefined, isNewKey: boolean): void
   warn(warning: KvWarning): void
 }
 
-/** Sends a message that gets no answer, in order with all others to that member. */
+/**
+ * Sends a message without waiting for a reply. It stays in order with all other messages to that
+ * member.
+ */
 export type SendOneWay = (member: string, message: Uint8Array) => void
 
 export interface EmbeddedWriteOptions {
-  /** With 0, the key never expires. */
+  /** The key's time to live. With 0, the key never expires. */
   readonly ttlMs: number
   readonly acks: number
   readonly timeoutMs: number
@@ -34,8 +43,9 @@ export type EmbeddedStats = Pick<
 >
 
 /**
- * A store in memory, for a host that has its own membership and transport and checks its own input.
- * It replicates with native stores, but spends nothing on listing, versions or a log of changes.
+ * The in-memory store behind the toolkit's maps. Its host provides membership and transport, and
+ * validates the input. It replicates with native stores, but saves the cost of listing, version
+ * strings and a change log.
  */
 export class EmbeddedStore {
   readonly barrier: WriteBarrier
@@ -44,7 +54,10 @@ export class EmbeddedStore {
   private readonly ackWaiters: AckWaiters
   private readonly warnings: StoreWarnings
   private sendOneWay: SendOneWay = () => undefined
-  /** Every peer was sent the writes up to this mark. */
+  /**
+   * The write barrier's mark at the last full flush. Every peer has been sent the writes up to that
+   * mark.
+   */
   private sentMark = 0
 
   private constructor(driver: ReplicaDriver, host: StoreHost) {
@@ -66,7 +79,7 @@ export class EmbeddedStore {
     return new EmbeddedStore(await ReplicaDriver.open(defaultKvSettings, undefined, host), host)
   }
 
-  /** The other members with a store, and whether this one has had everything that they had. */
+  /** The other members that have a store, and whether this store has caught up with each. */
   get peers(): readonly { readonly name: string; readonly isCaughtUpWith: boolean }[] {
     return this.driver.replica.peers.speakers
   }
@@ -76,19 +89,28 @@ export class EmbeddedStore {
     return this.driver.replica.confirmations.isFull
   }
 
-  /** What the entries take in memory, if the host needs this much for each beyond what it counts. */
+  /**
+   * Returns the memory that the entries use, with `entryBytes` added for the host's own overhead
+   * per entry.
+   */
   bytesWith(entryBytes: number): number {
     const { bytes, entries, reserved } = this.driver.replica.state
     return bytes + entryBytes * (entries.size - reserved.entries)
   }
 
-  /** The same for the entries of the reserve, which `bytesWith` leaves out. */
+  /**
+   * Like `bytesWith`, but for the entries with a separate budget (`MemoryLimit.reserve`), which
+   * that method leaves out.
+   */
   reservedBytesWith(entryBytes: number): number {
     const { bytes, entries } = this.driver.replica.state.reserved
     return bytes + entryBytes * entries
   }
 
-  /** Starts to replicate. The host reports members and their messages to what this returns. */
+  /**
+   * Starts replicating. The host must report members and their incoming messages to the returned
+   * object.
+   */
   connect(
     name: string,
     send: Send,
@@ -105,7 +127,7 @@ export class EmbeddedStore {
   }
 
   /**
-   * Takes effect at once, and resolves with the number of members that acknowledged it in time.
+   * Applies a write at once, and resolves with the number of members that acknowledged it in time.
    * @throws KvError ERR_KV_FULL
    */
   async write(
@@ -128,12 +150,18 @@ export class EmbeddedStore {
     return holders.length
   }
 
-  /** Whether an operator may delete this key even if it is absent here. Warns if not. */
+  /**
+   * Whether there is room to record an operator's delete of this key, even if the key is absent
+   * here. Warns if there is not.
+   */
   admitsDelete(key: string): boolean {
     return this.driver.replica.admitsDelete(key)
   }
 
-  /** Sends all writes so far to the member, or to all, even if it has not answered for earlier ones. */
+  /**
+   * Sends all writes so far to one member, or to all members, without waiting for replies to
+   * earlier pushes.
+   */
   flush(member?: string): void {
     const { replica, saver, isClosed } = this.driver
     const { mark } = this.barrier
@@ -148,7 +176,7 @@ export class EmbeddedStore {
     }
   }
 
-  /** Resolves with whether the member has got everything that is here now. */
+  /** Sends the member all entries that it lacks, and resolves with whether it has received them. */
   handOver(member: string): Promise<boolean> {
     return this.driver.handOver(member)
   }

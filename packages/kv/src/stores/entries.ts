@@ -1,4 +1,4 @@
-// The writes of a replica, in the forms in which users get them.
+// Converts a replica's writes into the entries and changes that users see.
 
 import { type PackedValue, unpack, versionText, type Write } from '../replica/write.ts'
 import type { Entry } from '../store.ts'
@@ -21,7 +21,7 @@ export function packedEntryOf(write: Write): PackedEntry {
 export class WrittenPut implements LazyPut {
   readonly type = 'lazy'
   readonly key: string
-  /** Kept here, because a write drops its value when it is replaced or expires. */
+  /** The value is saved here, because a `Write` drops its value when it is replaced or expires. */
   readonly value: PackedValue
   private readonly write: Write
 

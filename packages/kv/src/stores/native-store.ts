@@ -40,16 +40,18 @@ import { entryOf, type PackedEntry, packedEntryOf, WrittenPut } from './entries.
 import type { CopyProgress } from './readiness.ts'
 import { UnreadableMembers } from './unreadable-members.ts'
 
+/** The options of `openNativeStore`. */
 export interface NativeStoreOptions extends Optional<KvSettings> {
   /**
-   * Where it is kept across restarts; the store closes it. Default: nowhere, so that a restarted
-   * member begins empty and gets everything from the others.
+   * Keeps the keys across restarts. Pass the result of `openStorage`, which the store then closes
+   * for you. Default: memory only, so a restarted member starts empty and copies all keys from the
+   * others.
    */
   readonly storage?: Storage | undefined
 }
 
 /**
- * Opens a replica, with what its storage has. Attach it to a memberlist to have it replicate.
+ * Opens a store, and loads the keys from its storage. It replicates once you attach it to a member.
  *
  * ```ts
  * const store = await openNativeStore({ maxBytes: 64 * 1024 * 1024 })
@@ -72,7 +74,8 @@ export async function openNativeStore(options: NativeStoreOptions = {}): Promise
 }
 
 /**
- * Like `store.get`, but the value may still be packed. That spares a buffer if it only goes to a socket.
+ * Like `store.get`, but a small value may be returned as a Latin-1 string. That saves allocating a
+ * buffer if the value is only written to a socket.
  * @throws KvError ERR_KV_KEY
  */
 export function getPacked(store: KeyValueStore, key: string): PackedEntry | undefined {
@@ -84,7 +87,10 @@ interface PackedPage {
   readonly next: string | undefined
 }
 
-/** Like `store.list`, but with the values, which may still be packed. @throws KvError ERR_KV_KEY */
+/**
+ * Like `store.list`, but includes the values. A small value may be a Latin-1 string.
+ * @throws KvError ERR_KV_KEY
+ */
 export function listPacked(
   store: KeyValueStore,
   prefix: string,
@@ -98,20 +104,21 @@ export function listPacked(
 }
 
 /**
- * Brings the keys to the other members, for as long as the transfers advance and the time lasts. The
- * Go example's wire cannot tell whether they advance, so it is left to the member's own leave.
+ * Sends the keys to the other members, until the transfers finish, stall or time out. It does
+ * nothing for the Go example's store, whose protocol cannot report progress. That store sends its
+ * writes when its member leaves.
  */
 export async function handOverKeys(store: KeyValueStore, timeoutMs: number): Promise<void> {
   if (store instanceof NativeStore) await store.handOver(timeoutMs)
 }
 
-/** Whether it has caught up with each present member at least once. */
+/** Whether the store has caught up with each of its current peers at least once. */
 export function hasCopiedPeers(store: KeyValueStore): boolean {
   const peers = store instanceof NativeStore ? store.driver.replica.peers.speakers : []
   return peers.every(isCopied)
 }
 
-/** Writes that the peer has made since the first complete copy do not count. */
+/** Whether we have caught up with this peer at least once, even if it has written more since. */
 const isCopied = (peer: ReplicaPeer): boolean => peer.isCaughtUpWith || peer.wasCaughtUpWith
 
 /** Sets the listener for a member that goes away while it may have keys that this store lacks. */
@@ -120,10 +127,10 @@ export function onSourceLost(store: KeyValueStore, listener: (member: string) =>
 }
 
 /**
- * The replicated map on hearsay's own protocol: a store with one `Replica`.
+ * The store that uses hearsay's own replication protocol. It wraps one `Replica`.
  *
  *   put ──▶ Replica ──▶ storage, in batches ──▶ stored: the promise resolves, and the write is sent
- *   get ◀── Replica ◀── what other members push, or send in answer to our requests
+ *   get ◀── Replica ◀── writes that other members push, or that we fetch from them
  */
 export class NativeStore extends BaseStore implements KvStore {
   readonly wire = 'native'
@@ -133,7 +140,10 @@ export class NativeStore extends BaseStore implements KvStore {
   private readonly replica: Replica
   private readonly ackWaiters: AckWaiters
   private unreadable: UnreadableMembers | undefined
-  /** The last member that went away in the middle of a copy. It matters only until `hasCopied`. */
+  /**
+   * The last member that went away while we were copying its keys. It is ignored once `hasCopied`
+   * is set.
+   */
   private lostSource: string | undefined
   private hasCopied = false
   private detach: (() => Promise<void>) | undefined
@@ -142,7 +152,7 @@ export class NativeStore extends BaseStore implements KvStore {
     calls.guard('KvStore', NativeStore.prototype, (store) => store.listeners.mistakes)
   }
 
-  /** @param life identifies this process in the cursors of watchers */
+  /** @param life a random id of this process, which is part of every watcher's cursor */
   constructor(driver: ReplicaDriver, life: string) {
     super(new Listeners(life), driver.saver)
     this.driver = driver
@@ -173,7 +183,7 @@ export class NativeStore extends BaseStore implements KvStore {
     checkKey(key)
     const write = this.replica.state.entries.get(key)
     if (write?.hasValue !== true) return undefined
-    // Only a key that can expire needs the clocks.
+    // Reading the clock is slow, so it is skipped for keys that never expire.
     return write.expiresAt > 0 && write.isOver(this.time) ? undefined : packedEntryOf(write)
   }
 
@@ -244,7 +254,7 @@ export class NativeStore extends BaseStore implements KvStore {
     const hasOlderEntries = state.entries.size > this.ownStats.writes
     if (awaited.length === 0) {
       this.hasCopied ||= speakers.length > 0 && hasOlderEntries
-      // No other member has completed the copy, so the keys of the lost one are still missing.
+      // No other member has completed our copy, so the lost member's keys are still missing.
       if (!this.hasCopied && this.lostSource !== undefined) awaited.push(this.lostSource)
     }
     return { peers: speakers.length, awaited, hasOlderEntries, isFull: state.isFull }

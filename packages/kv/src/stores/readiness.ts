@@ -9,15 +9,24 @@ import type { ReadyOptions, ReadyResult } from '../store.ts'
 import { namesText } from './names-text.ts'
 
 const DEFAULT_TIMEOUT_MS = 60_000
-/** For ten minutes, a cluster tries the address of a missing seed at least every 2 s. */
+/**
+ * How long to wait for other members to appear. In the ten minutes after a seed has gone, the
+ * cluster tries its address at least every 2 s.
+ */
 const SEARCH_MS = 6_000
-/** A seed that restarts before the others miss it is found by their probes. */
+/**
+ * The same wait in probe intervals. A seed that restarts before it is declared failed is found
+ * through probes.
+ */
 const SEARCH_PROBES = 6
 const POLL_MS = 20
-/** A blocked process cannot answer the others, so a longer gap between polls counts as only this. */
+/**
+ * The most that one gap between polls adds to the wait. A longer gap means that this process was
+ * blocked, and could not answer other members.
+ */
 const LONGEST_GAP_MS = 500
 
-/** How far a store has got with copying the keys of the other members. */
+/** A store's progress in copying the keys of the other members. */
 export interface CopyProgress {
   /** The number of other members that have a store. */
   readonly peers: number
@@ -38,7 +47,10 @@ interface Store {
 export class Readiness {
   private readonly list: Memberlist
   private readonly store: Store
-  /** For how long calls have waited with nothing to copy, so that other members could appear. */
+  /**
+   * The total time that `ready` has waited for other members to appear. Time spent copying does not
+   * count.
+   */
   private searchedMs = 0
   private polledAt: number | undefined
 
@@ -69,7 +81,10 @@ export class Readiness {
     throw new KvError('ERR_KV_ABORTED', 'Waiting for the store was aborted.', {}, signal.reason)
   }
 
-  /** Returns undefined while the caller has to wait. @throws KvError ERR_KV_FULL */
+  /**
+   * Returns the result of `ready`, or undefined if the caller must keep waiting.
+   * @throws KvError ERR_KV_FULL
+   */
   private poll({ peers, awaited, hasOlderEntries, isFull }: CopyProgress): ReadyResult | undefined {
     const now = performance.now()
     const gapMs = Math.min(now - (this.polledAt ?? now), LONGEST_GAP_MS)
@@ -78,7 +93,7 @@ export class Readiness {
       if (isFull) throw fullError(awaited)
       return undefined
     }
-    // Peers without entries may have just restarted too, and be waiting for the same cluster.
+    // Peers without entries are no sign of the cluster, since they may have just restarted too.
     if (peers > 0 && hasOlderEntries) return 'copied'
     this.searchedMs += gapMs
     const neededMs = Math.max(SEARCH_MS, SEARCH_PROBES * this.list.settings.probeIntervalMs)

@@ -4,13 +4,17 @@ import { format1Sender } from '../wire/format-1.ts'
 const MAX_SENDERS = 4_096
 
 /**
- * Finds members that replicate a map by the protocol of the first release. Their metadata looks like
- * that of a Go program, but they greet every member that joins, so listening is enough.
+ * Detects members that replicate a map with the protocol of hearsay's first release. Their metadata
+ * looks like a Go program's, but they send a greeting to every member that joins, so this class
+ * only has to listen for greetings.
  */
 export class UnreadableMembers {
   private readonly list: Memberlist
   private readonly warn: (text: string) => void
-  /** A greeting can arrive before its sender is known as a member. */
+  /**
+   * The names from all greetings. They are checked later, because a greeting can arrive before its
+   * sender is known as a member.
+   */
   private readonly senders = new Set<string>()
 
   constructor(list: Memberlist, warn: (text: string) => void) {

@@ -21,7 +21,7 @@ async function peers(store: KeyValueStore, list: Memberlist, count: number): Pro
   while (store.stats().peers < count) await new Promise((resolve) => list.once('event', resolve))
 }
 
-test('Stores on real members have what one of them is told, and the application hears none of it', {
+test('Stores on real sockets replicate writes without emitting message events to the application', {
   tags: 'slow',
 }, async () => {
   const [a, b, outsider] = [await member('a'), await member('b'), await member('outsider')]
@@ -44,7 +44,7 @@ test('Stores on real members have what one of them is told, and the application 
   expect(a.store.stats().peers).toBe(1)
 })
 
-test('A store is attached once, and not after it was closed', async () => {
+test('attach() rejects if the store is already attached or closed', async () => {
   const { list, store } = await member('a')
   await store.attach(list)
   await expect(store.attach(list)).rejects.toMatchObject({ code: 'ERR_KV_OPTION' })

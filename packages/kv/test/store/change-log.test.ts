@@ -5,8 +5,10 @@ import { ChangeLog } from '../../src/watching/change-log.ts'
 const put = (bytes: number) =>
   ({ type: 'put', key: 'k', version: 'v', origin: 'o', value: new Uint8Array(bytes) }) as const
 
-describe('the log of changes', () => {
-  it('lets values go at its bound in bytes, however few they are', { tags: 'slow' }, () => {
+describe('ChangeLog', () => {
+  it('drops the oldest changes when a few large values exceed its byte limit', {
+    tags: 'slow',
+  }, () => {
     const log = new ChangeLog('a')
     const size = kvLimits.changeBytes / 4
     for (let turn = 0; turn < 20; turn++) log.append(put(size))
@@ -15,14 +17,14 @@ describe('the log of changes', () => {
     expect(log.at(16)).toMatchObject({ cursor: 'a-17' })
   })
 
-  it('keeps the last change, whatever its size', () => {
+  it('keeps the newest change even if it exceeds the byte limit', () => {
     const log = new ChangeLog('a')
     log.append(put(1))
     log.append(put(kvLimits.changeBytes + 1))
     expect([log.begin, log.end]).toEqual([1, 2])
   })
 
-  it('lets changes go at its bound in number', () => {
+  it('drops the oldest changes when it holds the maximum number', () => {
     const log = new ChangeLog('a')
     for (let turn = 0; turn <= kvLimits.changes; turn++) log.append(put(0))
     expect([log.begin, log.end]).toEqual([1, kvLimits.changes + 1])
@@ -30,7 +32,7 @@ describe('the log of changes', () => {
     expect(log.place('a-1')).toBe(1)
   })
 
-  it('has exactly the last changes after it was full twice', { tags: 'slow' }, () => {
+  it('holds exactly the newest changes after wrapping around twice', { tags: 'slow' }, () => {
     const log = new ChangeLog('a')
     const keys = Array.from({ length: 2.5 * kvLimits.changes }, (_, number) => `${number}`)
     for (const key of keys) log.append({ ...put(0), key })
@@ -38,7 +40,7 @@ describe('the log of changes', () => {
     expect(read.flat()).toEqual(keys.slice(-kvLimits.changes))
   })
 
-  it('wakes only the watchers of the changed key, and none that has gone', () => {
+  it('wakes only the watchers of the changed key, and no watcher that was removed', () => {
     const log = new ChangeLog('a')
     const woken: string[] = []
     const watch = (selection) => {

@@ -69,21 +69,21 @@ describe('A store whose only peer is still copying', () => {
     return { goes, stays, lost, leave }
   }
 
-  test('hands over for longer than its member takes to leave', async () => {
+  test('can hand over its keys for longer than the timeout of leave()', async () => {
     const { goes, stays, lost, leave } = await copying()
     await cluster.finish(handOverKeys(goes.store, 24_000))
     await leave()
     expect([stays.store.stats().keys, lost, goes.warnings]).toEqual([150, [], []])
   })
 
-  test('is reported by that peer if it leaves too early', async () => {
+  test('is reported as a lost source by that peer if it leaves before the copy ends', async () => {
     const { stays, lost, leave } = await copying()
     await leave()
     expect(stays.store.stats().keys).toBeLessThan(150)
     expect(lost).toEqual(['goes'])
   })
 
-  test('gives up when the copy stalls, long before its time is over', async () => {
+  test('ends the handover long before its timeout if the copy stalls', async () => {
     const { goes } = await copying()
     cut.add('stays').add('goes')
     await cluster.finish(handOverKeys(goes.store, 3_600_000))
@@ -104,7 +104,7 @@ describe.each([
     ['its member leaves first', ({ list, store }) => end(list, store)],
     ['it is closed first', ({ list, store }) => end(store, list)],
     ['both happen at once', ({ list, store }) => Promise.all([end(list), end(store)])],
-  ])('brings its writes to the others if %s', async (_, close) => {
+  ])('sends its writes to the other members if %s', async (_, close) => {
     const [stays, goes] = await start(open, 'stays', 'goes')
     loseUpdates()
     await write(goes, 1_500)
@@ -112,7 +112,7 @@ describe.each([
     expect([stays.store.stats().keys, goes.warnings]).toEqual([1_500, []])
   })
 
-  test('sends large values, and writes that nobody has awaited', async () => {
+  test('sends large values and writes that were not awaited before it stops', async () => {
     const [stays, goes] = await start(open, 'stays', 'goes')
     const written = write(goes, 3, 100_000)
     await cluster.finish(end(goes.list, goes.store))
@@ -120,7 +120,7 @@ describe.each([
     expect([stays.store.stats().keys, goes.warnings]).toEqual([3, []])
   })
 
-  test('does not rely on a member that leaves too', async () => {
+  test('does not count on a peer that is leaving too to keep its writes', async () => {
     const [stays, ...others] = await start(open, 'stays', 'one', 'two')
     await Promise.all(others.map((each) => write(each, 30, 60_000)))
     await cluster.finish(Promise.all(others.map(({ list, store }) => end(list, store))))
@@ -138,14 +138,14 @@ describe.each([
     expect(goes.warnings).toEqual([expect.stringMatching(/^unsent: .* reached crashed within/)])
   })
 
-  test('says nothing when all members end together', async () => {
+  test('gives no warning when all members stop together', async () => {
     const all = await start(open, 'one', 'two')
     await Promise.all(all.map((each) => write(each, 10)))
     await cluster.finish(Promise.all(all.map(({ list, store }) => end(list, store))))
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  test('sends what a task of beforeLeave writes, without a warning', async () => {
+  test('sends the writes that a beforeLeave task makes, without a warning', async () => {
     const [stays, goes] = await start(open, 'stays', 'goes')
     loseUpdates()
     goes.list.beforeLeave(async () => {
@@ -165,7 +165,7 @@ describe.each([
   })
 })
 
-test('A native store gives up at the deadline on a member that gossips but does not answer', async () => {
+test('A leaving native store stops at the timeout if a live member does not answer its handover', async () => {
   const [, goes] = await start(openNativeStore, 'deaf', 'goes')
   cut.add('deaf')
   await write(goes, 1)
@@ -173,14 +173,14 @@ test('A native store gives up at the deadline on a member that gossips but does 
   expect(goes.warnings).toEqual([expect.stringMatching(/reached deaf within 600 ms/)])
 })
 
-test('A native store that is closed is no peer any more, though its member stays', async () => {
+test('A closed native store no longer counts as a peer, although its member keeps running', async () => {
   const [stays, closes] = await start(openNativeStore, 'stays', 'closes')
   await cluster.finish(end(closes.store))
   await cluster.elapse(200)
   expect([stays.store.stats().peers, stays.list.members.length]).toEqual([0, 2])
 })
 
-test('Gossip of the Go example does not undo a later value that fits no packet', async () => {
+test("In the Go example's store, gossip of an older value does not overwrite a newer value sent over TCP", async () => {
   const [reader, writer] = await start(openGoExampleStore, 'reader', 'writer')
   await write(writer, 1, 10)
   await write(writer, 1, 10_000)

@@ -44,7 +44,7 @@ function expectWhole(store, format) {
 }
 
 describe.each([1, 2, '2-0.2.0'])('A data directory of format %s', (format) => {
-  test('opens whole, and has the current format afterwards', async () => {
+  test('opens with all its keys, and is migrated to the current format', async () => {
     const directory = copyOf(format)
     for (let start = 0; start < 2; start++) {
       await using store = await openNativeStore({ storage: await openStorage(directory) })
@@ -57,7 +57,9 @@ describe.each([1, 2, '2-0.2.0'])('A data directory of format %s', (format) => {
     expect(readFileSync(join(directory, 'format'), 'utf8')).toBe('2\n')
   })
 
-  test('converges with two others, and no deleted key comes back', { tags: 'slow' }, async () => {
+  test('converges with two other members without bringing back a deleted key', {
+    tags: 'slow',
+  }, async () => {
     const storages = new Map()
     for (const name of ['away', 'a', 'b']) {
       const directory = copyOf(format, name)
@@ -96,7 +98,7 @@ test.each([0, 1, 2, 3, 4, 5, 6])(
   },
 )
 
-test('A newer format is refused untouched', async () => {
+test('A data directory of a newer format is refused and left unchanged', async () => {
   const directory = copyOf(2)
   writeFileSync(join(directory, 'format'), '3\n')
   const files = () =>

@@ -4,7 +4,7 @@ import { StoreCluster } from './cluster.ts'
 
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-test('A member whose disk is full takes what others write, and gives it to who joins', async () => {
+test('A member whose disk is full accepts the writes of other members, and passes them to a newcomer', async () => {
   await using cluster = await StoreCluster.of(1)
   const [first] = cluster.members
   const storage = new CommandedStorage()

@@ -33,7 +33,7 @@ describe.each([
   ['native', openNativeStore],
   ['go-example', openGoExampleStore],
 ] as const)('a %s store whose disk is full', (_, open) => {
-  test('refuses writes, changes nothing by them, and takes them again when there is room', async () => {
+  test('refuses writes without applying them, and accepts writes again once the disk has room', async () => {
     const storage = new CommandedStorage()
     await using store = await open({ storage })
     await store.put('kept', bytes('old'))
@@ -52,7 +52,7 @@ describe.each([
     expect([read(again, 'kept'), read(again, 'other')]).toEqual(['old', 'newer'])
   })
 
-  test('takes back all writes that were under way, the last one first', async () => {
+  test('rolls back all unfinished writes, newest first', async () => {
     const storage = new CommandedStorage()
     await using store = await open({ storage })
     await store.put('k', bytes('0'))
@@ -68,7 +68,7 @@ describe.each([
     expect([read(store, 'k'), read(store, 'new')]).toEqual(['0', undefined])
   })
 
-  test('stores over what was refused and got to the disk all the same', async () => {
+  test('does not restore a refused write after a restart, even if it had reached the disk', async () => {
     const storage = new CommandedStorage()
     await using store = await open({ storage })
     await store.put('k', bytes('old'))
@@ -82,7 +82,7 @@ describe.each([
     expect([read(again, 'k'), read(again, 'other')]).toEqual(['old', undefined])
   })
 
-  test('is opened to be read, and takes writes when there is room', async () => {
+  test('opens for reading, and accepts writes once the disk has room', async () => {
     const before = new CommandedStorage()
     const first = await open({ storage: before })
     await first.put('k', bytes('v'))
@@ -98,7 +98,7 @@ describe.each([
     expect(await codeOf(store.put('k', bytes('w')))).toBe('written')
   })
 
-  test('tells who watches what came, and that it went again', async () => {
+  test('reports a refused write to watchers, and then its rollback', async () => {
     const storage = new CommandedStorage()
     await using store = await open({ storage })
     const seen: string[] = []

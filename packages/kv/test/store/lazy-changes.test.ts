@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { openNativeStore } from '../../src/stores/native-store.ts'
 import { ChangeLog } from '../../src/watching/change-log.ts'
 
-it('builds a lazy change when it is first read, and only once', () => {
+it('The change log builds a lazy change only once, when it is first read', () => {
   const log = new ChangeLog('a')
   const value = new Uint8Array(1)
   const build = vi.fn(() => ({ type: 'put', key: 'k', version: 'v', origin: 'o', value }) as const)
@@ -13,7 +13,7 @@ it('builds a lazy change when it is first read, and only once', () => {
   expect(build).toHaveBeenCalledOnce()
 })
 
-it('gives a late watcher the values that were replaced meanwhile', async () => {
+it('A watcher that reads late still gets the values that have since been replaced', async () => {
   await using store = await openNativeStore()
   const watcher = store.watch({ key: 'k' })
   const values = [Uint8Array.of(200, 0), new Uint8Array(600).fill(1), Uint8Array.of(3)]

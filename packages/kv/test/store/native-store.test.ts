@@ -20,8 +20,8 @@ async function failure(write: Promise<unknown>): Promise<KvError> {
   throw new Error('It was expected to fail.')
 }
 
-describe('a store by itself', () => {
-  it('reads what was written, with its version, writer and time', async () => {
+describe('a native store without peers', () => {
+  it('returns a written value with its version, writer and time', async () => {
     await using store = await openNativeStore()
     const value = bytes('v')
     const { version, existed, holders } = await store.put('k', value)
@@ -35,7 +35,7 @@ describe('a store by itself', () => {
     expect(next.version > version).toBe(true)
   })
 
-  it('deletes, also what is not there', async () => {
+  it('deletes a key, and accepts the delete of a missing key', async () => {
     await using store = await openNativeStore()
     await store.put('k', bytes('v'))
     expect((await store.delete('k')).existed).toBe(true)
@@ -76,14 +76,14 @@ describe('a store by itself', () => {
     expect(store.stats()).toMatchObject({ keys: 0, writes: 0, writesRefused: { ERR_KV_KEY: 3 } })
   })
 
-  it('takes a key of 512 bytes and a value of 16 MiB', async () => {
+  it('accepts a key of 512 bytes and a value of 16 MiB', async () => {
     await using store = await openNativeStore()
     const key = 'ä'.repeat(256)
     await store.put(key, new Uint8Array(kvLimits.valueBytes))
     expect(store.get(key)?.value.length).toBe(kvLimits.valueBytes)
   })
 
-  it('compares and sets: of many at once, one wins', async () => {
+  it('lets only one of many concurrent conditional writes succeed', async () => {
     await using store = await openNativeStore()
     const tries = await Promise.allSettled(
       [...'abc'].map((value) => store.put('k', bytes(value), { ifAbsent: true })),
@@ -98,7 +98,7 @@ describe('a store by itself', () => {
     expect(text(store.get('k')?.value)).toBe('next')
   })
 
-  it('lists by prefix, a page at a time, in the order of the bytes', async () => {
+  it('lists keys by prefix, page by page, in byte order', async () => {
     await using store = await openNativeStore()
     const keys = ['a', 'b/1', 'b/2', 'b/\u{ffff}', 'b/\u{1f600}', 'c']
     for (const key of [...keys].reverse()) await store.put(key, bytes('v'))
@@ -113,7 +113,7 @@ describe('a store by itself', () => {
     expect(store.list({ limit: 1 }).entries[0]).toMatchObject({ key: 'a', bytes: 1 })
   })
 
-  it('lists a page of many keys without going through them all', { tags: 'slow' }, async () => {
+  it('lists one page without scanning all keys', { tags: 'slow' }, async () => {
     await using store = await openNativeStore()
     const writes: Promise<unknown>[] = []
     for (let index = 0; index < 30_000; index++) {
@@ -127,7 +127,7 @@ describe('a store by itself', () => {
     expect(user / 1_000, 'milliseconds for a thousand pages').toBeLessThan(2_000)
   })
 
-  it('refuses more than can wait to be stored, and loses none that it took', {
+  it('refuses writes when too many are waiting for the disk, and loses none that it accepted', {
     tags: 'slow',
   }, async () => {
     await using store = await openNativeStore({ storage: new MemoryStorage() })
@@ -142,7 +142,7 @@ describe('a store by itself', () => {
     expect(store.stats()).toMatchObject({ keys: kvLimits.waitingWrites, waitingWrites: 0 })
   })
 
-  it('has all that it acknowledged after a restart on the same storage', async () => {
+  it('has every acknowledged write after a restart on the same storage', async () => {
     const storage = new MemoryStorage()
     await using store = await openNativeStore({ storage })
     await store.put('k', bytes('v'))
@@ -156,7 +156,7 @@ describe('a store by itself', () => {
     expect(next.version > version).toBe(true)
   })
 
-  it('takes nothing more once storing failed, but can still be read', async () => {
+  it('refuses writes after the storage has failed, but still serves reads', async () => {
     const storage = new MemoryStorage()
     await using store = await openNativeStore({ storage })
     const warnings: KvWarning[] = []
@@ -169,14 +169,14 @@ describe('a store by itself', () => {
     expect(warnings.map(({ code }) => code)).toEqual(['storage'])
   })
 
-  it('takes nothing more once it is closed', async () => {
+  it('refuses writes after it is closed', async () => {
     const store = await openNativeStore()
     await store[Symbol.asyncDispose]()
     await store[Symbol.asyncDispose]()
     expect((await failure(store.put('k', bytes('v')))).code).toBe('ERR_KV_CLOSED')
   })
 
-  it('tells when it is full, and when it has room again', async () => {
+  it('emits an event when it becomes full, and when it has room again', async () => {
     await using store = await openNativeStore({ maxBytes: 65_536 })
     const told: boolean[] = []
     store.on('full', ({ full }) => told.push(full))
@@ -190,8 +190,8 @@ describe('a store by itself', () => {
   })
 })
 
-describe('stores on members', () => {
-  it('share what is written anywhere, large and small, within some tens of milliseconds', async () => {
+describe('native stores in a cluster', () => {
+  it('replicate large and small writes from any member within tens of milliseconds', async () => {
     await using cluster = await StoreCluster.of(3)
     const [one, two, three] = cluster.members
     await cluster.virtual.finish(one.store.put('small', bytes('v')))
@@ -202,7 +202,7 @@ describe('stores on members', () => {
     expect(one.store.get('large')?.value.every((byte) => byte === 7)).toBe(true)
   })
 
-  it('wait for acknowledgements, and say who holds it when there are too few', async () => {
+  it('wait for acknowledgements, and name the members that have the write if too few confirm', async () => {
     await using cluster = await StoreCluster.of(3)
     const [{ store }] = cluster.members
     const { finish } = { finish: cluster.virtual.finish.bind(cluster.virtual) }
@@ -219,7 +219,7 @@ describe('stores on members', () => {
     expect(text(store.get('k')?.value)).toBe('x')
   })
 
-  it('follow a traced write as it spreads', async () => {
+  it('report which members have received a traced write', async () => {
     await using cluster = await StoreCluster.of(4)
     const [{ store }] = cluster.members
     const told: Spread[] = []
@@ -233,7 +233,7 @@ describe('stores on members', () => {
     expect(store.spread('unknown')).toBeUndefined()
   })
 
-  it('give a joining member what is there', async () => {
+  it('copy the existing keys to a member that joins', async () => {
     await using cluster = await StoreCluster.of(2)
     const [one] = cluster.members
     for (let index = 0; index < 500; index++) {
@@ -244,7 +244,7 @@ describe('stores on members', () => {
     await cluster.virtual.until(() => late.store.stats().keys === 500, 2_000)
   })
 
-  it('go on when a member without a store is among them', async () => {
+  it('keep replicating when a member without a store joins', async () => {
     await using cluster = await StoreCluster.of(2)
     const [one, two] = cluster.members
     const received: (string | undefined)[] = []

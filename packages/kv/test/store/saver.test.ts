@@ -57,8 +57,8 @@ function saverOf() {
   }
 }
 
-describe('writes that come while the disk is busy', () => {
-  it('form one batch, and are acknowledged only after its own sync', async () => {
+describe('writes that arrive while the disk is busy', () => {
+  it('form one batch, and are acknowledged only after that batch is synced', async () => {
     const { batches, outcomes, sync, timers, write } = saverOf()
     await write('abc')
     expect([batches, outcomes]).toEqual([['a'], []])
@@ -68,7 +68,7 @@ describe('writes that come while the disk is busy', () => {
     expect(outcomes).toEqual(['a', 'b', 'c'])
   })
 
-  it('do not gather without end on a slow disk', async () => {
+  it('start a new batch after a time limit if the disk is slow', async () => {
     const { batches, outcomes, sync, timers, write } = saverOf()
     await write('abc')
     for (const fire of timers) fire()
@@ -79,7 +79,7 @@ describe('writes that come while the disk is busy', () => {
     expect(batches).toEqual(['a', 'bc', 'de'])
   })
 
-  it('are refused together with the batch before them', async () => {
+  it('fail if the batch before them fails', async () => {
     const { batches, outcomes, sync, write } = saverOf()
     await write('ab')
     await sync(new Error('No space left on device.'))

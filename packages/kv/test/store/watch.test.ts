@@ -19,8 +19,8 @@ async function take(watch: AsyncIterator<Change, undefined>, count: number): Pro
 const brief = (change: Change): string =>
   change.type === 'reset' ? 'reset' : `${change.type} ${change.key}`
 
-describe('watching', () => {
-  it('tells what happens to a key or a prefix from now on, and nothing else', async () => {
+describe('store.watch()', () => {
+  it('yields only later changes of the given key or prefix', async () => {
     await using store = await openNativeStore()
     await store.put('a/0', bytes('before'))
     const prefix = store.watch({ prefix: 'a/' })
@@ -32,7 +32,7 @@ describe('watching', () => {
     expect((await take(key, 2)).map(brief)).toEqual(['put a/1', 'delete a/1'])
   })
 
-  it('goes on waiting where what happens is not for it', async () => {
+  it('keeps waiting while only other keys change', async () => {
     await using store = await openNativeStore()
     const waiting = store.watch({ key: 'a' }).next()
     await store.put('b', bytes('v'))
@@ -41,7 +41,7 @@ describe('watching', () => {
     expect((await waiting).value).toMatchObject({ type: 'put', key: 'a' })
   })
 
-  it('is resumed from a cursor without a gap', async () => {
+  it('resumes from a cursor without missing a change', async () => {
     await using store = await openNativeStore()
     const first = store.watch()
     for (const name of ['a', 'b', 'c']) await store.put(name, bytes('v'))
@@ -52,7 +52,7 @@ describe('watching', () => {
     expect(again.map(brief)).toEqual(['put c', 'put d'])
   })
 
-  it('begins anew with the whole state where it cannot be resumed', async () => {
+  it('yields a reset and the whole state if it cannot resume from the cursor', async () => {
     await using store = await openNativeStore()
     for (let index = 0; index < 600; index++) await store.put(`k${index}`, bytes('v'))
     const watch = store.watch({ since: 'of-another-life' })
@@ -67,7 +67,7 @@ describe('watching', () => {
     expect((await take(whole, 1)).map(brief)).toEqual(['delete k0'])
   })
 
-  it('of a slow one costs nothing, and begins anew when it falls too far behind', {
+  it('yields a reset and the current state to a reader that has fallen too far behind', {
     tags: 'slow',
   }, async () => {
     await using store = await openNativeStore()
@@ -78,7 +78,7 @@ describe('watching', () => {
     expect(store.stats().watcherResets).toBe(1)
   })
 
-  it('marks the end of the state after a reset, also of an empty one', async () => {
+  it('marks the last change of the state after a reset, even if the state is empty', async () => {
     await using store = await openNativeStore()
     for (let index = 0; index < 64; index++) await store.put(`k${index}`, bytes('v'))
     const watch = store.watch({ since: '0' })
@@ -90,7 +90,7 @@ describe('watching', () => {
     expect(empty).toMatchObject({ type: 'reset', last: true })
   })
 
-  it('does not fall behind by changes of other keys, but by a dropped one of its own', {
+  it('resets only if the log has dropped a change of the watched key, not of other keys', {
     tags: 'slow',
   }, async () => {
     await using store = await openNativeStore()
@@ -102,7 +102,7 @@ describe('watching', () => {
     expect((await take(missed, 2)).map(brief)).toEqual(['reset', 'put missed'])
   })
 
-  it('ends with its signal, and with the store', async () => {
+  it('ends when its signal fires or the store closes', async () => {
     const store = await openNativeStore()
     const controller = new AbortController()
     const signalled = store.watch({ signal: controller.signal })
