@@ -61,7 +61,8 @@ function save(documents) {
       if (programs.has(code)) continue
       const name = `${page.replace(/\.md$/, '').replaceAll(/[/.]/g, '-')}-line-${line}`
       writeFileSync(join(folder, `${name}.${language}`), `${code}\nexport {}\n`)
-      programs.set(code, { name, language })
+      // A program that needs a cluster's key runs on several hosts, in readme-hosts.suite.ts.
+      programs.set(code, { name, language, needsHosts: code.includes('process.env.CLUSTER_KEY') })
     }
   }
   return [...programs.values()]
@@ -116,7 +117,7 @@ export async function documents(chosen = pages()) {
     outcome(await compile(programs, 'js', loose)),
   )
   const failures = []
-  const waiting = [...programs]
+  const waiting = programs.filter(({ needsHosts }) => !needsHosts)
   const runAll = async () => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const failure = await failureOf(next.name)

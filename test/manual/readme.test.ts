@@ -16,7 +16,7 @@ const programsOf = (document: string): string[] =>
     readFileSync(path(document), 'utf8').matchAll(/^```js\n(.*?)^```/gms),
     ([, code]) => code,
   )
-const [service, twentyLines] = programsOf('packages/memberlist/README.md')
+const [service, twentyLines, , requests] = programsOf('packages/memberlist/README.md')
 const [membership, toolkit] = programsOf('README.md')
 
 /** The path of a file that a newcomer has just written. */
@@ -85,6 +85,14 @@ describe('the code in the README of the library', () => {
   })
 })
 
+describe('the example of requests in the README of the library', () => {
+  it('prints the reply and ends', async () => {
+    const program = runExample('requests.mjs', requests)
+    expect(await program.ended).toBe(0)
+    expect(program.lines).toEqual(['hello, one'])
+  })
+})
+
 describe('the example of a service in it', () => {
   it('finds the others on its host, and says farewell when it is stopped', async () => {
     needs('loopback addresses')
@@ -96,6 +104,7 @@ describe('the example of a service in it', () => {
     const second = runExample('service.mjs', code)
     const name = (await found).replace(' is here', '')
     await second.line((line) => line.endsWith('is here'))
+    await first.line((line) => line === `hello from ${name}`)
     second.child.kill('SIGTERM')
     expect(await second.ended).toBe(0)
     await first.line((line) => line === `${name} left`)

@@ -8,7 +8,7 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 /** Each document in Chinese, and the English one that it has to say the same as. */
 const translations = [
-  ...['', 'packages/memberlist/', 'examples/key-value/'].map((folder) => [
+  ...['', 'packages/memberlist/', 'packages/kv/', 'examples/key-value/'].map((folder) => [
     `${folder}README.zh-CN.md`,
     `${folder}README.md`,
   ]),
