@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { wholeNumber } from '../configuration/flag.ts'
 import { Refusal } from '../configuration/refusal.ts'
 
-/** All schemas of bodies and answers, by their names in the OpenAPI document. */
+/** The name in the OpenAPI document of each schema for a request or response body. */
 export const shapeNames = new Map<z.ZodType, string>()
 
 export function named<Shape extends z.ZodType>(name: string, shape: Shape): Shape {
@@ -27,14 +27,18 @@ export const bytesSchema = named(
 )
 export type BytesJson = z.infer<typeof bytesSchema>
 
-/** A switch: `?reveal` means true. `?reveal=true` and `?reveal=false` work, too. */
+/**
+ * A boolean query parameter. `?reveal` means true, and `=true`, `=false`, `=1` and `=0` work too.
+ */
 export const presence = z
   .enum(['', 'true', 'false', '1', '0'])
   .optional()
   .transform((given) => given !== undefined && given !== 'false' && given !== '0')
   .meta({ type: 'boolean', enum: undefined })
 
-/** A text that means what it means as a flag: `30s`, for one. */
+/**
+ * An optional query parameter that is parsed like a command line flag, such as the duration `30s`.
+ */
 export function flagText<Value>(read: (text: string) => Value) {
   return text.optional().transform((given, context) => {
     if (given === undefined) return undefined

@@ -3,7 +3,7 @@ import type { BytesJson } from './schemas.ts'
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** Printable UTF-8 as text, anything else as base64. */
+/** Encodes bytes for JSON: as text if they are printable UTF-8, and otherwise as base64. */
 export function bytesJson(bytes: Uint8Array): BytesJson {
   try {
     const text = strict.decode(bytes)

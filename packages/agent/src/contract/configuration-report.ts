@@ -9,7 +9,7 @@ import { type profiles, settingNames } from '../configuration/settings.ts'
 import { printable } from '../output/printable.ts'
 import type { ConfigJson } from './schemas.ts'
 
-/** One effective value and where it came from. Of a secret it only says that there is one. */
+/** One value of the effective configuration, with its source. A secret's value is hidden. */
 export type ReportedValue = ConfigJson['values'][number]
 
 const notReported = new Set(['config', 'output', 'color', 'set', 'check'])
@@ -27,7 +27,7 @@ export function reportValues<F extends Flags>(flags: F, resolved: Resolved<F>): 
     })
 }
 
-/** The settings one by one: those of the profile, and those that `--set` replaced. */
+/** Lists every protocol setting with its source, which is either the profile or `--set`. */
 export function reportSettings(
   profile: keyof typeof profiles,
   settings: Settings,
@@ -42,8 +42,8 @@ export function reportSettings(
 }
 
 /**
- * Shows the keys that the member really has, which a saved keyring or a rotation may have replaced.
- * The given keys that are not among them follow as `unused-key`.
+ * Updates the report with the gossip keys in use, since a saved keyring or a rotation may have
+ * replaced the configured ones. Configured keys that are not in use are listed as `unused-key`.
  * @param path the file in which the keys are saved
  */
 export function withKeysInEffect(
@@ -86,12 +86,12 @@ function withId(id: string): string {
   return `(hidden, id ${id})`
 }
 
-/** The ids in the reported value of a secret flag. */
+/** Extracts the ids from the reported value of a secret flag, such as `(hidden, id 3f2a)`. */
 export function idsIn(value: unknown): string[] {
   return [value].flat().flatMap((each) => /^\(hidden, id (\w+)\)$/.exec(String(each))?.[1] ?? [])
 }
 
-/** Tells coordinators apart by server and database. Credentials and options do not go into it. */
+/** A hash that identifies a coordinator by server and database, without credentials or options. */
 export function coordinatorId(url: string): string {
   const place = url.replace(/^[^:]*:\/\/(.*@)?/s, '').replace(/\?.*/s, '')
   return createHash('sha256').update(place).digest('hex').slice(0, 16)

@@ -57,7 +57,7 @@ function describe(event: AgentEvent): string {
   }
 }
 
-/** A name may stand for several addresses; the member's own address is none of those tried. */
+/** Summarizes a join. A name may resolve to several addresses, and our own does not count. */
 export function joinedText({ addresses, reached, errors }: JoinedJson): string {
   const tried = reached + errors.length
   if (tried > 0) return `${reached} of ${tried} addresses could be joined`

@@ -16,10 +16,10 @@ import { CommandFailure, exitCodes, systemCode } from '../failure.ts'
 
 const FORMAT = 'hearsay-kv'
 const VERSION = 1
-/** A line has room for the largest value in base64, and the longest key in escapes. */
+/** Long enough for the largest value in base64, plus the longest key with every byte escaped. */
 const MAX_LINE_LENGTH = Math.ceil(kvLimits.valueBytes / 3) * 4 + 8 * kvLimits.keyBytes
 const GZIP_FIRST_BYTE = 0x1f
-/** A terminal merges stderr into the data: progress before a line, and notes on lines of their own. */
+/** Matches the progress and notes that get into an export if a terminal merges stderr into it. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: progress begins by clearing the line
 const TERMINAL_TEXT = /^(?:\r?\u001b\[K[^{]*|(?:Cluster "|Warning: this agent |Exported \d+ key).*)/
 
@@ -39,7 +39,7 @@ const entrySchema = z.object({
 })
 const lineSchema = z.union([entrySchema, z.object({ keys: z.int() })])
 
-/** The lines of many entries, with their number and the length of their values. */
+/** A batch of encoded entries, with their number and the total size of their values. */
 export interface ExportPart {
   readonly lines: string | Buffer
   readonly keys: number
@@ -67,9 +67,10 @@ export function lastLine(keys: number): string {
 }
 
 /**
- * Yields the lines of the entries, many at a time.
- * @param isChecked an earlier reading has found them intact. Whoever writes them checks them again
- * @throws CommandFailure at the first fault, after it has yielded the lines before it
+ * Validates an export, and yields the lines of its entries in batches.
+ * @param isChecked an earlier pass has verified the entries, so we skip their checksums. They are
+ * verified again when they are imported
+ * @throws CommandFailure at the first fault, after yielding the lines before it
  */
 export async function* entryLines(
   chunks: AsyncIterable<Uint8Array>,
@@ -121,7 +122,7 @@ export function decodeEntry(text: string): ExportEntry {
   return entry
 }
 
-/** Undefined if the checksum is wrong. */
+/** Decodes the entry of a line. Returns undefined if its checksum is wrong. */
 export function intactEntry(line: z.infer<typeof entrySchema>): ExportEntry | undefined {
   const { key, base64, expiresAt } = line
   const entry = { key, value: Buffer.from(base64, 'base64'), expiresAt }
@@ -163,7 +164,8 @@ async function* unzipped(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint
     yield first
     yield* rest
   })()
-  // A file that is cut off gives what it has, and then lacks its last line.
+  // A truncated gzip file yields its partial content, and is then refused for its missing last
+  // line.
   const options = { finishFlush: constants.Z_SYNC_FLUSH }
   try {
     yield* first[0] === GZIP_FIRST_BYTE ? pipeline(all, createGunzip(options), () => {}) : all

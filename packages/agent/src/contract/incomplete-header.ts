@@ -1,2 +1,2 @@
-/** Set to `true` on answers of an agent that has not copied the keys of the others yet. */
+/** This response header is `true` while the agent has not copied the other members' keys. */
 export const incompleteHeader = 'hearsay-incomplete'

@@ -50,11 +50,11 @@ export const kvPageEndSchema = z.object({
   bytes: count,
   large: z.object(kvEntrySchema.pick({ key: true, bytes: true, expiresAt: true }).shape).optional(),
   next: text.optional(),
-  /** Why the agent may lack keys, or false. 0.7 does not say. */
+  /** Why the agent may lack keys, or false if it has all. Release 0.7 omits this field. */
   incomplete: z.union([text, z.literal(false)]).optional(),
-  /** What to do about it, if there is no other agent to export from. */
+  /** Advice for an incomplete export, if there is no other agent to export from. */
   remedy: text.optional(),
-  /** The agent whose data directory this one has a copy of, if it has been alone since. */
+  /** Set if this agent runs alone on a copied data directory: the name of the original agent. */
   copyOf: text.optional(),
 })
 export type KvPageEndJson = z.infer<typeof kvPageEndSchema>
@@ -86,7 +86,7 @@ export const kvImportedSchema = object('KvImported', {
 })
 export type KvImportedJson = z.infer<typeof kvImportedSchema>
 
-/** The stream of changes leaves out larger values. Read the key to get them. */
+/** A watch omits values above this size from its events. The client has to read the key. */
 export const maxWatchedValueBytes = 65_536
 
 const last = z

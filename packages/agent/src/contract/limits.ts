@@ -3,43 +3,47 @@ const MiB = 1_024 * KiB
 
 /** Limits for clients of the HTTP API. `npm run docs` copies them into the documents. */
 export const httpLimits = {
-  /** Beyond this, a new connection replaces the one that has waited longest for its client. */
+  /** Maximum open connections. Beyond it, a new one replaces the one that has been idle longest. */
   connections: 4_096,
   headerBytes: 16 * KiB,
   headersMs: 10_000,
   requestMs: 60_000,
   keepAliveMs: 10_000,
   /**
-   * How long a client may stop reading before it is disconnected, also in a stream of events. Node
-   * checks only once in this time whether anything moved, so it may take twice as long.
+   * How long a client may stop reading a response or an event stream before it is disconnected.
+   * Node checks for progress only once per period, so the disconnect may take twice as long.
    */
   stuckAnswerMs: 30_000,
-  /** Memory for the bodies of all requests and for large answers together. Further ones wait. */
+  /** Total memory for all request bodies and large responses. Further requests wait for memory. */
   bodyBytes: 48 * MiB,
-  /** Only answers larger than this count. The number of connections bounds the smaller ones. */
+  /**
+   * Responses up to this size do not count towards `bodyBytes`. The connection limit bounds them.
+   */
   smallAnswerBytes: 64 * KiB,
-  /** While others wait for memory, clients that transfer less in a second are disconnected. */
+  /** While requests wait for memory, a client that transfers less per second is disconnected. */
   slowestBytes: 64 * KiB,
-  /** Simultaneous readers of one kind of stream. Each has a connection and a buffer. */
+  /**
+   * Maximum simultaneous clients of one kind of event stream. Each has a connection and a buffer.
+   */
   streamReaders: 64,
-  /** Simultaneous watchers of keys. Like other readers, they do not count as `connections`. */
+  /** Maximum simultaneous watchers of keys. Event streams do not count towards `connections`. */
   watchers: 10_000,
-  /** How much may wait for all readers of one kind of stream, if there are over `streamReaders`. */
+  /** Total unsent bytes for all clients of one kind of stream, if they exceed `streamReaders`. */
   allBehindBytes: 64 * MiB,
-  /** For how long after its start an agent holds requests for keys that it has not copied yet. */
+  /** How long after its start an agent delays requests because it is still copying keys. */
   firstCopyMs: 10_000,
-  /** Requests that wait while an agent loads its store from disk. Further ones are refused. */
+  /** Maximum requests that wait while an agent loads its store from disk. More are refused. */
   heldAtStart: 1_024,
   /** How long an export waits for the store to catch up with the other members. */
   exportWaitMs: 15_000,
-  /** Keys in one call of an export or import: some milliseconds of work. */
+  /** Maximum keys in one export or import request, which is a few milliseconds of work. */
   batchKeys: 1_000,
-  /** Such a call takes no further key once it has this size. A larger entry has a call of its own. */
+  /** An export or import batch ends once it has this size. A larger entry gets its own request. */
   batchBytes: 512 * KiB,
-  /** The body of one call of an import. */
+  /** Maximum body size of one import request. */
   importBytes: 2 * MiB,
-  /** How often a stream on which nothing happens shows that it is alive. */
+  /** The interval between heartbeats on an event stream. */
   heartbeatMs: 5_000,
-  /** How much may wait for a reader. Then it is disconnected, and can go on by its last id. */
+  /** Maximum unsent bytes for one client of a stream. It is then disconnected, and can resume. */
   behindBytes: MiB,
 } as const

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { count, instant, named, object, text } from './basic-schemas.ts'
 
-/** For the dashboard alone: how the member was doing, and how a write spreads. */
+/** The schemas in this file serve the dashboard: the metric history, and the spread of a write. */
 const counts = z.array(count)
 const counted = (what: string) => counts.describe(`${what}, in the interval`)
 

@@ -4,7 +4,7 @@ import type { ErrorCode as ClusterErrorCode } from 'hearsay'
 
 const seeApi = 'GET /openapi.json describes what each call takes.'
 
-/** The errors that only the API has. */
+/** The status and hint for each error code that only the HTTP API uses. */
 const ownProblems = {
   ERR_BODY: [400, seeApi],
   ERR_FILE: [507, 'Make room on that disk or repair it.'],
@@ -46,7 +46,9 @@ const ownProblems = {
 
 export type ProblemCode = ErrorCode | ClusterErrorCode | KvErrorCode | keyof typeof ownProblems
 
-/** The HTTP status for each error of the API and of our packages, and what the caller can do. */
+/**
+ * The HTTP status and the hint for the client, for every error code of the API and our packages.
+ */
 export const translations: Readonly<Record<ProblemCode, readonly [status: number, hint: string]>> =
   {
     ...ownProblems,

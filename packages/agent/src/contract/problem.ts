@@ -7,7 +7,7 @@ interface More {
   readonly extra?: Readonly<Record<string, unknown>>
 }
 
-/** An error of the API: thrown anywhere in a handler, answered as `application/problem+json`. */
+/** An API error. A handler throws it, and the client receives it as `application/problem+json`. */
 export class HttpProblem extends Error {
   override readonly name = 'HttpProblem'
   readonly status: number
@@ -16,7 +16,7 @@ export class HttpProblem extends Error {
   readonly headers: More['headers']
   readonly extra: More['extra']
 
-  /** @param more where it differs from what its code usually means */
+  /** @param more overrides the code's usual status and hint, and adds headers or fields */
   constructor(code: ProblemCode, detail: string, more: More = {}) {
     super(detail)
     const [status, hint] = translations[code]

@@ -14,7 +14,7 @@ export type { BytesJson } from './basic-schemas.ts'
 
 import { spreadShape } from './live-schemas.ts'
 
-/** These schemas check requests, give answers their types, and make `openapi.json`. */
+/** These schemas validate requests, define the types of responses, and generate `openapi.json`. */
 
 export const memberStates = ['alive', 'suspect', 'failed', 'left'] as const
 const stateSchema = z.enum(memberStates)

@@ -5,7 +5,8 @@ import { someOf } from '../configuration/flag.ts'
 import { count, flagText, instant, object, text, wholeNumberText } from './basic-schemas.ts'
 import { dataSchema } from './topic-schemas.ts'
 
-// The commands load this file, so it repeats two lists instead of loading the toolkit for them.
+// These two lists repeat the toolkit's, so that the commands that import this file need not load
+// it.
 export const listNames = ['locks', 'singletons', 'objects', 'jobs'] as const
 const outcomes = ['running', 'done', 'failed', 'undecided', 'lost'] as const
 export const maxRows = 5_000

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { readEvents } from '../../src/cli/client/follower.ts'
 
-test('A stream on which not even a heartbeat comes is closed', async () => {
+test('readEvents closes a stream that sends nothing, not even a heartbeat', async () => {
   const server = createServer((_, response) => response.write('data: hello\n\n'))
   onTestFinished(() => void server.close().closeAllConnections())
   server.listen(0, '127.0.0.1')

@@ -13,7 +13,7 @@ describe.for([
   ['DELETE', '/v1/kv/a', 404],
   ['GET', '/del?key=a', 200],
 ] as const)('%s %s for a key that the agent does not have', ([method, path, status]) => {
-  test('leaves a tombstone, and tells watchers nothing', async () => {
+  test('leaves a tombstone, and sends no event to watchers', async () => {
     const { call, store } = await realApi()
     const changes = store.watch()
     expect((await call(method, path)).status).toBe(status)
@@ -22,7 +22,7 @@ describe.for([
     expect((await changes.next()).value).toMatchObject({ type: 'put', key: 'next' })
   })
 
-  test('has the same status on a full disk, and the agent warns that it was ignored', async () => {
+  test('keeps its status on a full disk, and the agent warns that the delete was ignored', async () => {
     const storage = new CommandedStorage()
     const { call, stderr } = await realApi(storage)
     storage.isFull = true
@@ -31,7 +31,7 @@ describe.for([
     storage.isFull = false
   })
 
-  test('has the same status in a full store, which warns that it was ignored', async () => {
+  test('keeps its status in a full store, and the store warns that the delete was ignored', async () => {
     const { call, stderr, store } = await realApi()
     await store.put('large', Buffer.alloc(65_400))
     expect((await call(method, path)).status).toBe(status)
@@ -53,7 +53,7 @@ test.for([
   },
 )
 
-test('The delete of an absent key waits for its acks, and its 404 says if they are missing', async () => {
+test('Deleting a missing key waits for acks, and the 404 says if too few members confirmed', async () => {
   const { call } = await realApi()
   const response = await call('DELETE', '/v1/kv/a?acks=1&timeout=1ms')
   expect(response.status).toBe(404)

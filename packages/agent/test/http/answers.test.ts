@@ -8,7 +8,7 @@ import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
 type Api = ReturnType<typeof apiOf>
 
-/** One call, what makes it go that way, and the status that it is answered with. */
+/** A sample request, the setup that it needs, and the expected status. */
 interface Sample {
   readonly path: string
   readonly status: number
@@ -50,7 +50,7 @@ const unreachable = ({ list }: Api) => {
   list.joinErrors = [{ address: 'a', error }]
 }
 
-/** Every operation with at least one call that succeeds, and one of each failure that it names. */
+/** For every operation: at least one request that succeeds, and one for each documented failure. */
 const samples: Readonly<Record<string, readonly Sample[]>> = {
   'get /v1/members': [
     { path: '/v1/members', status: 200 },
@@ -233,7 +233,7 @@ const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
   Object.entries(methods).map(([method, operation]) => ({ name: `${method} ${path}`, operation })),
 )
 
-/** What the document says of a schema, as a check that knows nothing of where the document came from. */
+/** Builds a validator from a schema in the document, without using our own zod schemas. */
 function checkOf(schema: object): z.ZodType {
   const text = JSON.stringify({ ...schema, $defs: document.components.schemas })
   return z.fromJSONSchema(
@@ -249,8 +249,8 @@ async function bodyOf(response: Response, type: string): Promise<unknown> {
   return /[/+]json$/.test(type) ? JSON.parse(text) : text
 }
 
-describe('The description of the API is kept by', () => {
-  test('all of its operations: each is tried below', () => {
+describe('The OpenAPI document', () => {
+  test('has no operation without a sample request in this file', () => {
     expect(Object.keys(samples).sort()).toEqual(operations.map(({ name }) => name).sort())
   })
 
@@ -258,7 +258,7 @@ describe('The description of the API is kept by', () => {
     (samples[name] ?? []).map((sample) => ({ name, operation, ...sample })),
   )
 
-  test.each(tries)('$name, $path with $status', async ({ name, operation, ...sample }) => {
+  test.each(tries)('describes the response of $name to $path, with status $status', async ({ name, operation, ...sample }) => {
     const { before, body, headers = {}, path, status } = sample
     const api = apiOf({ list: new FakeMemberlist([memberOf('bob')], [new Uint8Array(16)]) })
     await before?.(api)
@@ -280,7 +280,7 @@ describe('The description of the API is kept by', () => {
     await response.body?.cancel().catch(() => {})
   })
 
-  test('every failure that it names: each is seen above', () => {
+  test('lists no status that the sample requests do not produce', () => {
     const unseen = operations.flatMap(({ name, operation }) =>
       Object.keys(operation.responses)
         .filter((status) => status !== 'default')

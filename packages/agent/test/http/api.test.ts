@@ -29,8 +29,8 @@ async function json(response: Response | Promise<Response>): Promise<unknown> {
   return (await response).json()
 }
 
-describe('Members', () => {
-  test('are all that are known, by name', async () => {
+describe('The member routes', () => {
+  test('list all known members, sorted by name', async () => {
     const { call } = apiWithMembers()
     const members = membersSchema.parse(await json(call('GET', '/v1/members')))
     expect(members.map(({ name }) => name)).toEqual(['amy', odd, 'bob', 'self', 'zoe'])
@@ -40,13 +40,13 @@ describe('Members', () => {
     ['alive', [odd, 'self']],
     ['failed', ['amy']],
     ['suspect,left', ['bob', 'zoe']],
-  ])('in state %s are asked for', async (state, expected) => {
+  ])('list only the members that match ?state=%s', async (state, expected) => {
     const { call } = apiWithMembers()
     const members = membersSchema.parse(await json(call('GET', `/v1/members?state=${state}`)))
     expect(members.map(({ name }) => name)).toEqual(expected)
   })
 
-  test('in a state that there is not are a mistake, and so is an unknown parameter', async () => {
+  test('refuse an unknown state and an unknown query parameter', async () => {
     const { call } = apiWithMembers()
     const wrong = await call('GET', '/v1/members?state=dead')
     expect(wrong.status).toBe(400)
@@ -60,13 +60,13 @@ describe('Members', () => {
     expect((await call('GET', '/v1/self?x=1')).status).toBe(400)
   })
 
-  test('are found by their bytes, UTF-8 or not', async () => {
+  test('find a member by the bytes of its name, even if they are not UTF-8', async () => {
     const { call } = apiWithMembers()
     const found = memberSchema.parse(await json(call('GET', '/v1/members/b%2F%C3%BC%25%FF')))
     expect(found.name).toBe(odd)
   })
 
-  test('that are not there are told as such', async () => {
+  test('answer 404 for an unknown member', async () => {
     const { call } = apiWithMembers()
     const response = await call('GET', '/v1/members/nobody')
     expect(response.status).toBe(404)
@@ -79,14 +79,14 @@ describe('Members', () => {
     })
   })
 
-  test('are pinged', async () => {
+  test('ping a member', async () => {
     const { call, list } = apiWithMembers()
     const answer = pingSchema.parse(await json(call('POST', '/v1/members/bob/ping')))
     expect(answer).toEqual({ name: 'bob', roundTripMs: 1.25, payload: { base64: 'AA==' } })
     expect(list.asked).toEqual([['ping', 'bob']])
   })
 
-  test('that do not answer a ping are an answer in themselves', async () => {
+  test('answer 504 if a member does not reply to a ping', async () => {
     const { call, list } = apiWithMembers()
     list.failure = new MemberlistError('ERR_TIMEOUT', 'bob did not answer.')
     const response = await call('POST', '/v1/members/bob/ping')
@@ -97,7 +97,7 @@ describe('Members', () => {
     })
   })
 
-  test('are sent bytes as they are, by packet or by stream', async () => {
+  test('send unchanged bytes to a member, in a packet or over a stream', async () => {
     const { call, list } = apiWithMembers()
     const body = new Uint8Array([0, 255, 10])
     expect((await call('POST', '/v1/members/bob/messages', { body })).status).toBe(202)
@@ -113,13 +113,13 @@ describe('Members', () => {
   })
 })
 
-describe('The member that answers', () => {
-  test('is itself', async () => {
+describe('/v1/self', () => {
+  test('returns the local member', async () => {
     const self = memberSchema.parse(await json(apiOf().call('GET', '/v1/self')))
     expect(self).toMatchObject({ name: 'self', local: true })
   })
 
-  test('gets new metadata of up to 512 bytes', async () => {
+  test('accepts new metadata of up to 512 bytes', async () => {
     const { call, list } = apiOf()
     const answer = await call('PUT', '/v1/self/meta', { body: 'rack 8' })
     expect(await json(answer)).toMatchObject({ name: 'self', meta: { text: 'rack 8' } })
@@ -130,8 +130,8 @@ describe('The member that answers', () => {
   })
 })
 
-describe('The cluster', () => {
-  test('is joined', async () => {
+describe('The cluster routes', () => {
+  test('join the given addresses', async () => {
     const { call, list } = apiOf()
     const body = JSON.stringify({ addresses: ['10.0.0.1', 'b/10.0.0.2:1'], timeoutMs: 500 })
     const joined = joinedSchema.parse(await json(call('POST', '/v1/join', { body })))
@@ -141,7 +141,7 @@ describe('The cluster', () => {
     ])
   })
 
-  test('that cannot be joined is told with the reason for each address', async () => {
+  test('report the error of each address if a join fails', async () => {
     const { call, list } = apiOf()
     list.joinErrors = [
       { address: 'a', error: new MemberlistError('ERR_UNREACHABLE', 'Nobody listens.') },
@@ -163,7 +163,7 @@ describe('The cluster', () => {
     ['{"addresses":["a"],"more":1}', 'ERR_BODY'],
     ['{"addresses":["a"],"timeoutMs":0}', 'ERR_BODY'],
     ['{"addresses":["a:b"]}', 'ERR_ADDRESS'],
-  ])('is not joined with a body of %s', async (body, code) => {
+  ])('refuse a join with the invalid body %s', async (body, code) => {
     const { call, list } = apiOf()
     const response = await call('POST', '/v1/join', { body })
     expect(response.status).toBe(400)
@@ -171,14 +171,14 @@ describe('The cluster', () => {
     expect(list.asked).toEqual([])
   })
 
-  test('is left, and the process told to end', async () => {
+  test('leave the cluster, and then ask the process to exit', async () => {
     const { call, list, state } = apiOf()
     expect(await json(call('POST', '/v1/leave'))).toEqual({ name: 'self', left: true })
     expect(list.asked).toEqual([['leave']])
     expect(state.leaves).toBe(1)
   })
 
-  test('hears broadcasts', async () => {
+  test('queue a broadcast', async () => {
     const { call, list } = apiOf()
     const queued = await call('POST', '/v1/broadcast', { body: new Uint8Array([1, 2]) })
     expect(queued.status).toBe(202)
@@ -191,7 +191,7 @@ describe('The cluster', () => {
     ])
   })
 
-  test('does not hear what is too large for it', async () => {
+  test('refuse a broadcast that is too large', async () => {
     const { call, list } = apiOf()
     list.failure = new MemberlistError(
       'ERR_TOO_LARGE',
@@ -201,13 +201,13 @@ describe('The cluster', () => {
   })
 })
 
-describe('Operators see', () => {
-  test('the configuration', async () => {
+describe('The operator routes', () => {
+  test('return the configuration', async () => {
     const config = configSchema.parse(await json(apiOf().call('GET', '/v1/config')))
     expect(config.values[0]?.value).toBe('(hidden)')
   })
 
-  test('the keys by their ids, and the keys themselves with a token alone', async () => {
+  test('list keys by id, and reveal the keys only if the API has a token', async () => {
     const key = new Uint8Array(16)
     const open = apiOf({ list: new FakeMemberlist([], [key]) })
     const { keys } = keysSchema.parse(await json(open.call('GET', '/v1/keys')))
@@ -221,7 +221,7 @@ describe('Operators see', () => {
     expect(revealed.keys[0]?.key).toBe('AAAAAAAAAAAAAAAAAAAAAA==')
   })
 
-  test('keys rotated by three calls', async () => {
+  test('rotate a key in three requests', async () => {
     const { call, list } = apiOf({ list: new FakeMemberlist([], [new Uint8Array(16)]) })
     const next = 'AQEBAQEBAQEBAQEBAQEBAQ=='
     const send = (method: string, body: object) =>
@@ -234,7 +234,7 @@ describe('Operators see', () => {
     expect(list.keyring?.keys).toEqual([new Uint8Array(16).fill(1)])
   })
 
-  test('that an id which no key has is an id, not a key of a wrong length', async () => {
+  test('report an unknown key id as not found, instead of as a key of the wrong length', async () => {
     const { call } = apiOf({ list: new FakeMemberlist([], [new Uint8Array(16)]) })
     const body = JSON.stringify({ key: '0123456789abcdef' })
     for (const method of ['POST', 'DELETE']) {
@@ -247,7 +247,7 @@ describe('Operators see', () => {
     }
   })
 
-  test("metrics under memberlist's names", async () => {
+  test("export metrics under memberlist's names", async () => {
     const { call } = apiWithMembers()
     const response = await call('GET', '/metrics')
     expect(response.headers.get('content-type')).toContain('text/plain')
@@ -259,7 +259,7 @@ describe('Operators see', () => {
     expect(lines).toContain('hearsay_rejected_total{reason="no-key"} 5')
   })
 
-  test('metrics of the key/value store', async () => {
+  test('export metrics of the key/value store', async () => {
     const { call, store } = apiOf()
     store.counters = { keys: 3, full: true, refused: { ...store.stats().refused, clock: 5 } }
     store.counters = { ...store.counters, writesRefused: { ERR_KV_FULL: 2 } }
@@ -274,7 +274,7 @@ describe('Operators see', () => {
     expect(stats.kv).toEqual(store.stats())
   })
 
-  test('that the process works, and whether it is part of the cluster', async () => {
+  test('report liveness and readiness', async () => {
     const { call, store } = apiOf()
     expect(await json(call('GET', '/healthz'))).toEqual({ status: 'ok' })
     expect(await json(call('GET', '/readyz'))).toEqual({ status: 'ready' })
@@ -289,7 +289,7 @@ describe('Operators see', () => {
     expect((await call('GET', '/healthz')).status).toBe(200)
   })
 
-  test('a page with the calls that there are, in which no name can hide a script', async () => {
+  test("serve a page that lists the routes, and escape the member's name in it", async () => {
     const list = new FakeMemberlist()
     list.allMembers = [memberOf('<script>', { local: true })]
     const response = await apiOf({ list }).call('GET', '/')
@@ -301,14 +301,14 @@ describe('Operators see', () => {
   })
 })
 
-describe('What is wrong is told', () => {
-  test('where nothing is', async () => {
+describe('The API answers with a problem document', () => {
+  test('for an unknown path', async () => {
     const response = await apiOf().call('GET', '/v1/nothing')
     expect(response.status).toBe(404)
     expect(await json(response)).toMatchObject({ code: 'ERR_NOT_FOUND' })
   })
 
-  test('where a call takes another method', async () => {
+  test('for a method that the route does not support', async () => {
     const response = await apiOf().call('DELETE', '/v1/members')
     expect(response.status).toBe(405)
     expect(response.headers.get('allow')).toBe('GET')
@@ -316,7 +316,7 @@ describe('What is wrong is told', () => {
     expect(keys.headers.get('allow')).toBe('GET, POST, DELETE')
   })
 
-  test('where the fault is ours, with the particulars in the log alone', async () => {
+  test('for an internal error, whose details go only to the log', async () => {
     const { call, list, stderr } = apiOf()
     list.failure = new Error('secret particulars')
     const response = await call('POST', '/v1/broadcast', { body: 'x' })
@@ -327,7 +327,7 @@ describe('What is wrong is told', () => {
     expect(stderr.text).toContain('secret particulars')
   })
 
-  test('where a body is over the limit, also when its length is not announced', {
+  test('for a body over the limit, even without Content-Length', {
     tags: 'slow',
   }, async () => {
     const { call, list } = apiOf()

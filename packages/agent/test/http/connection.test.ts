@@ -25,7 +25,7 @@ async function connectTo(answer: RequestListener) {
   return socket
 }
 
-/** A request whose client has left before the API gets to it. */
+/** Returns a request whose client has disconnected before the API handles it. */
 async function abandoned(request: string) {
   let arrived = (_: [IncomingMessage, ServerResponse]) => {}
   const arrival = new Promise<[IncomingMessage, ServerResponse]>((resolve) => {
@@ -40,8 +40,8 @@ async function abandoned(request: string) {
   return [incoming, outgoing] as const
 }
 
-describe('Although requests are served at the end of the turn,', () => {
-  test('a client that closes its side right after the request gets the answer', async () => {
+describe('Although the API handles requests at the end of an event loop turn,', () => {
+  test('a client that half-closes right after its request gets the response', async () => {
     needs('half-closed requests')
     const socket = await connectTo(apiOf().answer)
     expect(statusesIn(await text(socket.end(get('/v1/self'))))).toEqual([200])
@@ -53,14 +53,14 @@ describe('Although requests are served at the end of the turn,', () => {
     expect(statusesIn(await text(socket))).toEqual([200, 400])
   })
 
-  test('a stream is not opened for a client that has left meanwhile', async () => {
+  test('no stream is opened for a client that has disconnected meanwhile', async () => {
     const { answer, events } = apiOf()
     answer(...(await abandoned(get('/v1/events'))))
     await nextTurn()
     expect(events.listeners).toBe(0)
   })
 
-  test('the rest of a body is not awaited from a client that has left meanwhile', async () => {
+  test('it does not wait for the body of a client that has disconnected meanwhile', async () => {
     const { answer, store } = apiOf()
     const [incoming, outgoing] = await abandoned(put('/v1/kv/a', 'half', 9))
     answer(incoming, outgoing)
@@ -69,7 +69,7 @@ describe('Although requests are served at the end of the turn,', () => {
   })
 })
 
-test('Pipelined requests are answered in order, and HEAD without the value', async () => {
+test('Pipelined requests are answered in order, and a HEAD among them gets no body', async () => {
   const { answer, call } = apiOf()
   for (const key of ['a', 'b', 'c']) await call('PUT', `/v1/kv/${key}`, { body: `<${key}>` })
   const socket = await connectTo(answer)
@@ -92,7 +92,7 @@ describe('Pipelined requests take effect in order', () => {
     return await text(socket)
   }
 
-  test('when the agent is behind', async () => {
+  test('when the agent is overloaded', async () => {
     const { answer, store } = apiOf()
     let now = performance.now()
     const slow = vi.spyOn(performance, 'now').mockImplementation(() => (now += 4))
@@ -101,14 +101,14 @@ describe('Pipelined requests take effect in order', () => {
     expect(store.asked.map(({ value }) => value)).toEqual(numbers(200))
   })
 
-  test('around a large value, which is read and sent in parts', async () => {
+  test('before and after a large value, which is transferred in parts', async () => {
     const { answer } = apiOf()
     const large = 'x'.repeat(70_000)
     const answers = await send(answer, writes([large]) + get('/v1/kv/k') + writes(['small']))
     expect([answers.includes(large), answers.slice(-5)]).toEqual([true, 'small'])
   })
 
-  test('after one that fails', async () => {
+  test('after a request that fails', async () => {
     const answers = await send(apiOf().answer, get('/v1/kv/k') + writes(['a']))
     expect(statusesIn(answers)).toEqual([404, 200, 200])
   })
@@ -145,7 +145,7 @@ describe('Pipelined requests take effect in order', () => {
     expect(slow).toHaveBeenCalledTimes(2)
   })
 
-  test('and are not read without limit while the first one waits', { tags: 'slow' }, async () => {
+  test('and the server stops reading them while the first one is blocked', { tags: 'slow' }, async () => {
     const { agent, answer, store } = apiOf()
     store.counters = { peers: 1, peersAhead: 1 }
     agent.readiness.firstCopy.begin(0)

@@ -7,8 +7,8 @@ const ops = 'https://ops.example.net'
 const corsOrigins = [ops]
 const preflight = { origin: ops, 'access-control-request-method': 'PUT' }
 
-describe('A page whose origin was allowed', () => {
-  test('may read and write, and its script sees the answer', async () => {
+describe('A web page whose origin is in --cors-origin', () => {
+  test('can read and write, and its script can see the response', async () => {
     const { call, store } = apiOf({ corsOrigins })
     const headers = { origin: ops, 'sec-fetch-site': 'cross-site' }
     const written = await call('PUT', '/v1/kv/a', { headers, body: 'x' })
@@ -20,14 +20,14 @@ describe('A page whose origin was allowed', () => {
     expect(written.headers.get('vary')).toContain('origin')
   })
 
-  test('sees errors, too', async () => {
+  test('can see error responses too', async () => {
     const { call } = apiOf({ corsOrigins, token: 'sesame' })
     const refused = await call('GET', '/v1/members', { headers: { origin: ops } })
     expect(refused.status).toBe(401)
     expect(refused.headers.get('access-control-allow-origin')).toBe(ops)
   })
 
-  test('asks before it writes, without a token', async () => {
+  test('gets an answer to its preflight request without a token', async () => {
     const { call, store } = apiOf({ corsOrigins, token: 'sesame' })
     const response = await call('OPTIONS', '/v1/kv/a', { headers: preflight })
     expect(response.status).toBe(204)
@@ -39,7 +39,7 @@ describe('A page whose origin was allowed', () => {
     expect(without.status).toBe(401)
   })
 
-  test('still cannot make its own name point here', async () => {
+  test('is still refused if the Host header is a foreign name', async () => {
     const { call } = apiOf({ corsOrigins })
     const headers = { ...preflight, host: 'ops.example.net' }
     expect((await call('OPTIONS', '/v1/kv/a', { headers })).status).toBe(403)
@@ -47,9 +47,9 @@ describe('A page whose origin was allowed', () => {
   })
 })
 
-describe('A page of any other origin', () => {
+describe('A web page whose origin is not in --cors-origin', () => {
   test.each(['https://evil.example', 'http://ops.example.net', `${ops}:8443`, 'null'])(
-    '(%s) may do nothing, and is told nothing',
+    '(%s) is refused, and gets no CORS headers',
     async (origin) => {
       const { call, store } = apiOf({ corsOrigins })
       for (const [method, headers] of [
@@ -66,12 +66,12 @@ describe('A page of any other origin', () => {
   )
 })
 
-describe('An origin', () => {
+describe('The value of --cors-origin', () => {
   test.each([
     [ops, ops],
     [`${ops}/`, ops],
     ['http://127.0.0.1:3000', 'http://127.0.0.1:3000'],
-  ])('%s is taken', (text, origin) => {
+  ])('%s is accepted', (text, origin) => {
     expect(readOrigin(text)).toBe(origin)
   })
 

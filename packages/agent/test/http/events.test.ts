@@ -9,7 +9,7 @@ type Api = ReturnType<typeof apiOf>
 const health = (api: Api, score: number) => api.list.tell({ type: 'health', score })
 
 describe('The event stream', () => {
-  test('begins at once, with what happens from now on', async () => {
+  test('opens at once, and sends only new events', async () => {
     const api = apiOf()
     const { response, frame } = await open(api)
     expect(response.headers.get('content-type')).toBe('text/event-stream')
@@ -22,7 +22,7 @@ describe('The event stream', () => {
     })
   })
 
-  test('goes on after the last event that a reader saw', async () => {
+  test('resumes after the event in Last-Event-ID', async () => {
     const api = apiOf()
     const first = await open(api)
     await first.frame()
@@ -50,7 +50,7 @@ describe('The event stream', () => {
     expect(dataOf(await frame())).toMatchObject(next)
   })
 
-  test('begins with all that is kept when that is asked for', async () => {
+  test('begins with all stored events if it is opened with ?after=0', async () => {
     const api = apiOf()
     health(api, 1)
     const { frame } = await open(api, {}, '/v1/events?after=0')
@@ -59,7 +59,7 @@ describe('The event stream', () => {
     expect(dataOf(await frame())).toMatchObject({ event: 'health' })
   })
 
-  test('says so when events between are no longer kept', async () => {
+  test('sends a warning if the log has dropped events that the client missed', async () => {
     const api = apiOf()
     const { frame, cancel } = await open(api, { 'last-event-id': '0' })
     await frame()
@@ -82,7 +82,7 @@ describe('The event stream', () => {
     expect(api.events.listeners).toBe(0)
   })
 
-  test('cuts off a reader that does not read, and holds no more for it than a bound', async () => {
+  test('disconnects a client that does not read, once its buffer is full', async () => {
     const api = apiOf()
     const { response } = await open(api)
     const bytes = new Uint8Array(400_000)
@@ -100,7 +100,7 @@ describe('The event stream', () => {
     expect(response.status).toBe(200)
   })
 
-  test('forgets a reader that went away', async () => {
+  test('removes its listener when the client disconnects', async () => {
     const api = apiOf()
     const { cancel, frame } = await open(api)
     await frame()
@@ -110,14 +110,14 @@ describe('The event stream', () => {
     api.list.tell({ type: 'join', member: memberOf('b') })
   })
 
-  test('is not begun for a reader who only asks for the head', async () => {
+  test('is not opened for a HEAD request', async () => {
     const api = apiOf()
     const response = await api.call('HEAD', '/v1/events')
     expect(response.headers.get('content-type')).toBe('text/event-stream')
     expect(api.events.listeners).toBe(0)
   })
 
-  test('takes a bounded number of readers', async () => {
+  test('refuses more than 64 clients with 503', async () => {
     const api = apiOf()
     for (let count = 0; count < 64; count++) await open(api)
     const refused = await api.call('GET', '/v1/events')

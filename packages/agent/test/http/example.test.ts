@@ -6,8 +6,8 @@ type Api = ReturnType<typeof apiOf>
 const get = (api: Api, path: string, headers: Record<string, string> = {}) =>
   api.call('GET', path, { headers })
 
-describe('As in the Go example, a key', () => {
-  test('is added, read and deleted by GET, with nothing said but its value', async () => {
+describe("The Go example's routes", () => {
+  test('add, read and delete a key by GET, and return no text except the value', async () => {
     const api = apiOf()
     for (const path of ['/add?key=a%2Fb&val=one+two', '/add?key=a%2Fb&val=%C3%BC%20%26']) {
       const added = await get(api, path)
@@ -25,7 +25,7 @@ describe('As in the Go example, a key', () => {
   })
 
   test.each(['/get?key=none', '/get', '/get?key='])(
-    'that is not there is no failure: %s',
+    'do not fail for a missing key: %s',
     { tags: 'slow' },
     async (path) => {
       const api = apiOf()
@@ -36,13 +36,13 @@ describe('As in the Go example, a key', () => {
     },
   )
 
-  test('may have no value; what else is in the query does not matter, nor what is repeated', async () => {
+  test('store an empty value if val is missing, and ignore unknown and repeated parameters', async () => {
     const api = apiOf()
     await get(api, '/add?key=a&key=b&other=1')
     expect(api.store.asked).toEqual([{ key: 'a', value: '' }])
   })
 
-  test('that looks like a page is text all the same', async () => {
+  test('return a value as text/plain even if it looks like HTML', async () => {
     const api = apiOf()
     await get(api, '/add?key=a&val=%3Cscript%3E')
     const { headers } = await get(api, '/get?key=a')
@@ -50,7 +50,7 @@ describe('As in the Go example, a key', () => {
     expect(headers.get('x-content-type-options')).toBe('nosniff')
   })
 
-  test('that the store refuses is refused, where Go would lose it', async () => {
+  test('answer with an error status if the store refuses a write', async () => {
     const api = apiOf()
     api.store.failure = new KvError('ERR_KV_FULL', 'The store is full.')
     expect((await get(api, '/add?key=a&val=x')).status).toBe(507)
@@ -70,7 +70,7 @@ describe('A GET that writes', () => {
     { 'sec-fetch-site': 'none', 'sec-purpose': 'prefetch' },
     { 'sec-fetch-site': 'same-origin', purpose: 'prefetch' },
     { host: 'evil.example' },
-  ])('is not taken from a page elsewhere, nor unasked: %j', async (headers) => {
+  ])('is refused if another site or a prefetch triggers it: %j', async (headers) => {
     const api = apiOf()
     await get(api, '/add?key=a&val=x')
     for (const path of ['/add?key=b&val=x', '/del?key=a']) {
@@ -85,7 +85,7 @@ describe('A GET that writes', () => {
     { 'user-agent': browser, 'sec-fetch-site': 'none' },
     { 'user-agent': browser, 'sec-fetch-site': 'same-origin' },
   ])(
-    'is taken from a program, the address bar and our own page: %j',
+    'is accepted from a program, the address bar and the dashboard: %j',
     { tags: 'slow' },
     async (headers) => {
       const api = apiOf()
@@ -94,7 +94,7 @@ describe('A GET that writes', () => {
     },
   )
 
-  test('wants the token as every call does', async () => {
+  test('requires the token, like every other request', async () => {
     const api = apiOf({ token: 'sesame' })
     expect((await get(api, '/add?key=a&val=x')).status).toBe(401)
     expect((await get(api, '/get?key=a')).status).toBe(401)
@@ -102,7 +102,7 @@ describe('A GET that writes', () => {
     expect((await get(api, '/add?key=a&val=x', right)).status).toBe(200)
   })
 
-  test('is not done by HEAD', async () => {
+  test('is not executed for a HEAD request', async () => {
     const api = apiOf()
     const response = await api.call('HEAD', '/add?key=a&val=x')
     expect(response.status).toBe(405)

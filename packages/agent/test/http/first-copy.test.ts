@@ -4,7 +4,7 @@ import { apiOf } from '../fakes/api.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
 
-describe('The first copy', () => {
+describe("An agent's first copy of the other members' keys", () => {
   beforeEach(() => void vi.useFakeTimers())
   afterEach(() => void vi.useRealTimers())
 
@@ -22,7 +22,7 @@ describe('The first copy', () => {
     return { after, copy }
   }
 
-  test('is awaited while joining and copying, and only once', () => {
+  test('is awaited while the agent joins and copies, but not again later', () => {
     const search = { isJoining: true }
     const { after } = started(search)
     expect(after(3_000)).toBe('awaited')
@@ -32,7 +32,7 @@ describe('The first copy', () => {
     expect(after(1_000, { peers: 3, peersAhead: 1 })).toBe('complete')
   })
 
-  test('is awaited for ten seconds, and then missed until it is there', () => {
+  test('is awaited for ten seconds, and then counts as incomplete until it has arrived', () => {
     const { after } = started({}, { peers: 1, peersAhead: 1 })
     expect([after(9_990), after(10), after(60_000)]).toEqual([
       'awaited',
@@ -42,19 +42,19 @@ describe('The first copy', () => {
     expect(after(250, { peers: 1 })).toBe('complete')
   })
 
-  test('is awaited by an empty seed for a moment, and again if somebody calls soon', () => {
+  test('is awaited briefly by an empty seed, and again if another member connects soon', () => {
     const { after } = started()
     expect([after(890), after(10)]).toEqual(['awaited', 'complete'])
     expect(after(1_000, { peers: 1, peersAhead: 1 })).toBe('awaited')
   })
 
-  test('is not awaited from a newcomer by an agent that has long been alone', () => {
+  test('is not awaited if a new member joins an agent that has long been alone', () => {
     const { after } = started()
     after(11_000)
     expect(after(1_000, { peers: 1, peersAhead: 1 })).toBe('complete')
   })
 
-  test('holds the reads of an agent with keys only briefly if nobody answers, but its writes', () => {
+  test('blocks reads of stored keys only briefly if no member answers, and writes for longer', () => {
     const { after, copy } = started({ isJoining: true }, { keys: 1 })
     const held = (ms: number) => after(ms) && ['read', 'write'].filter((kind) => copy.holds(kind))
     expect([held(890), held(10), held(9_100)]).toEqual([['read', 'write'], ['write'], []])
@@ -97,7 +97,7 @@ describe('A starting agent', () => {
     ['PUT', '/v1/kv/a', { body: 'x', headers: { 'if-match': '*' } }, 412, 200],
   ]
 
-  test.each(calls)('holds %s %s until it has the keys', async (method, path, init, _, status) => {
+  test.each(calls)('delays %s %s until it has copied the keys', async (method, path, init, _, status) => {
     const { call, firstCopy, store, wait } = starting()
     const asked = call(method, path, init)
     await vi.waitUntil(() => wait.mock.calls.length === 1, { interval: 1, timeout: 5_000 })
@@ -109,7 +109,7 @@ describe('A starting agent', () => {
     await answer.body?.cancel()
   })
 
-  test.each(calls)('marks %s %s if it has reached nobody', async (method, path, init, status) => {
+  test.each(calls)('marks the response to %s %s as incomplete if it has reached no member', async (method, path, init, status) => {
     const { agent, call, firstCopy } = starting({})
     agent.readiness.isSeeking = true
     firstCopy.update()
@@ -119,7 +119,7 @@ describe('A starting agent', () => {
   })
 
   test.each(calls.slice(5))(
-    'refuses %s %s after the wait, while it still copies',
+    'refuses %s %s if it is still copying after the wait',
     async (method, path, init, _, status) => {
       const { call, firstCopy, store } = starting()
       const late = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 10_001)
@@ -138,7 +138,7 @@ describe('A starting agent', () => {
     },
   )
 
-  test('takes conditional writes beside a newcomer once it has its own copy', async () => {
+  test('accepts conditional writes once it has its copy, even while a new member joins', async () => {
     const { call, store } = starting({ peers: 1 })
     store.counters = { peers: 2, peersAhead: 1 }
     expect((await call('PUT', '/v1/kv/a', absent)).status).toBe(200)
@@ -158,7 +158,7 @@ describe('A starting agent', () => {
     expect(agent.readiness.firstCopy.holds('write')).toBe(true)
   })
 
-  test('takes a write without a condition at once', async () => {
+  test('accepts an unconditional write at once', async () => {
     const { call, wait } = starting()
     expect((await call('PUT', '/v1/kv/a', { body: 'x' })).status).toBe(200)
     expect((await call('GET', '/add?key=a&val=x')).status).toBe(200)

@@ -1,6 +1,6 @@
 import type { apiOf } from '../fakes/api.ts'
 
-/** Reads a stream of events as it comes, one frame at a time. */
+/** Opens an event stream, and reads it one frame at a time. */
 export async function open(
   api: ReturnType<typeof apiOf>,
   headers: Record<string, string> = {},

@@ -14,7 +14,7 @@ const statusOf = async (
   return response.status
 }
 
-describe('Without a token, whatever the address', () => {
+describe('An agent without a token', () => {
   test.each([
     '127.0.0.1:4001',
     'localhost:4001',
@@ -25,7 +25,7 @@ describe('Without a token, whatever the address', () => {
     'node-1:4001',
     'node-1.local',
     'hearsay.default.svc.cluster.local:4001',
-  ])('a request for %s comes in', async (host) => {
+  ])('accepts the Host header %s', async (host) => {
     expect(await statusOf(apiOf(), 'POST', '/v1/broadcast', { host })).toBe(202)
   })
 
@@ -37,7 +37,7 @@ describe('Without a token, whatever the address', () => {
     'a@127.0.0.1',
     'local.example',
   ])(
-    'a page that made its name "%s" point here does not, not even to read',
+    'refuses the Host header "%s" even for reads, to prevent DNS rebinding',
     { tags: 'slow' },
     async (host) => {
       const api = apiOf()
@@ -57,7 +57,7 @@ describe('A web page', () => {
     { origin: 'https://127.0.0.1' },
     { 'sec-fetch-site': 'cross-site' },
     { 'sec-fetch-site': 'same-site' },
-  ])('from elsewhere (%j) may not write', async (headers: Record<string, string>) => {
+  ])('of another origin (%j) cannot write', async (headers: Record<string, string>) => {
     const api = apiOf()
     const refused = await api.call('POST', '/v1/broadcast', { headers })
     expect(refused.status).toBe(403)
@@ -73,11 +73,11 @@ describe('A web page', () => {
     { origin: 'http://127.0.0.1:4001' },
     { origin: 'http://127.0.0.1:4001', 'sec-fetch-site': 'same-origin' },
     { 'sec-fetch-site': 'none' },
-  ])('of our own (%j) may', async (headers: Record<string, string>) => {
+  ])("of the agent's own origin (%j) can write", async (headers: Record<string, string>) => {
     expect(await statusOf(apiOf(), 'POST', '/v1/broadcast', headers)).toBe(202)
   })
 
-  test('is told nothing that would let it read an answer', async () => {
+  test('gets no CORS header that would let it read a response', async () => {
     const response = await apiOf().call('GET', '/v1/members')
     expect(response.headers.get('access-control-allow-origin')).toBeNull()
     const preflight = await apiOf().call('OPTIONS', '/v1/broadcast', {
@@ -88,10 +88,10 @@ describe('A web page', () => {
   })
 })
 
-describe('With a token', () => {
+describe('An agent with a token', () => {
   const api = () => apiOf({ token: 'sesame' })
 
-  test('nobody without it gets in', { tags: 'slow' }, async () => {
+  test('refuses requests with a missing or wrong token', { tags: 'slow' }, async () => {
     for (const authorization of [
       '',
       'Bearer',
@@ -107,12 +107,12 @@ describe('With a token', () => {
     expect(await response.text()).not.toContain('sesame')
   })
 
-  test('who has it does, under any name of the host', async () => {
+  test('accepts the right token with any Host header', async () => {
     const headers = { authorization: 'Bearer sesame', host: 'ops.example.net' }
     expect(await statusOf(api(), 'GET', '/v1/members', headers)).toBe(200)
   })
 
-  test('only health, the description and the page without data need none', {
+  test('serves only the health routes, /openapi.json and the page without the token', {
     tags: 'slow',
   }, async () => {
     for (const path of ['/healthz', '/readyz', '/openapi.json', '/']) {

@@ -24,8 +24,8 @@ const change = (more: Partial<Extract<Change, { type: 'put' }>> = {}): Change =>
   ...more,
 })
 
-describe('A watch', () => {
-  test('tells what becomes of a key, each change with the place to go on from', async () => {
+describe('A watch over HTTP', () => {
+  test('sends each change of its key, with an id to resume from', async () => {
     const api = apiOf()
     const { frame, response } = await watching(api, '/v1/kv/a%2Fb?watch')
     expect(response.headers.get('content-type')).toBe('text/event-stream')
@@ -50,14 +50,14 @@ describe('A watch', () => {
     ])
   })
 
-  test('of a prefix, or of all keys, is asked of the list', async () => {
+  test('on /v1/kv covers a prefix, or all keys', async () => {
     const api = apiOf()
     await watching(api, '/v1/kv?prefix=a/&watch')
     await watching(api, '/v1/kv?watch')
     expect(api.store.watched).toEqual([{ prefix: 'a/' }, { prefix: '' }])
   })
 
-  test('goes on where a reader was, by its header or by its address', async () => {
+  test('resumes from Last-Event-ID, or else from ?since', async () => {
     const api = apiOf()
     await watching(api, '/v1/kv/a?watch', { 'last-event-id': 'c7' })
     await watching(api, '/v1/kv/a?watch&since=c8')
@@ -65,7 +65,7 @@ describe('A watch', () => {
     expect(api.store.watched.map(({ since }) => since)).toEqual(['c7', 'c8', 'c9'])
   })
 
-  test('leaves large values out: they are there to be read', async () => {
+  test('omits values over 64 KiB from its events', async () => {
     const api = apiOf()
     const { frame } = await watching(api, '/v1/kv/a?watch')
     api.store.tell(change({ value: new Uint8Array(65_536) }))
@@ -77,7 +77,7 @@ describe('A watch', () => {
     expect(second['value']).toBeUndefined()
   })
 
-  test('waits for a reader who is slow, and is over for one who has gone', async () => {
+  test('waits for a slow client, and ends when the client disconnects', async () => {
     const api = apiOf()
     const { cancel, frame, response } = await watching(api, '/v1/kv?watch')
     const value = new Uint8Array(65_536)
@@ -91,7 +91,7 @@ describe('A watch', () => {
     await expect.poll(() => api.store.watchers).toBe(0)
   })
 
-  test('ends when the store ends it', async () => {
+  test('ends when the store closes its iterator', async () => {
     const api = apiOf()
     api.store.watch = async function* () {
       yield change()
@@ -102,7 +102,7 @@ describe('A watch', () => {
     expect(await frame()).toBeUndefined()
   })
 
-  test('that cannot be begun takes no place of another', async () => {
+  test('that fails to open does not count towards the limit of watchers', async () => {
     const api = apiOf()
     const watch = api.store.watch.bind(api.store)
     api.store.watch = () => {
@@ -115,14 +115,14 @@ describe('A watch', () => {
     await watching(api, '/v1/kv?watch')
   })
 
-  test('is not begun for a reader who only asks for the head', async () => {
+  test('is not opened for a HEAD request', async () => {
     const api = apiOf()
     const response = await api.call('HEAD', '/v1/kv/a?watch')
     expect(response.headers.get('content-type')).toBe('text/event-stream')
     expect(api.store.watched).toEqual([])
   })
 
-  test('is for a bounded number of readers, who are told when to come again', async () => {
+  test('beyond the limit of watchers is refused with Retry-After', async () => {
     const { watchers } = httpLimits
     httpLimits.watchers = 70
     const api = apiOf()

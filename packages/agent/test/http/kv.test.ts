@@ -61,7 +61,7 @@ describe('A key', () => {
     ['a%5Cb%252F%23', 'a\\b%2F#'],
     ['+', '+'],
     ['k'.repeat(512), 'k'.repeat(512)],
-  ])('in the path %s is %j', { tags: 'slow' }, async (path, key) => {
+  ])('that is written %s in the path is decoded as %j', { tags: 'slow' }, async (path, key) => {
     const api = apiOf()
     expect((await put(api, path, 'x')).status).toBe(200)
     expect([...api.store.entries.keys()]).toEqual([key])
@@ -71,7 +71,7 @@ describe('A key', () => {
   })
 
   test.each(['', '%FF', 'a%C3', '%ED%B3%BF', 'k'.repeat(513), '%E9%92%A5'.repeat(171)])(
-    'in the path %s is none',
+    'that is written %s in the path is refused as invalid',
     { tags: 'slow' },
     async (path) => {
       const api = apiOf()
@@ -84,7 +84,7 @@ describe('A key', () => {
     },
   )
 
-  test('that is not there is told as such, and is deleted all the same', async () => {
+  test('that is missing gets 404, but its delete still reaches the store', async () => {
     const api = apiOf()
     for (const method of ['GET', 'DELETE']) {
       const response = await api.call(method, '/v1/kv/none')
@@ -97,7 +97,7 @@ describe('A key', () => {
     expect(api.store.asked).toEqual([{ key: 'none', value: undefined }])
   })
 
-  test('may hold nothing at all', async () => {
+  test('can have an empty value', async () => {
     const api = apiOf()
     await put(api, 'a', '')
     const read = await api.call('GET', '/v1/kv/a')
@@ -105,7 +105,7 @@ describe('A key', () => {
     expect(await read.text()).toBe('')
   })
 
-  test('is asked for by HEAD without its value', async () => {
+  test('can be queried with HEAD, which returns no value', async () => {
     const api = apiOf()
     await put(api, 'a', 'value')
     const head = await api.call('HEAD', '/v1/kv/a')
@@ -113,7 +113,7 @@ describe('A key', () => {
     expect(await head.text()).toBe('')
   })
 
-  test('expires when it is written so', async () => {
+  test('expires if it is written with a time to live', async () => {
     const api = apiOf()
     await put(api, 'a?ttl=1.5s', 'x')
     expect(api.store.asked).toEqual([{ key: 'a', value: 'x', ttlMs: 1_500 }])
@@ -132,7 +132,7 @@ describe('A key', () => {
     expect(api.store.asked).toMatchObject([{ expiresAt: Date.UTC(2031, 5, 1, 12) }])
   })
 
-  test('waits for other members, is followed as it spreads', async () => {
+  test('is written with the acks, timeout and trace of the query', async () => {
     const api = apiOf()
     api.store.holders = ['b', 'c']
     const written = await put(api, 'a?acks=2&timeout=500ms&trace', 'x')
@@ -158,7 +158,7 @@ describe('A key', () => {
     'tll=30s',
     'expires=2031-06-01T12:00:00',
     'expires=2031-06-01',
-  ])('is not written with a query of %s', async (query) => {
+  ])('is not written if the query is invalid: %s', async (query) => {
     const api = apiOf()
     const response = await put(api, `a?${query}`, 'x')
     expect(response.status).toBe(400)
@@ -167,7 +167,7 @@ describe('A key', () => {
   })
 })
 
-describe('A condition', () => {
+describe('A conditional request', () => {
   const write = (api: Api, method: string, headers: Record<string, string>) =>
     api.call(method, '/v1/kv/a', { headers, ...(method === 'PUT' && { body: 'new' }) })
 
@@ -176,7 +176,7 @@ describe('A condition', () => {
     { 'if-match': 'v1' },
     { 'if-match': '"v0", "v1"' },
     { 'if-match': '*' },
-  ])('that holds (%j) lets the write through, compared by the store', async (headers) => {
+  ])('whose condition holds (%j) is written, and the store compares the version again', async (headers) => {
     const api = apiOf()
     await put(api, 'a', 'old')
     expect((await write(api, 'PUT', headers)).status).toBe(200)
@@ -188,7 +188,7 @@ describe('A condition', () => {
     { 'if-match': 'W/"v1"' },
     { 'if-match': 'v' },
     { 'if-none-match': '*' },
-  ])('that does not (%j) changes nothing', async (headers) => {
+  ])('whose condition fails (%j) gets 412 and changes nothing', async (headers) => {
     const api = apiOf()
     await put(api, 'a', 'old')
     const response = await write(api, 'PUT', headers)
@@ -198,7 +198,7 @@ describe('A condition', () => {
     expect(await (await api.call('GET', '/v1/kv/a')).text()).toBe('old')
   })
 
-  test('on a key that is not there', async () => {
+  test('is checked correctly if the key is missing', async () => {
     const api = apiOf()
     expect((await write(api, 'PUT', { 'if-match': '*' })).status).toBe(412)
     expect((await write(api, 'DELETE', { 'if-match': '"v1"' })).status).toBe(412)
@@ -207,7 +207,7 @@ describe('A condition', () => {
     expect(api.store.asked).toEqual([{ key: 'a', value: 'new', ifAbsent: true }])
   })
 
-  test('holds for a delete as for a write', async () => {
+  test('is checked for a delete as for a write', async () => {
     const api = apiOf()
     await put(api, 'a', 'old')
     expect((await write(api, 'DELETE', { 'if-match': '"v7"' })).status).toBe(412)
@@ -215,7 +215,7 @@ describe('A condition', () => {
   })
 
   test.each([{ 'if-none-match': '"v1"' }, { 'if-none-match': '*', 'if-match': '*' }])(
-    'that means nothing on a write (%j) is a mistake',
+    'is refused if its headers are invalid for a write (%j)',
     async (headers: Record<string, string>) => {
       const response = await write(apiOf(), 'PUT', headers)
       expect(response.status).toBe(400)
@@ -231,7 +231,7 @@ describe('A condition', () => {
     [{ 'if-none-match': '"v0"' }, 200],
     [{ 'if-match': '"v1"' }, 200],
     [{ 'if-match': '"v0"' }, 412],
-  ])('on a read of %j is answered with %d', async (headers, status) => {
+  ])('that reads with %j is answered with %d', async (headers, status) => {
     const api = apiOf()
     await put(api, 'a', 'old')
     const response = await api.call('GET', '/v1/kv/a', { headers })
@@ -242,7 +242,7 @@ describe('A condition', () => {
     }
   })
 
-  test('applies to the keys of a store that has filled up during its first copy', async () => {
+  test('works on the keys of a store that has filled up during its first copy', async () => {
     const api = apiOf()
     await put(api, 'held', 'value')
     api.store.counters = { peers: 1, peersAhead: 1, full: true }
@@ -257,8 +257,8 @@ describe('A condition', () => {
   })
 })
 
-describe('A list', () => {
-  test('has the keys by their bytes, a page at a time', async () => {
+describe('GET /v1/kv', () => {
+  test('lists keys in byte order, a page at a time', async () => {
     const api = apiOf()
     for (const key of ['b', 'a/2', 'a/1', 'a/10', '%F0%9F%98%80', '%EF%BF%BD']) {
       await put(api, key, 'xyz')
@@ -283,7 +283,7 @@ describe('A list', () => {
   })
 
   test.each(['limit=0', 'limit=1001', 'limit=x', 'prefx=a'])(
-    'is not made with %s',
+    'refuses the invalid query %s',
     async (query) => {
       const response = await apiOf().call('GET', `/v1/kv?${query}`)
       expect(response.status).toBe(400)
@@ -291,7 +291,7 @@ describe('A list', () => {
     },
   )
 
-  test('is a call of its own: no key is written or deleted there', async () => {
+  test('has no PUT or DELETE at the same path', async () => {
     const api = apiOf()
     for (const method of ['PUT', 'DELETE']) {
       const response = await api.call(method, '/v1/kv')
@@ -309,7 +309,7 @@ describe('A write that the store refuses', () => {
     ['ERR_KV_STORAGE', 507],
     ['ERR_KV_CLOSED', 503],
     ['ERR_KV_UNSUPPORTED', 501],
-  ] as const)('with %s is answered with %d, and what to do', async (code, status) => {
+  ] as const)('with %s is answered with %d and a hint', async (code, status) => {
     const api = apiOf()
     api.store.failure = new KvError(code, 'One clear sentence.')
     const response = await put(api, 'a', 'x')
@@ -324,7 +324,7 @@ describe('A write that the store refuses', () => {
     })
   })
 
-  test('for want of acknowledgements tells that it is written, and who has it', async () => {
+  test('for too few acks is reported as written, with the members that have it', async () => {
     const api = apiOf()
     const data = { version: 'v7', holders: ['b'] }
     api.store.failure = new KvError('ERR_KV_ACKS', '1 of 2 members answered in time.', data)
@@ -338,7 +338,7 @@ describe('A write that the store refuses', () => {
     })
   })
 
-  test('on a member that is leaving is refused, since the others might not hear of it', async () => {
+  test('includes any write on a leaving member, which might not replicate it', async () => {
     const api = apiOf()
     await put(api, 'a', 'x')
     await api.agent.leave(1, false)
@@ -355,7 +355,7 @@ describe('A write that the store refuses', () => {
     expect(await (await api.call('GET', '/v1/kv/a')).text()).toBe('x')
   })
 
-  test('over 16 MiB is refused as soon as that is known', async () => {
+  test('because it is over 16 MiB is answered before the whole body is sent', async () => {
     const api = apiOf()
     let sent = 0
     const endless = new ReadableStream({
@@ -367,7 +367,7 @@ describe('A write that the store refuses', () => {
     const init = { body: endless, duplex: 'half' } as RequestInit
     const response = await api.call('PUT', '/v1/kv/a', init)
     expect(response.status).toBe(413)
-    // What the kernel and the client hold by then is beside it.
+    // The kernel and the client have buffered some more bytes by then.
     expect(sent).toBeLessThan(40 * 1_048_576)
     const announced = { headers: { 'content-length': '16777217' }, body: 'x' }
     expect((await api.call('PUT', '/v1/kv/a', announced)).status).toBe(413)
@@ -376,7 +376,7 @@ describe('A write that the store refuses', () => {
 })
 
 describe('Large writes', () => {
-  test('give back their memory at once, not when the garbage collector comes by', async () => {
+  test('free their memory at once, without waiting for the garbage collector', async () => {
     const api = apiOf()
     const large = new Uint8Array(100_000).fill(7)
     expect((await put(api, 'a', large)).status).toBe(200)
@@ -384,7 +384,7 @@ describe('Large writes', () => {
     expect(Buffer.from(api.store.entries.get('a')?.value ?? []).equals(large)).toBe(true)
   })
 
-  test('wait for each other where memory for their bodies is short, and hold up nothing small', {
+  test('queue when memory for bodies is short, and do not delay small requests', {
     tags: 'slow',
   }, async () => {
     const api = apiOf()

@@ -17,14 +17,14 @@ async function documentOf(token?: string): Promise<Document> {
   return (await (await call('GET', '/openapi.json')).json()) as Document
 }
 
-describe('The description of the API', () => {
+describe('/openapi.json', () => {
   test('is an OpenAPI document', async () => {
     const { openapi, paths } = await documentOf()
     expect(openapi).toBe('3.1.0')
     expect(Object.keys(paths).length).toBeGreaterThan(15)
   })
 
-  test('leads nowhere that does not exist', async () => {
+  test('has no dangling $ref', async () => {
     const document = await documentOf()
     const text = JSON.stringify(document)
     const references = [...text.matchAll(/"\$ref":"#\/components\/schemas\/([^"]+)"/g)]
@@ -36,7 +36,7 @@ describe('The description of the API', () => {
     expect(text).not.toContain('$schema')
   })
 
-  test('calls each operation something else', async () => {
+  test('gives each operation a unique id', async () => {
     const { paths } = await documentOf()
     const ids = Object.values(paths).flatMap((each) =>
       Object.values(each).map((one) => one.operationId),
@@ -45,7 +45,7 @@ describe('The description of the API', () => {
     expect(ids).toContain('postMembersNameMessages')
   })
 
-  test('has the parameters that are checked', async () => {
+  test('lists the path and query parameters of a route', async () => {
     const { paths } = await documentOf()
     expect(paths['/v1/members/{name}/messages']?.['post']?.parameters).toEqual([
       { name: 'name', in: 'path', required: true, schema: { type: 'string' } },
@@ -72,7 +72,7 @@ describe('The description of the API', () => {
     expect(headers?.map(({ name }) => name)).toEqual(['If-Match', 'If-None-Match'])
   })
 
-  test('asks for the token where the API does', async () => {
+  test('requires the token exactly where the API does', async () => {
     const { paths } = await documentOf('t')
     expect(paths['/v1/members']?.['get']?.security).toEqual([{ token: [] }])
     expect(paths['/healthz']?.['get']?.security).toEqual([])

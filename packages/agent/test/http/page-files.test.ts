@@ -30,13 +30,13 @@ const get = (path: string, headers: Record<string, string> = {}) => {
   )
 }
 
-describe('The files of the page', () => {
+describe("The dashboard's files:", () => {
   test.each([
     ['/', 'text/html; charset=utf-8'],
     ['/icon.svg', 'image/svg+xml'],
     ['/assets/index-1a2b.js', 'text/javascript; charset=utf-8'],
     ['/assets/index-1a2b.css', 'text/css; charset=utf-8'],
-  ])('%s has its type', (path, type) => {
+  ])('%s is served with its content type', (path, type) => {
     expect(get(path)?.headers.get('content-type')).toBe(type)
   })
 
@@ -47,7 +47,7 @@ describe('The files of the page', () => {
     '/../index.html',
     '/%2e%2e/index.html',
     '/nothing',
-  ])('%s is none of them', (path) => {
+  ])('%s is not served', (path) => {
     expect(get(path)).toBeUndefined()
   })
 
@@ -58,19 +58,19 @@ describe('The files of the page', () => {
     ['gzip;q=0.000', null, 'plain'],
     ['deflate', null, 'plain'],
     ['', null, 'plain'],
-  ])('come as "%s" wants them', (accepted, encoding, body) => {
+  ])('the encoding follows Accept-Encoding "%s"', (accepted, encoding, body) => {
     const response = get('/assets/index-1a2b.js', { 'accept-encoding': accepted })
     expect(response?.headers.get('content-encoding')).toBe(encoding)
     expect(response?.headers.get('vary')).toBe('accept-encoding')
     expect(response?.text()).toBe(body)
   })
 
-  test('whose names have a hash are kept for ever, the others are asked for again', () => {
+  test('a file with a hash in its name is cached forever, and others are revalidated', () => {
     expect(get('/assets/index-1a2b.css')?.headers.get('cache-control')).toContain('immutable')
     expect(get('/')?.headers.get('cache-control')).toBe('no-cache')
   })
 
-  test('are not sent again to who has them, in that encoding', () => {
+  test('a client that has a file in the same encoding gets 304', () => {
     const path = '/assets/index-1a2b.js'
     const plain = get(path)?.headers.get('etag') ?? ''
     const brotli = get(path, { 'accept-encoding': 'br' })?.headers.get('etag') ?? ''
@@ -83,14 +83,14 @@ describe('The files of the page', () => {
     expect(get(path, { 'if-none-match': brotli, 'accept-encoding': 'br' })?.status).toBe(304)
   })
 
-  test('may take nothing from elsewhere, and go into no frame', () => {
+  test('the page may load nothing from other origins, and may not be framed', () => {
     const policy = get('/')?.headers.get('content-security-policy')
     expect(policy).toContain("default-src 'self'")
     expect(policy).toContain("frame-ancestors 'none'")
     expect(policy).not.toMatch(/unsafe|https?:|\*/)
   })
 
-  test('are none where nothing was built', () => {
+  test('there are none if the dashboard was not built', () => {
     const none = new PageFiles(undefined)
     expect(none.find('/')).toBeUndefined()
   })

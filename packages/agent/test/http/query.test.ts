@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { parseQuery } from '../../src/daemon/http/server/query.ts'
 import { apiOf } from '../fakes/api.ts'
 
-test('A query is read as URLSearchParams reads it, and the first of a name counts', () => {
+test('parseQuery agrees with URLSearchParams, and keeps the first value of a repeated name', () => {
   const plain = ['a', 'b', '=', '&', '?', '#', ' ', '__proto__', 'constructor']
   const queries = [plain, [...plain, '%41', '%', '+', 'é', '\ud800']].map((parts) =>
     fc.array(fc.constantFrom(...parts), { maxLength: 10 }).map((each) => each.join('')),
@@ -17,7 +17,7 @@ test('A query is read as URLSearchParams reads it, and the first of a name count
   )
 })
 
-test('A bad query is refused each time, also between good ones', async () => {
+test('An invalid query is refused each time, even between valid ones', async () => {
   const { call } = apiOf()
   const statuses: number[] = []
   for (const query of ['limit=1', 'limit=x', 'limit=x', 'limit=1', 'constructor']) {
@@ -26,7 +26,7 @@ test('A bad query is refused each time, also between good ones', async () => {
   expect(statuses).toEqual([200, 400, 400, 200, 400])
 })
 
-test('A foreign host is refused each time, also between requests for our own', async () => {
+test('A foreign Host header is refused each time, even between requests with a valid one', async () => {
   const { call } = apiOf()
   const statuses: number[] = []
   for (const host of ['localhost', 'other.example', 'other.example', 'localhost']) {

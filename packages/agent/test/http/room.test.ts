@@ -4,8 +4,8 @@ import { Room } from '../../src/daemon/http/server/room.ts'
 const stays = new AbortController().signal
 const nobody = () => {}
 
-describe('Room for bodies', () => {
-  test('is given by halves, so that there always is some for small ones', () => {
+describe('The memory for HTTP bodies', () => {
+  test('gives one body at most half of the free bytes, so that small bodies always fit', () => {
     const room = new Room(64)
     expect(room.take(33, nobody)).toBeUndefined()
     expect([32, 16, 8, 4].map((bytes) => room.take(bytes, nobody) !== undefined)).toEqual([
@@ -18,7 +18,7 @@ describe('Room for bodies', () => {
     expect(room.take(1, nobody)).toBeDefined()
   })
 
-  test('is waited for, and the small ones do not wait for the large', async () => {
+  test('makes a large body wait, without delaying small ones', async () => {
     const room = new Room(64)
     const first = room.take(32, nobody)
     const second = room.take(16, nobody)
@@ -32,7 +32,7 @@ describe('Room for bodies', () => {
     expect(await Promise.race([large, Promise.resolve('waits')])).toBe('waits')
   })
 
-  test('is not kept by who has gone while waiting', async () => {
+  test('is not reserved for a client that disconnects while it waits', async () => {
     const room = new Room(4)
     const held = room.take(2, nobody)
     const gone = new AbortController()
@@ -44,7 +44,7 @@ describe('Room for bodies', () => {
     expect(room.take(2, nobody)).toBeDefined()
   })
 
-  test('is taken from clients that hardly move, once others wait for it', async () => {
+  test('disconnects very slow clients once other requests are waiting', async () => {
     vi.useFakeTimers()
     try {
       const room = new Room(8, 1_000)

@@ -37,7 +37,7 @@ test('each change of the keyring is logged once, with ids in place of keys', () 
   ])
 })
 
-test('lines over the limit are counted at the end of the minute, and then logging resumes', () => {
+test('log lines over the limit are counted at the end of the minute, and then logging resumes', () => {
   vi.useFakeTimers()
   onTestFinished(() => vi.useRealTimers())
   const lines = []

@@ -19,7 +19,7 @@ async function listen(port = 0, host = '127.0.0.1') {
   return server
 }
 
-/** All that the server answers to these bytes until it closes. */
+/** Sends the text, and returns everything that the server sends until it closes the connection. */
 function exchange(port: number, text: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let answer = ''
@@ -40,7 +40,7 @@ describe('A slow client', () => {
   test.each([
     ['headers', `${get}X-A: b\r\n`],
     ['its body', `${post}half`],
-  ])('that never comes to the end of %s is told so, and cut off', async (_, text) => {
+  ])('that never finishes sending %s gets 408, and is disconnected', async (_, text) => {
     const { answer: answers, list } = apiOf()
     const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, answers, short)
     open.push(server)
@@ -50,7 +50,7 @@ describe('A slow client', () => {
     expect(list.asked).toEqual([])
   })
 
-  test('that does not read its answer is cut off, and what is left of the answer dropped', async () => {
+  test('that does not read its response is disconnected, and the rest is dropped', async () => {
     let taken = 0
     let dropped = (_bytes: number) => {}
     const untilDropped = new Promise<number>((resolve) => {
@@ -72,12 +72,12 @@ describe('A slow client', () => {
     open.push(server)
     const socket = connect(server.bound.port, '127.0.0.1', () => socket.write(`${get}\r\n`))
     socket.pause().on('error', () => undefined)
-    // What the kernel takes for both ends, and no more: nothing is piled up here.
+    // Only the kernel's buffers at both ends were filled. The server queued nothing more.
     expect(await untilDropped).toBeLessThan(1_000 * chunk.length)
     socket.destroy()
   })
 
-  test('that waits for events which do not come is not cut off', async () => {
+  test('that waits on an idle event stream is not disconnected', async () => {
     const { answer, events } = apiOf()
     const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, answer, {
       ...short,
@@ -92,7 +92,7 @@ describe('A slow client', () => {
       text += part
     })
     while (events.listeners === 0) await new Promise((resolve) => setImmediate(resolve))
-    // Another connection that is cut off shows that the time was over.
+    // The 408 on another connection proves that the timeout has passed.
     expect(await exchange(server.bound.port, get)).toContain('408')
     expect(await exchange(server.bound.port, get)).toContain('408')
     events.append({ event: 'health', score: 7 })
@@ -101,8 +101,8 @@ describe('A slow client', () => {
   })
 })
 
-describe('Large values that are asked for one after the other on one connection', () => {
-  test('all come, though there is no room for all at once', async () => {
+describe('Pipelined reads of a large value', () => {
+  test('are all answered, although their responses do not fit in memory together', async () => {
     const api = apiOf()
     const value = new Uint8Array(16 * 1_048_576)
     expect((await api.call('PUT', '/v1/kv/a', { body: value })).status).toBe(200)
@@ -124,7 +124,7 @@ describe('Large values that are asked for one after the other on one connection'
   })
 })
 
-describe('What is no request is answered as a problem:', () => {
+describe('A malformed request is answered with a problem document:', () => {
   test.each([
     [
       400,
@@ -146,7 +146,7 @@ describe('What is no request is answered as a problem:', () => {
 })
 
 describe('The HTTP server', () => {
-  test('has room for a new client however many are silent or slow: the longest gives way', async () => {
+  test('at its connection limit closes the longest-idle connection to admit a new client', async () => {
     const { answer } = apiOf()
     const at = { host: '127.0.0.1', port: 0 }
     const server = await HttpServer.listen(at, answer, { connections: 2 })
@@ -174,7 +174,7 @@ describe('The HTTP server', () => {
     await expect.poll(() => ended).toEqual(['silent', 'slow'])
   })
 
-  test('answers over the network as it does within', async () => {
+  test('answers a request that is sent over a plain socket', async () => {
     const { bound } = await listen()
     const answer = await exchange(
       bound.port,
@@ -184,7 +184,7 @@ describe('The HTTP server', () => {
     expect(answer).toContain('"name":"self"')
   })
 
-  test('finds a name with a slash and with bytes that are no UTF-8', async () => {
+  test('decodes a member name that has a slash and bytes that are not UTF-8', async () => {
     const { bound } = await listen()
     const answer = await exchange(
       bound.port,
@@ -225,7 +225,7 @@ describe('The HTTP server', () => {
     expect(await exchange(bound.port, text)).toMatch(/^HTTP\/1\.1 431 /)
   })
 
-  test('says which address is taken', async () => {
+  test('names the address in its error if the port is in use', async () => {
     const { bound } = await listen()
     await expect(listen(bound.port)).rejects.toMatchObject({
       code: 'ERR_ADDRESS_IN_USE',
@@ -233,14 +233,14 @@ describe('The HTTP server', () => {
     })
   })
 
-  test('says which address is not one of this machine', async () => {
+  test('names the address in its error if it does not belong to this machine', async () => {
     await expect(listen(0, '192.0.2.1')).rejects.toMatchObject({
       code: 'ERR_BIND',
       message: expect.stringContaining('is not an address of this machine') as string,
     })
   })
 
-  test('takes a body that breaks off for what it is, and changes nothing', async () => {
+  test('answers 400 and changes nothing if a body is truncated', async () => {
     const { answer, call, store, stderr } = apiOf()
     const at = { host: '127.0.0.1', port: 0 }
     let answering: ServerResponse | undefined

@@ -36,7 +36,7 @@ async function loading() {
 const put = (key, value) =>
   `PUT /v1/kv/${key} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n${value}`
 
-test('While the store loads, the agent is alive, not ready, and says how far it is', async () => {
+test('While the store loads, the agent is alive but not ready, and reports its progress', async () => {
   const { call, starting } = await loading()
   starting.loaded = 0.427
   expect(await (await call('/healthz')).json()).toEqual({ status: 'ok', loadedPercent: 42 })
@@ -50,7 +50,7 @@ test('While the store loads, the agent is alive, not ready, and says how far it 
   expect(await (await call('/healthz')).json()).toEqual({ status: 'ok' })
 })
 
-test('Other requests take effect after the load, in order, unless their client has left', async () => {
+test('Requests that arrive during loading take effect afterwards, in order, unless abandoned', async () => {
   const { arrived, send, starting } = await loading()
   const { answer, store } = apiOf()
   const left = await send(put('gone', 1), put('gone', 2))
@@ -65,7 +65,7 @@ test('Other requests take effect after the load, in order, unless their client h
   ])
 })
 
-test('Only so many requests wait, and health checks are answered beyond that', async () => {
+test('The number of requests that wait for loading is limited, but health checks still work', async () => {
   const { call, send } = await loading()
   await send(...Array.from({ length: httpLimits.heldAtStart }, () => put('a', 1)))
   expect([(await call('/v1/self')).status, (await call('/healthz')).status]).toEqual([503, 200])

@@ -12,7 +12,7 @@ async function readerOf(api: ReturnType<typeof apiOf>, headers: Record<string, s
 }
 
 describe('A topic over HTTP', () => {
-  test('gets JSON whatever type it is sent with, a message a line, or bytes', async () => {
+  test('publishes the body as bytes, as one message per line, or for any other type as JSON', async () => {
     const api = apiOf()
     const publish = async (body: string, headers: Record<string, string> = {}): Promise<unknown> =>
       (await api.call('POST', '/v1/topics/room%2F1', { body, headers })).json()
@@ -29,7 +29,7 @@ describe('A topic over HTTP', () => {
     ['seven', {}, 400, 'ERR_BODY'],
     ['1\nseven', ndjson, 400, 'ERR_BODY'],
     [`1\n"${'x'.repeat(1_048_576)}"`, ndjson, 413, 'ERR_TOO_LARGE'],
-  ])('publishes nothing of what is wrong in a part', async (body, headers, status, code) => {
+  ])('publishes nothing if any part of the body is invalid', async (body, headers, status, code) => {
     const api = apiOf()
     const response = await api.call('POST', '/v1/topics/a', { body, headers })
     expect(response.status).toBe(status)
@@ -37,7 +37,7 @@ describe('A topic over HTTP', () => {
     expect(api.cluster.published).toEqual([])
   })
 
-  test('has no name that is reserved', async () => {
+  test('refuses a reserved name', async () => {
     for (const method of ['GET', 'POST']) {
       const body = method === 'POST' ? { body: '1' } : {}
       const response = await apiOf().call(method, '/v1/topics/hearsay:directory', body)
@@ -45,7 +45,7 @@ describe('A topic over HTTP', () => {
     }
   })
 
-  test('is a stream of what is published, also of what JSON lacks, and of gaps', async () => {
+  test('streams messages, including values that JSON cannot represent, and gaps', async () => {
     const api = apiOf()
     const { cancel, frame } = await readerOf(api)
     const data = { at: new Date(0), big: 2n, bytes: new Uint8Array([1]) }
@@ -60,16 +60,16 @@ describe('A topic over HTTP', () => {
     await api.cluster.listeners('room/1', 0)
   })
 
-  test('tells who comes back that something may be missing', async () => {
+  test('sends a gap event to a client that reconnects', async () => {
     const { frame } = await readerOf(apiOf(), { 'last-event-id': '0' })
     expect(dataOf(await frame())).toEqual({ event: 'gap', reason: 'reconnected' })
   })
 
-  test('passes over what a slow reader does not take, tells it so, and goes on', async () => {
+  test('skips messages for a slow client, sends it a gap event, and continues', async () => {
     const api = apiOf()
     const { frame } = await readerOf(api)
     const large = 'x'.repeat(500_000)
-    // More than the network takes while nobody reads.
+    // This is more than the network can buffer while the client does not read.
     for (let count = 0; count < 100; count++) api.cluster.deliver('room/1', large)
     let got = 0
     for (;;) {
@@ -86,8 +86,8 @@ describe('A topic over HTTP', () => {
   })
 })
 
-describe('A question over HTTP', () => {
-  test('is asked of a member, of the owner of a key, or of any', async () => {
+describe('POST /v1/ask', () => {
+  test('sends the request to a named member, to the owner of a key, or to any member', async () => {
     const api = apiOf()
     const ask = (query: string, body?: string, headers = {}) =>
       api.call('POST', `/v1/ask/stock?${query}`, { headers, ...(body !== undefined && { body }) })
@@ -104,7 +104,7 @@ describe('A question over HTTP', () => {
     ])
   })
 
-  test('ends with a reason when the agent leaves before the answer comes', async () => {
+  test('answers with an error if the agent leaves before the reply arrives', async () => {
     const api = apiOf()
     api.cluster.answer = 'never'
     const asking = api.call('POST', '/v1/ask/stock?any')
@@ -116,7 +116,7 @@ describe('A question over HTTP', () => {
   })
 
   test.each(['', 'member=a&any', 'owner=a&member=b', 'any&timeout=5'])(
-    'is refused when it does not say whom to ask, or how long: %s',
+    'refuses a missing or ambiguous target, and an invalid timeout: %s',
     async (query) => {
       const api = apiOf()
       expect((await api.call('POST', `/v1/ask/stock?${query}`)).status).toBe(400)

@@ -23,14 +23,14 @@ function turnsOf() {
   return { ask, done, doneInTurn }
 }
 
-test('Requests are served together at the end of the turn, in their order', async () => {
+test('Turns runs queued requests together at the end of the event loop turn, in order', async () => {
   const { ask, done, doneInTurn } = turnsOf()
   ask('abc', 1)
   expect(done).toEqual([])
   expect(await doneInTurn()).toBe('abc')
 })
 
-test('Expensive calls that come at once leave room for others between them, the newest first', async () => {
+test('Turns yields to the event loop between expensive requests, and then runs the newest first', async () => {
   const { ask, doneInTurn } = turnsOf()
   ask('abc', 11)
   expect(await doneInTurn()).toBe('a')

@@ -44,15 +44,15 @@ function historyOf() {
 const probed = (member: string, roundTripMs: number) =>
   channel('hearsay:memberlist:probe').publish({ member, to: 'b', roundTripMs })
 
-describe('The history', () => {
-  test('begins empty, with every column there is', () => {
+describe('The metric history', () => {
+  test('begins with all columns present and empty', () => {
     const { history } = historyOf()
     const json = historySchema.parse(history.json())
     expect(json.intervalMs).toBe(1_000)
     expect(Object.values(json.columns).every((column) => column.length === 0)).toBe(true)
   })
 
-  test('shows counters by how much they grew in the interval, and the rest as it is', () => {
+  test('records the increase of each counter in the interval, and the current value of each gauge', () => {
     const { history, list, sample, stored } = historyOf()
     list.counters.packetsSent = 5
     list.counters.bytesSent = 100
@@ -75,7 +75,7 @@ describe('The history', () => {
     })
   })
 
-  test('has the median of the probes that were answered, and nothing where none was', () => {
+  test('records the median round trip of the answered probes, or null if there were none', () => {
     const { history, sample } = historyOf()
     for (const roundTripMs of [9, 1, 3]) probed('self', roundTripMs)
     probed('another member of this process', 1_000)
@@ -86,7 +86,7 @@ describe('The history', () => {
     expect(history.json().columns.roundTripMs).toEqual([3, null, 1.5])
   })
 
-  test('counts who came under suspicion and who failed in the interval', () => {
+  test('counts the suspicions and failures in each interval', () => {
     const { history, list, sample } = historyOf()
     list.tell({ type: 'suspect', member: memberOf('b'), from: 'c' })
     list.tell({ type: 'suspect', member: memberOf('d'), from: 'c' })
@@ -96,7 +96,7 @@ describe('The history', () => {
     expect(history.json().columns).toMatchObject({ suspicions: [2, 0], failures: [1, 0] })
   })
 
-  test('keeps 15 minutes and no more', () => {
+  test('keeps only the last 15 minutes', () => {
     const { history, sample } = historyOf()
     sample(1_000)
     const { time, members } = history.json().columns
@@ -105,14 +105,14 @@ describe('The history', () => {
     expect([time.at(0), time.at(-1)]).toEqual([start + 101, start + 1_000])
   })
 
-  test('gives what is newer than what a reader has', () => {
+  test('returns only the rows after a given time', () => {
     const { history, sample } = historyOf()
     sample(5)
     expect(history.json(start + 3).columns.time).toEqual([start + 4, start + 5])
     expect(history.json(start + 5).columns.time).toEqual([])
   })
 
-  test('begins anew when the clock was set back, also for who saw what is later', () => {
+  test('starts over if the clock is set back, even for a client that has seen later rows', () => {
     const { clock, history, sample } = historyOf()
     sample(3)
     clock.now -= 3_600_000
@@ -121,7 +121,7 @@ describe('The history', () => {
     expect(time).toEqual([start - 3_596])
   })
 
-  test('is no longer taken when it is disposed of', () => {
+  test('stops sampling when it is disposed of', () => {
     const { history, sample } = historyOf()
     history[Symbol.dispose]()
     probed('self', 5)

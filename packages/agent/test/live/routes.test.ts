@@ -8,7 +8,7 @@ import { apiOf } from '../fakes/api.ts'
 const json = async (response: Response): Promise<unknown> => response.json()
 
 describe('GET /v1/history', () => {
-  test('gives rows, and only newer ones when that is asked for', async () => {
+  test('returns all rows, or only those after ?since', async () => {
     const { call, history } = apiOf()
     history.sample()
     const { columns } = historySchema.parse(await json(await call('GET', '/v1/history')))
@@ -17,7 +17,7 @@ describe('GET /v1/history', () => {
     expect(historySchema.parse(await json(newer)).columns.time).not.toContain(columns.time[0])
   })
 
-  test.each(['yesterday', '-1', 'NaN'])('takes no time like "%s"', async (since) => {
+  test.each(['yesterday', '-1', 'NaN'])('refuses the invalid time "%s"', async (since) => {
     const response = await apiOf().call('GET', `/v1/history?since=${since}`)
     expect(response.status).toBe(400)
     expect(await json(response)).toMatchObject({ code: 'ERR_QUERY' })
@@ -25,7 +25,7 @@ describe('GET /v1/history', () => {
 })
 
 describe('GET /v1/spread', () => {
-  test('shows who has a write that was traced here', async () => {
+  test('lists the members that have a traced write', async () => {
     const { call, store } = apiOf()
     const members = [{ name: 'b', afterMs: 3 }]
     store.spread = () => ({ version: 'v1', key: 'k', startedAt: 0, expected: 1, members })
@@ -33,7 +33,7 @@ describe('GET /v1/spread', () => {
     expect(spread).toMatchObject({ version: 'v1', key: 'k', members, missing: [] })
   })
 
-  test('does not know what was not traced here', async () => {
+  test('answers 404 for a write that this agent did not trace', async () => {
     const response = await apiOf().call('GET', '/v1/spread?version=v1')
     expect(response.status).toBe(404)
     expect(await json(response)).toMatchObject({
@@ -45,7 +45,7 @@ describe('GET /v1/spread', () => {
 })
 
 describe('GET /', () => {
-  test('is the dashboard, which needs no token, unlike what it shows', async () => {
+  test('serves the dashboard without a token, although its data requires one', async () => {
     const page = mkdtempSync(join(tmpdir(), 'hearsay-page-'))
     writeFileSync(join(page, 'index.html'), 'the page')
     const { call } = apiOf({ page, token: 'sesame' })
@@ -60,7 +60,7 @@ describe('GET /', () => {
     }
   })
 
-  test('says what to do where the dashboard was not built', async () => {
+  test('explains how to build the dashboard if it is missing', async () => {
     const response = await apiOf().call('GET', '/')
     const text = await response.text()
     expect(response.headers.get('content-type')).toContain('text/html')
@@ -69,7 +69,7 @@ describe('GET /', () => {
   })
 
   test.each(['/assets/gone.js', '/assets/../../package.json', '/assets/%2e%2e/x'])(
-    'leads to no file that is not of the page: %s',
+    'serves no file outside the dashboard: %s',
     async (path) => {
       const response = await apiOf().call('GET', path)
       expect(response.status).toBe(404)

@@ -37,8 +37,8 @@ function spreadEvents() {
   return { spreads, store, told }
 }
 
-describe('How a write spreads', () => {
-  test('is who has it, after how long, and who else takes part and is not heard of', () => {
+describe('The report on a traced write', () => {
+  test('lists the members that have the write, with their delays, and those that lack it', () => {
     const json = spreadJson(spreadOf('v1', 'c'), { list, failures })
     expect(spreadSchema.parse(json)).toEqual({
       version: 'v1',
@@ -50,13 +50,13 @@ describe('How a write spreads', () => {
     })
   })
 
-  test('is not at those that failed, also after the protocol forgot them', () => {
+  test('lists failed members as missing, even after gossip has forgotten them', () => {
     const withFailed = new FakeMemberlist([memberOf('b', { speaks, state: 'failed' })])
     const replicas = { list: withFailed, failures: { replicas: ['b', 'long-gone'] } }
     expect(spreadJson(spreadOf('v1'), replicas).missing).toEqual(['b', 'long-gone'])
   })
 
-  test('is told once for what came together', () => {
+  test('is emitted once for several updates that arrive together', () => {
     const { spreads, store, told } = spreadEvents()
     store.emit('spread', spreadOf('v1', 'b'))
     store.emit('spread', spreadOf('v2', 'b'))
@@ -70,7 +70,7 @@ describe('How a write spreads', () => {
     ])
   })
 
-  test('is told of a bounded number of writes at a time', () => {
+  test('is emitted for a limited number of writes at a time', () => {
     const { spreads, store, told } = spreadEvents()
     for (let number = 0; number < 100; number++) store.emit('spread', spreadOf(`v${number}`, 'b'))
     spreads.tell()
@@ -80,7 +80,7 @@ describe('How a write spreads', () => {
     expect(told()).toHaveLength(17)
   })
 
-  test('is no longer told when the agent ends', () => {
+  test('is no longer emitted after the agent has stopped', () => {
     const { spreads, store, told } = spreadEvents()
     store.emit('spread', spreadOf('v1', 'b'))
     spreads[Symbol.dispose]()

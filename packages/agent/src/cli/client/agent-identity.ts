@@ -11,7 +11,7 @@ import { type ClusterVariables, clusterVariables } from './cluster-variables.ts'
 
 const lookupMs = 2_000
 
-/** Which cluster a running agent belongs to. It uses only routes that every release has. */
+/** Finds out which cluster a running agent belongs to, using only routes that every release has. */
 export class AgentIdentity {
   readonly name: string
   readonly label: string | undefined
@@ -33,12 +33,17 @@ export class AgentIdentity {
     this.label = typeof label === 'string' ? label : undefined
   }
 
-  /** False for an agent that was joined by address, and for releases before 0.5. */
+  /**
+   * Whether the agent reports a coordinator. False if it joined by address, or is older than 0.5.
+   */
   get namesCoordinator(): boolean {
     return this.configuredIds('coordinator').length > 0
   }
 
-  /** How it contradicts the variables, if it does. @throws CommandFailure */
+  /**
+   * Describes how the agent contradicts the cluster variables. Undefined if it matches them.
+   * @throws CommandFailure
+   */
   async mismatch(variables: ClusterVariables): Promise<string | undefined> {
     const [label, key, join, coordinator] = clusterVariables.map((name) => variables.get(name))
     if (label !== undefined && label !== this.label) {
@@ -62,7 +67,10 @@ export class AgentIdentity {
     return idsIn(this.values.get(flag))
   }
 
-  /** After a rotation, a shell beside the agent still has the key that the agent started with. */
+  /**
+   * Whether the agent has one of these keys now, or started with one. After a rotation, a shell
+   * beside the agent still has the key that the agent started with.
+   */
   private async hasKey(texts: readonly string[]): Promise<boolean> {
     const { keys } = await this.client.call({ path: '/v1/keys' }, keysSchema.loose())
     const ids = [
@@ -81,7 +89,7 @@ export class AgentIdentity {
 
   private async knowsAnyOf(texts: readonly string[]): Promise<boolean> {
     const addresses = texts.flatMap((text) => cleanJoinAddress(text) ?? [])
-    // The address of a load balancer is no member's, but the agent may have joined through it.
+    // A load balancer's address belongs to no member, but the agent may have joined through it.
     const joined = [this.values.get('join')].flat()
     if (addresses.some((address) => joined.includes(address))) return true
     const [members, resolved] = await Promise.all([
@@ -89,7 +97,7 @@ export class AgentIdentity {
       Promise.all(addresses.map((address) => within(systemClock, lookupMs, resolve(address)))),
     ])
     const ownHost = members.find(({ local }) => local)?.host
-    // A member on this machine may listen on all addresses, and advertise only the outer one.
+    // A member on this machine may listen on all addresses, and advertise only its external one.
     const isKnown = ({ host, port }: Endpoint): boolean =>
       members.some(
         (member) =>
@@ -100,7 +108,7 @@ export class AgentIdentity {
   }
 }
 
-/** The port is 0 if the address has none. */
+/** A resolved join address. The port is 0 if the address does not specify one. */
 interface Endpoint {
   readonly host: string
   readonly port: number

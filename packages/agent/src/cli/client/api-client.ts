@@ -31,7 +31,7 @@ export interface Call {
 const partBytes = 65_536
 
 export class ApiClient {
-  /** Is called once, at the first answer of an agent that may still lack keys. */
+  /** Called once, at the first response which says that the agent may still lack keys. */
   onIncomplete: (() => void) | undefined
   private readonly options: ApiClientOptions
   private readonly signal: AbortSignal
@@ -39,12 +39,13 @@ export class ApiClient {
   constructor(options: ApiClientOptions, signal: AbortSignal) {
     this.options = options
     this.signal = signal
-    // Each call that is under way listens to it.
+    // Every request in flight adds a listener to this signal.
     setMaxListeners(0, signal)
   }
 
   /**
-   * The JSON answer, checked with a schema that should allow further fields.
+   * Sends the request, and returns its JSON response after validating it. The schema should allow
+   * unknown fields, which a newer agent may add.
    * @throws CommandFailure
    */
   async call<Shape extends z.ZodType>(call: Call, shape: Shape): Promise<z.output<Shape>> {
@@ -60,7 +61,11 @@ export class ApiClient {
     }
   }
 
-  /** Not by `fetch`, which refuses some ports that an agent may use. @throws CommandFailure */
+  /**
+   * Sends the request, and returns a successful response without reading its body. We avoid
+   * `fetch`, because it refuses some ports that an agent may use.
+   * @throws CommandFailure
+   */
   async open({
     method = 'GET',
     path,
@@ -84,7 +89,7 @@ export class ApiClient {
       signal: this.signal,
       agent: call.keepAlive === true ? undefined : false,
     })
-    // Counted from the last bytes of the body.
+    // The timeout restarts whenever a part of the request body is sent.
     const timeoutMs = timeout + takesMs
     const timer = setTimeout(() => {
       outgoing.destroy(new Error(`no answer within ${timeoutMs} ms`))
@@ -93,7 +98,7 @@ export class ApiClient {
       timer.refresh()
       onSent?.(sent)
     }
-    // After the answer has begun, whoever reads it hears of errors.
+    // Once the response has begun, its reader receives any error.
     outgoing.on('error', () => {})
     Readable.from(partsOf(bytes ?? new Uint8Array(0), partBytes, moved)).pipe(outgoing)
     const answered = once(outgoing, 'response').finally(() => clearTimeout(timer))
@@ -129,7 +134,7 @@ export class ApiClient {
   }
 
   private async refused(text: string, status = 500): Promise<CommandFailure> {
-    // A command whose answer is not JSON needs zod only here.
+    // Imported on demand, because a command that reads no JSON needs zod only for errors.
     const { problemSchema } = await import('../../contract/schemas.ts')
     try {
       const { code, detail, hint } = problemSchema.parse(JSON.parse(text))
@@ -140,7 +145,7 @@ export class ApiClient {
     }
   }
 
-  /** An agent explains each of its own refusals. */
+  /** The failure for an error response without a problem document, which an agent always sends. */
   private refusedByProxy(status: number): CommandFailure {
     const answer = `${status} ${STATUS_CODES[status] ?? ''}`.trim()
     const text = `A proxy or another server at ${this.options.http} answered ${answer}.`
@@ -173,19 +178,22 @@ const reasons: Readonly<Record<string, string>> = {
   EPROTO: 'it does not speak TLS',
 }
 
-/** A URL drops these parts of a path, so the request would go to another route. */
+/**
+ * Whether the name can be a path segment. URLs collapse empty segments, `.` and `..`, so the
+ * request would go to another route.
+ */
 export function fitsPath(name: string): boolean {
   return !['', '.', '..'].includes(name)
 }
 
-/** A name or key as part of a path, percent-encoded. @throws CommandFailure with exit code 2 */
+/** Percent-encodes a name or key for use in a path. @throws CommandFailure with exit code 2 */
 export function namePath(name: string): string {
   if (!fitsPath(name)) {
     throw name === ''
       ? usageFailure('The name is empty.', 'If it comes from a variable, set that.', 'ERR_NAME')
       : usageFailure(`The command line cannot use the name "${name}".`, undefined, 'ERR_NAME')
   }
-  // It need not be UTF-8.
+  // A name may contain bytes that are not UTF-8, so we encode it byte by byte.
   return Buffer.from(bytesFromText(name))
     .toString('latin1')
     .replace(/[^A-Za-z0-9_.~-]/g, (byte) => `%${Buffer.from(byte, 'latin1').toString('hex')}`)

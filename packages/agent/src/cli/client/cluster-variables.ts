@@ -12,7 +12,7 @@ export const clusterVariables = [
 export type ClusterVariable = (typeof clusterVariables)[number]
 export type ClusterVariables = ReadonlyMap<ClusterVariable, string>
 
-/** The cluster's variables that are set. */
+/** Returns those variables of `clusterVariables` that are set in the environment. */
 export function clusterVariablesOf(
   environment: Surroundings['environment'],
   except?: ClusterVariable,

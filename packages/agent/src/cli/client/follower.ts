@@ -18,13 +18,15 @@ export const reconnectFlag = defaulted(
 export interface Followed {
   readonly path: string
   readonly lastId: string | undefined
-  /** The id to send when the connection broke before any event had one. */
+  /** The id to resume from if the connection breaks before the agent has sent any id. */
   readonly idAfterwards?: string
   readonly opened?: () => void
   readonly isLast?: (data: string) => boolean
 }
 
-/** Reads a stream. When it breaks, connects again and continues after the last id. */
+/**
+ * Yields the events of a stream. If the stream breaks, reconnects and resumes after the last id.
+ */
 export async function* follow(
   client: ApiClient,
   { path, lastId: first, idAfterwards, isLast = () => false, opened }: Followed,
@@ -81,7 +83,7 @@ export interface ReceivedEvent {
 /** One line of a stream may hold a message of 20 MiB in base64. */
 const maxLineLength = 32 * 1_048_576
 
-/** An agent that hangs, or whose machine is gone, does not end the connection. */
+/** We give up after this long without data, since a hung agent or dead host closes nothing. */
 const MAX_SILENCE_MS = 3 * httpLimits.heartbeatMs
 
 /**

@@ -3,7 +3,7 @@ import { usageFailure } from '../../failure.ts'
 
 export const keyOperand = { form: '<key>', meaning: 'the key: 1 to 512 bytes, may contain slashes' }
 
-/** The address of a call on a key, with its query. @throws CommandFailure before anything is asked */
+/** The URL path and query of a request for a key. @throws CommandFailure if the key is invalid */
 export function keyPath(key = '', query: Query = {}): string {
   const bytes = Buffer.byteLength(key)
   if (bytes < 1 || bytes > kvLimits.keyBytes || !key.isWellFormed()) {
@@ -13,7 +13,7 @@ export function keyPath(key = '', query: Query = {}): string {
       'ERR_KV_KEY',
     )
   }
-  // In a path `.` and `..` would mean folders, however they are written.
+  // The key goes into the query, because a URL's path loses `.` and `..`, even if they are encoded.
   return `/v1/kv/${queryText({ key, ...query })}`
 }
 

@@ -34,11 +34,11 @@ interface AppParts {
   readonly token: string | undefined
   readonly corsOrigins: readonly string[]
   readonly page: PageFiles
-  /** With false, calls on keys and values are refused. Default true. */
+  /** If false, the key/value routes refuse all requests. Default true. */
   readonly hasStore?: boolean
 }
 
-/** The whole API. Every request takes this path, whatever it asks for. */
+/** The HTTP API. It checks access for every request, routes it, and writes the response. */
 export class App {
   private readonly parts: AppParts
   private readonly crossOrigin: CrossOrigin
@@ -95,7 +95,7 @@ export class App {
     return pipeline
   }
 
-  /** @param claim memory for the answer, if it had to wait for some */
+  /** @param claim the memory reserved for the response, if the request had to wait for memory */
   private serve(exchange: HttpExchange, found: Found | undefined, claim?: Claim): void {
     const write = (reply: Replied) => this.write(exchange, found, reply, claim)
     try {
@@ -140,8 +140,8 @@ export class App {
       return
     }
     if (outgoing.socket === null && !outgoing.destroyed) {
-      // An earlier answer on this connection is still being sent. Memory reserved for this one
-      // would be idle until then.
+      // An earlier response on this connection is still being sent. Memory that we reserved now
+      // would be unused until that is done.
       outgoing.once('socket', () => this.turns.run(() => this.serve(exchange, found, given)))
       return
     }
@@ -152,7 +152,7 @@ export class App {
       write(outgoing, reply, more, claim)
       return
     }
-    // The answer is built again once there is room, so that waiting takes no memory.
+    // We drop the response and build it again once memory is free, so that waiting costs no memory.
     this.room
       .wait(length, cutOff, exchange.gone)
       .then((later) => {
@@ -172,7 +172,7 @@ export class App {
         'A request failed.',
       )
     }
-    // A request without any token is how the dashboard learns that it needs one.
+    // A missing token is not logged: the dashboard sends such a request to learn that it needs one.
     if (problem.code === 'ERR_UNAUTHORIZED' && exchange.header('authorization') !== undefined) {
       this.logWrongToken(`A request from ${exchange.address} was refused for its wrong token.`)
     }
@@ -181,7 +181,9 @@ export class App {
   }
 }
 
-/** What is served beside the calls: it has no data, so it needs no token. */
+/**
+ * A route for a static file or the API's description. These hold no data, so they need no token.
+ */
 function fileRoute(path: string, handle: Route['handle']): Route {
   return route({
     call: `GET ${path}` as Route['call'],

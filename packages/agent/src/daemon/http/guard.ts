@@ -4,28 +4,30 @@ import { HttpProblem } from '../../contract/problem.ts'
 import type { RequestHead } from './server/exchange.ts'
 import { Reply } from './server/reply.ts'
 
+/** The access rules of the requested route. */
 interface Sought {
   readonly open: boolean
-  /** A GET that changes something. Browsers send a GET for any link or picture. */
+  /** Whether a GET changes data here. Browsers send a GET for any link or image. */
   readonly writes: boolean
 }
 
 export type Guard = (head: RequestHead, sought: Sought) => void
 
 /**
- * Decides who may use the API. Any web page that is open in a browser nearby can send requests
- * here:
- * - A page whose own name points to this address (DNS rebinding) is recognized by its Host header.
- *   It has no token, so if a token is required, any Host header will do.
- * - Any other page is recognized by its Origin or Sec-Fetch-Site header. It may do nothing unless
- *   the operator allowed its origin.
- * - A GET that writes is refused if it comes from a link, picture, form or prefetch of another page,
- *   or if the browser does not say where it comes from. Typed into the address bar it works.
- * - If there is a token, nothing works without it. The comparison always takes the same time.
+ * Returns the function that decides whether a request may use the API. Any web page in a nearby
+ * browser can send requests to the agent, so these rules apply:
+ * - A page whose own domain resolves to this address (DNS rebinding) is recognized by its Host
+ *   header. It cannot know the token, so if a token is required, any Host header is accepted.
+ * - Any other page is recognized by its Origin or Sec-Fetch-Site header. It is refused unless the
+ *   operator allowed its origin.
+ * - A GET that writes is refused if it comes from a link, image, form or prefetch of another page,
+ *   or if the browser does not say where it comes from. It works from the address bar.
+ * - If the agent has a token, every route that is not `open` requires it. The comparison takes
+ *   constant time.
  */
 export function createGuard(token: string | undefined, crossOrigin: CrossOrigin): Guard {
   const expected = token === undefined ? undefined : digest(`Bearer ${token}`)
-  /** Nearly all requests have the same Host header, so the last good one is not checked again. */
+  /** The last accepted Host header. Nearly all requests repeat it, and skip the check. */
   let goodHost: string | undefined
   return (head, { open, writes }) => {
     const given = head.header('host') ?? ''
@@ -55,7 +57,7 @@ function digest(text: string): Buffer {
   return hash('sha256', text, 'buffer')
 }
 
-/** Names that nobody can have in the public DNS: an address, a name without a dot, `node-1.local`. */
+/** Host names that cannot be registered in the public DNS, such as `node-1` and `node-1.local`. */
 const ownName = /^[a-z0-9_-]+$|^[a-z0-9_.-]+\.(localhost|local|internal|home\.arpa)$/
 
 function checkHost(given: string): void {
@@ -79,7 +81,7 @@ function refuseForeignPages(head: RequestHead, host: string, isWrite: boolean): 
   throw new HttpProblem('ERR_FOREIGN_ORIGIN', `A page of ${page} may not use this API.`)
 }
 
-/** A GET that writes, sent as a prefetch or by a browser that hides where it comes from. */
+/** Refuses a writing GET that is a prefetch, or comes from a browser without Sec-Fetch-Site. */
 function refuseUnasked(head: RequestHead): void {
   const purpose = head.header('sec-purpose') ?? head.header('purpose')
   if (purpose !== undefined) {
@@ -100,7 +102,7 @@ function unauthorized(authorization: string): HttpProblem {
   return new HttpProblem('ERR_UNAUTHORIZED', detail, { headers })
 }
 
-/** Headers that programs need and that browsers do not allow by default. */
+/** The preflight response. It allows the methods and headers that the API's clients need. */
 const allowed = {
   'access-control-allow-methods': 'GET, HEAD, PUT, POST, DELETE',
   'access-control-allow-headers':
@@ -112,7 +114,7 @@ const exposed = {
     'etag, retry-after, location, hearsay-origin, hearsay-modified-at, hearsay-expires-at, hearsay-incomplete',
 }
 
-/** Lets pages of other origins use the API, but only those that the operator named. */
+/** Implements CORS for the origins that the operator listed with `--cors-origin`. */
 export class CrossOrigin {
   private readonly origins: ReadonlySet<string>
 
@@ -124,7 +126,7 @@ export class CrossOrigin {
     return origin !== undefined && this.origins.has(origin)
   }
 
-  /** The browser asks whether a page may send a request. It sends no token with that. */
+  /** Whether this is a CORS preflight from an allowed origin. Browsers send no token with it. */
   isPreflight(head: RequestHead): boolean {
     if (head.method !== 'OPTIONS') return false
     const asks = head.header('access-control-request-method') !== undefined
@@ -135,7 +137,7 @@ export class CrossOrigin {
     return new Reply('', allowed, 204)
   }
 
-  /** The headers of an answer that say which page may read it. */
+  /** The CORS headers for a response, which tell the browser whether the page may read it. */
   headers(head: RequestHead): Readonly<Record<string, string>> {
     if (this.origins.size === 0) return {}
     const origin = head.header('origin')

@@ -9,7 +9,7 @@ import { jsonReply, type Reply, write } from './server/reply.ts'
 
 /**
  * Answers health checks while the agent loads its store, so that no liveness probe kills it. Other
- * requests wait for the API, because a client may take an open port to mean that it can begin.
+ * requests wait until the API is ready, because a client may assume that an open port means ready.
  */
 export class StartingApp {
   /** How much of the store is loaded, from 0 to 1. */
@@ -39,7 +39,7 @@ export class StartingApp {
     if (reply !== undefined) write(outgoing, reply, this.crossOrigin.headers(exchange))
   }
 
-  /** Gives the API the waiting requests, in their order, and all further ones. */
+  /** Passes the waiting requests to the API, in order, and from now on all new requests too. */
   handOver(api: RequestListener): void {
     this.api = api
     for (const [incoming, outgoing] of this.waiting) api(incoming, outgoing)

@@ -15,7 +15,7 @@ const contentTypes: Readonly<Record<string, string>> = {
   '.txt': 'text/plain; charset=utf-8',
 }
 
-/** The page loads nothing from elsewhere, and no other page may embed it. */
+/** Security headers: the dashboard loads nothing from other origins, and no page may embed it. */
 const pageHeaders = {
   'content-security-policy':
     "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; object-src 'none'",
@@ -25,15 +25,15 @@ const pageHeaders = {
 
 const encodings: Readonly<Record<string, string>> = { '.br': 'br', '.gz': 'gzip' }
 
-/** By encoding; without one it is the file itself. */
+/** The variants of one file, by content encoding. The key `undefined` has the uncompressed file. */
 type PageFile = Map<string | undefined, { readonly bytes: Uint8Array; readonly tag: string }>
 
 /**
  * The built dashboard, kept in memory: a few hundred kB that never change while the agent runs.
- * Only the files found at the start are served, so no path can lead anywhere else.
+ * Only the files found at startup are served, so no URL can reach another file.
  */
 export class PageFiles {
-  /** By path, such as `/assets/index-4f2a.js`. The page itself is `/`. */
+  /** The files by URL path, such as `/assets/index-4f2a.js`. `index.html` is at `/`. */
   private readonly files = new Map<string, PageFile>()
 
   /** @param folder the output of Vite. If it is undefined, missing or empty, there is no page. */
@@ -93,7 +93,7 @@ function accepts(header: string, encoding: string): boolean {
   })
 }
 
-/** The folder of the built dashboard, if any: in a checkout its package has it, else this one. */
+/** Finds the built dashboard, if any: in its own package in a checkout, otherwise in this one. */
 export function builtPage(): string | undefined {
   try {
     return dirname(createRequire(import.meta.url).resolve('@hearsay/dashboard/page/index.html'))

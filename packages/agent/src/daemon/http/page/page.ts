@@ -1,7 +1,7 @@
 import type { Route } from '../routing/route.ts'
 import { Reply } from '../server/reply.ts'
 
-/** Shown if the dashboard was not built. It has no data, so it needs no token. */
+/** The list of routes that `/` shows if the dashboard was not built. It needs no token. */
 export function indexPage(name: string, routes: readonly Route[], hasToken: boolean): Reply {
   const rows = routes
     .map(({ call, method, path, summary }) => {

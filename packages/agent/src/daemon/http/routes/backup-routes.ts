@@ -23,8 +23,8 @@ import { checkMapWrite } from './map-guard.ts'
 const contentType = 'application/x-ndjson'
 
 /**
- * Many keys in one call, for `hearsay kv export` and `import`. A backup is a series of such calls and
- * not one long one, so it takes turns with other requests, and stays within their limits.
+ * Routes that transfer a batch of keys, for `hearsay kv export` and `import`. A backup is a series
+ * of short requests, so it interleaves with other requests and stays within the usual limits.
  */
 export function backupRoutes(agent: AgentServices): Route[] {
   return afterFirstCopy(agent.readiness.firstCopy, [

@@ -52,7 +52,7 @@ export function clusterRoutes(agent: AgentServices): Route[] {
       call: 'POST /v1/broadcast',
       summary: 'Gossip a message to some of the members',
       query: broadcastQuery,
-      // The largest packet that any setting allows.
+      // This is the largest packet size that the settings allow.
       body: { maxBytes: 65_507 },
       answer: { status: 202, description: 'Queued, or what became of it', json: broadcastSchema },
       handle: async ({ client, query, bytes }) => {
@@ -79,7 +79,7 @@ export function clusterRoutes(agent: AgentServices): Route[] {
   ]
 }
 
-/** The event log as server-sent events, from now on or after the given id. */
+/** Streams the event log as server-sent events, from now on or after the given id. */
 function eventStream(
   streams: EventStreams,
   log: EventLog,
@@ -97,7 +97,7 @@ function eventStream(
   })
 }
 
-/** Only this reader gets it, so it has no id. */
+/** The warning that a client has missed events. It is not in the log, so it has no id. */
 function gap(): string {
   const warning: AgentEvent = {
     time: new Date().toISOString(),

@@ -119,7 +119,7 @@ function watchActivity(list: AgentMemberlist, send: (json: string) => void): () 
   }
 }
 
-/** All members of a process share a channel, so the others' messages are left out. */
+/** Listens to a diagnostics channel. All members in a process share it, so we filter by member. */
 function listen<Message>(
   list: AgentMemberlist,
   channel: Channel,

@@ -9,13 +9,16 @@ import { checkStays } from './kv-routes.ts'
 
 const nothing = { description: 'Done; there is no text', contentType: null }
 const empty = new Reply('', { 'cache-control': 'no-store' })
-/** Always plain text. Go guesses the type, and then a value could become a page of this agent. */
+/**
+ * Values are always sent as plain text. Go guesses the type, which would let a value be rendered as
+ * a web page with the agent's origin.
+ */
 const textHeaders = { ...empty.headers, 'content-type': 'text/plain; charset=utf-8' }
 
 /**
- * The three calls of the well-known Go example, with its status codes and texts. As there, no
- * answer says whether the key existed. Unlike there, keys that we cannot store, such as an empty
- * one, are refused.
+ * The three routes of the well-known Go example, with its status codes and texts. As in Go, no
+ * response says whether the key existed. Unlike Go, we refuse keys that we cannot store, such as
+ * the empty key.
  */
 export function exampleRoutes(agent: AgentServices): Route[] {
   const { store } = agent
@@ -65,7 +68,7 @@ export function exampleRoutes(agent: AgentServices): Route[] {
   ])
 }
 
-/** Returns null for an invalid key, which no member can have. */
+/** Returns the key's entry, undefined if the key is missing, or null if the key is invalid. */
 function entryOf(store: KeyValueStore, key: string): PackedEntry | undefined | null {
   try {
     return getPacked(store, key)

@@ -10,8 +10,9 @@ import type { AgentServices } from './agent-services.ts'
 const incomplete = { [incompleteHeader]: 'true' }
 
 /**
- * Holds requests until a starting agent has copied the keys of the others, so that "not copied yet"
- * is not answered as "does not exist". Answers that have to do without the copy say so.
+ * Wraps routes so that requests wait until a starting agent has copied the other members' keys.
+ * Otherwise a key that is not copied yet would be reported as missing. A response that is sent
+ * before the copy is complete gets the header `Hearsay-Incomplete`.
  */
 export function afterFirstCopy(copy: FirstCopy, routes: readonly Route[]): Route[] {
   return routes.map((route) => {
@@ -34,7 +35,7 @@ export function afterFirstCopy(copy: FirstCopy, routes: readonly Route[]): Route
   })
 }
 
-/** A write without a condition has the same effect before the copy as after it. */
+/** Whether the request depends on existing keys. An unconditional write does not. */
 function readsStore({ method, path }: Route, head: RequestHead): boolean {
   return method === 'PUT' ? isConditional(head) : path !== '/add' && path !== '/v1/import'
 }
@@ -61,7 +62,7 @@ function markedReply(reply: Replied): Replied {
 
 function markedError(error: unknown): unknown {
   const { code, extra = {}, headers, hint, message, status } = problemOf(error)
-  // The log needs the original of an unexpected error.
+  // An unexpected error is passed on unchanged, because the log needs its stack.
   if (code === 'ERR_INTERNAL') return error
   return new HttpProblem(code, message, {
     status,

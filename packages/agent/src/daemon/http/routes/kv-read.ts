@@ -12,7 +12,7 @@ import { entityTag, hasTag, Reply, type StreamReply, valueReply } from '../serve
 
 type Client = Pick<RequestHead, 'header'>
 
-/** The plain bytes of a value. The headers say everything else about it. */
+/** The response to a read: the value's bytes as the body, and its metadata as headers. */
 export function readAnswer(store: KeyValueStore, key: string, client: Client): Reply {
   const entry = getPacked(store, key)
   const ifMatch = client.header('if-match')
@@ -39,8 +39,9 @@ export function unknownKey(key: string): HttpProblem {
 }
 
 /**
- * The condition that the headers of a write set. The store itself compares when it writes. If a
- * header lists several versions, we read the current one here only to pick the right one.
+ * Translates If-Match and If-None-Match into the store's write options. The store checks the
+ * condition when it writes. We read the current version here only because If-Match may be `*` or a
+ * list, while the store accepts a single version.
  */
 export function writeConditions(
   store: KeyValueStore,
@@ -68,7 +69,7 @@ function conditionFailed(key: string, version: string | undefined): KvError {
   return new KvError('ERR_KV_CONDITION', text, { key, version })
 }
 
-/** Changes of one key or of a prefix, from now on or from where a reader stopped. */
+/** Streams the changes of one key or a prefix, from now on or from the client's last id. */
 export function watchStream(
   streams: EventStreams,
   store: KeyValueStore,
@@ -89,11 +90,11 @@ export function watchStream(
       try {
         for await (const change of watched) {
           reader.send(frameOf(change))
-          // The store keeps the changes that come in the meantime, up to its own limit.
+          // While we wait for the client, the store buffers new changes, up to its own limit.
           await reader.room()
         }
       } catch {
-        // The reader is gone or the store is closed. In both cases the stream ends.
+        // The client has disconnected or the store is closed. In both cases the stream ends.
       }
       reader.end()
     }
@@ -104,7 +105,9 @@ export function watchStream(
 
 let latest: { readonly change: Change; readonly frame: Buffer } | undefined
 
-/** The watchers of a key get its change one after the other, and share one encoded copy. */
+/**
+ * Encodes a change as an event. Its watchers receive it in a row, so they share the last result.
+ */
 function frameOf(change: Change): Buffer {
   if (latest?.change !== change) {
     latest = { change, frame: Buffer.from(frame(change.cursor, jsonText(changeJson(change)))) }

@@ -112,7 +112,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
         if (expires !== undefined) options.expiresAt = Date.parse(expires)
         const writing = store.put(key, input.bytes, options)
         input.client.tookEffect()
-        // The store has its own copy by now.
+        // The store has copied the value, so we can free the request's buffer.
         free(input.bytes)
         return written(key, await writing)
       },
@@ -175,9 +175,9 @@ export function checkStays({ isLeaving }: AgentServices): void {
 type KeyInput = RouteInput<{ readonly key?: string | undefined }, unknown>
 
 /**
- * The key of a call: the rest of the path. Browsers shorten a path that ends in `.` or `..`, even
- * if it is percent-encoded, so the key may also be in the query. A key that is not 1 to 512 bytes
- * of UTF-8 is refused as the caller's mistake, and never looked up.
+ * Returns the request's key: the rest of the path, or else `?key=`. The query is an alternative
+ * because browsers remove `.` and `..` from a path, even if they are percent-encoded. A key that is
+ * not 1 to 512 bytes of UTF-8 is refused as a client error, and never looked up.
  */
 function keyOf({ parameters, query }: KeyInput): string {
   const key = parameters['key'] || (query.key ?? '')
@@ -208,7 +208,10 @@ function writeOptions(agent: AgentServices, key: string, input: WriteInput): Opt
   return options
 }
 
-/** A full store cannot catch up, so its own version of the key is the only one that it will have. */
+/**
+ * Whether the store is full, has not finished its first copy, and has this key. A full store cannot
+ * catch up, so a condition may be checked against the version that it has.
+ */
 function keepsWhileFull({ readiness, store }: AgentServices, key: string): boolean {
   return !readiness.firstCopy.isSettled && store.stats().full && store.get(key) !== undefined
 }

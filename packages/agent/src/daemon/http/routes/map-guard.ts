@@ -5,13 +5,16 @@ import type { AgentServices } from './agent-services.ts'
 const askMs = 1_000
 
 /**
- * An application's maps are kept in the key/value store, as `MAP/KEY` with the name percent-encoded.
- * This refuses the two writes that go wrong there: one that misses the map because its name is not
- * encoded, and one that erases a value because the new one is not JSON. Other keys are not its concern.
+ * An application's maps are kept in the key/value store, as `MAP/KEY` with the map's name
+ * percent-encoded. This function refuses two mistaken writes to a map that is in use: one that
+ * misses the map because the name is not encoded, and one that erases an entry because the new
+ * value is not JSON.
  *
- * @param answers is shared by the writes of a batch. Too many questions would go unanswered
- * @returns undefined if the write is harmless, so that such writes neither wait nor change their order
- * @throws HttpProblem 409, by the promise
+ * @param answers caches whether each map is in use, for all writes of a batch. If every write asked
+ * the application, some of those requests would go unanswered
+ * @returns undefined if the write is harmless, so that such writes neither wait nor change their
+ * order
+ * @throws HttpProblem 409, as the rejection of the promise
  */
 export function checkMapWrite(
   { inspector, store }: AgentServices,

@@ -91,7 +91,7 @@ export function memberRoutes(agent: AgentServices): Route[] {
       answer: { description: 'The member with its new metadata', json: memberSchema },
       handle: async ({ bytes }) => {
         await agent.updateMeta(bytes, 10_000).catch((error: unknown) => {
-          // It is in effect, even if not every member heard of it in time.
+          // The new metadata is in effect, even if its broadcast did not finish in time.
           if (!(error instanceof MemberlistError) || error.code !== 'ERR_TIMEOUT') throw error
         })
         return memberJson(list.local)

@@ -17,8 +17,8 @@ import { jsonReply, Reply } from '../server/reply.ts'
 import type { AgentServices } from './agent-services.ts'
 
 /**
- * Calls for operators and their tools.
- * @param hasToken whether the API requires a token: only then does it reveal keys
+ * Routes for operators and their tools.
+ * @param hasToken whether the API requires a token. Without a token, it never reveals gossip keys
  */
 export function operatorRoutes(
   agent: AgentServices,

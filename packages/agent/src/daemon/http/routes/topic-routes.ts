@@ -120,7 +120,10 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
   ]
 }
 
-/** Aborts the request if the client disconnects, and reports an error if the agent leaves. */
+/**
+ * Runs `ask` with a signal that aborts if the client disconnects or the agent leaves. If the agent
+ * leaves, the client gets ERR_CLOSED.
+ */
 async function whileHere<Result>(
   [gone, leaving]: readonly [gone: AbortSignal, leaving: AbortSignal],
   ask: (signal: AbortSignal) => Promise<Result>,

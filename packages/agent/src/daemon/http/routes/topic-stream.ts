@@ -7,7 +7,7 @@ import { type EventStreams, frame } from '../server/event-streams.ts'
 import type { HttpExchange } from '../server/exchange.ts'
 import type { StreamReply } from '../server/reply.ts'
 
-/** The message that was written last: every reader gets the same text. */
+/** The last encoded message, cached because every subscriber gets the same text. */
 let latest = { data: undefined as unknown, from: '', frame: '' }
 
 function messageFrame(data: unknown, from: string): string {
@@ -19,9 +19,9 @@ function messageFrame(data: unknown, from: string): string {
 }
 
 /**
- * The messages of a topic from now on. A reader that is too slow or was disconnected misses some.
- * Like every subscriber, it is told so.
- * @param wasHere whether the reader comes back after its connection broke
+ * Streams a topic's messages from now on. A client that is too slow or was disconnected misses
+ * messages, and gets a `gap` event, as any subscriber does.
+ * @param wasHere whether the client is reconnecting after its connection broke
  */
 export function topicStream(
   streams: EventStreams,
@@ -30,7 +30,7 @@ export function topicStream(
 ): StreamReply {
   return streams.reply((reader) => {
     let misses = false
-    // Browsers that come back then say that they were here before.
+    // Any id makes a browser send Last-Event-ID when it reconnects, so that it gets a `gap`.
     reader.openAt('0')
     const tellGap = (gap: Omit<Extract<TopicEventJson, { event: 'gap' }>, 'event'>): void => {
       reader.send(frame(undefined, jsonDataText({ event: 'gap', ...gap }), 'gap'))
@@ -57,20 +57,23 @@ export function topicStream(
   })
 }
 
-// How data of the toolkit travels over HTTP: as JSON, or as plain bytes.
+// The functions below convert between the toolkit's values and HTTP bodies, as JSON or as bytes.
 
 type Client = Pick<HttpExchange, 'header'>
 
-/** The data in the body of a request. An empty body is undefined. */
+/** Decodes a request body as bytes or JSON, by its content type. Empty JSON gives undefined. */
 export function readData(client: Client, bytes: Uint8Array): unknown {
   if (typeOf(client) === 'application/octet-stream') return Uint8Array.from(bytes)
   return bytes.length === 0 ? undefined : parseJson(bytes)
 }
 
-/** Every heap takes a message of this size, so either all lines are published or none. */
+/**
+ * The maximum size of an NDJSON line. A message of this size fits the memory budget of any heap, so
+ * either all lines are published or none.
+ */
 const LINE_BYTES = 1024 * 1024
 
-/** The messages in the body of a publication: one, or one in each line. */
+/** Decodes the messages to publish: one per line for NDJSON, and otherwise the whole body. */
 export function readMessages(client: Client, bytes: Uint8Array): unknown[] {
   if (typeOf(client) !== 'application/x-ndjson') {
     const data = readData(client, bytes)

@@ -31,7 +31,9 @@ type KeyInput = RouteInput<z.output<typeof keyQuery>, unknown>
 
 const { rows, timeoutMs } = overviewLimits
 
-/** What the application's processes hold and count. Each call asks them. */
+/**
+ * Routes for the application's locks, jobs, limits and maps. Each request queries its processes.
+ */
 export function workRoutes({ inspector }: AgentServices): Route[] {
   return [
     route({
@@ -140,7 +142,7 @@ function mapRoutes(inspector: AgentServices['inspector']): Route[] {
       call: 'PUT /v1/maps/{map}/{key...}',
       summary: 'Set a key of a map to the JSON in the body',
       query: mapSetQuery,
-      // The value travels in one request, together with its key.
+      // The value is forwarded in one request together with its key, so we leave room for the key.
       body: { maxBytes: kvLimits.valueBytes - 4_096, isAnyJson: true },
       answer: { description: 'It is set', json: mapChangeSchema },
       problems: { 400: 'The body is not JSON. Nothing was changed' },
@@ -167,7 +169,9 @@ function mapRoutes(inspector: AgentServices['inspector']): Route[] {
   ]
 }
 
-/** Clients shorten a path that has `.` or `..` in it, so the key may also be in the query. */
+/**
+ * Returns the key from the path, or else from `?key=`, since clients remove `.` and `..` in paths.
+ */
 function keyOf({ parameters, query }: KeyInput): string {
   const key = parameters['key'] || query.key
   if (key !== undefined) return key
@@ -197,7 +201,7 @@ function unknownLimiter(
   return new HttpProblem('ERR_NOT_FOUND', text, { hint: hints.join(' ') })
 }
 
-/** Every row has all of its fields, so what is unknown is null. */
+/** Converts the overview to JSON. Every row has all fields, so an unknown value becomes null. */
 function overviewJson(overview: Overview): OverviewJson {
   return {
     locks: overview.locks.map(({ name, holder = null, heldMs, token, waiting }) => {

@@ -10,7 +10,7 @@ type Json = Record<string, unknown>
 const textSchema = { type: 'string' }
 const binarySchema = { type: 'string', format: 'binary' }
 
-/** The OpenAPI 3.1 document, generated from the schemas that check the requests. */
+/** Builds the OpenAPI 3.1 document from the routes and the schemas that validate their requests. */
 export function openApiDocument(routes: readonly Route[], hasToken: boolean): Json {
   const bodies = routes.flatMap(({ body }) => (body && 'json' in body ? body.json : []))
   const paths: Record<string, Json> = {}
@@ -41,7 +41,10 @@ export function openApiDocument(routes: readonly Route[], hasToken: boolean): Js
   }
 }
 
-/** Later versions may add fields to answers, so the document does not exclude further ones. */
+/**
+ * Converts the selected named schemas to JSON Schema.
+ * @param mayGrow allows unknown fields, because later releases may add fields to responses
+ */
 function components(isMeant: (shape: z.ZodType) => boolean, mayGrow: boolean): Json {
   const registry = z.registry<{ id: string }>()
   for (const [shape, id] of shapeNames) if (isMeant(shape)) registry.add(shape, { id })
@@ -146,7 +149,7 @@ function requestBody(body: NonNullable<Route['body']>): Json {
   return { description, required: body.isOptional !== true, content }
 }
 
-/** OpenAPI cannot describe a parameter with slashes. Written as `%2F` they always work. */
+/** Turns `{key...}` into `{key}`. OpenAPI parameters cannot contain slashes, but `%2F` works. */
 function plainPath(path: string): string {
   return path.replace('...}', '}')
 }

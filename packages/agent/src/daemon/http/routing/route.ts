@@ -7,25 +7,27 @@ import { parseQuery } from '../server/query.ts'
 import { jsonReply, Reply, StreamReply } from '../server/reply.ts'
 import type { Room } from '../server/room.ts'
 
-/** One call of the API: its documentation, the schemas of its input, and its handler. */
+/** One route of the API: its documentation, the schemas of its input, and its handler. */
 export interface RouteDefinition<Query extends z.ZodType, Body extends z.ZodType> {
-  /** As in `GET /v1/members/{name}`. In `{key...}`, the last part, there may be slashes. */
+  /**
+   * The method and path, as in `GET /v1/members/{name}`. A final `{key...}` may contain slashes.
+   */
   readonly call: `${'GET' | 'PUT' | 'POST' | 'DELETE'} /${string}`
   readonly summary: string
-  /** For health checks: answered without a token, and before other requests. */
+  /** Whether the route needs no token and skips the request queue, as health checks do. */
   readonly open?: boolean
-  /** A GET that changes something, so HEAD requests and prefetches are refused. */
+  /** Whether this GET changes data. HEAD requests and prefetches are then refused. */
   readonly writes?: boolean
   readonly query?: Query
   /** The request headers that the handler reads, each with its description. */
   readonly headers?: Readonly<Record<string, string>>
-  /** The schema of a JSON body, or the limit for one of plain bytes. */
+  /** The schema of a JSON body, or the size limit of a body that the handler reads as bytes. */
   readonly body?: BodyDefinition<Body>
   readonly answer: Answer
   readonly otherAnswers?: readonly Answer[]
-  /** Failures by status that callers should expect, in addition to those of every call. */
+  /** Describes the route's own errors by status, apart from those that every route can return. */
   readonly problems?: Readonly<Record<number, string>>
-  /** Returns the JSON of the answer, or a Reply. Throws an HttpProblem if it fails. */
+  /** Returns the JSON of the response, or a Reply. Throws an HttpProblem if it fails. */
   readonly handle: (input: RouteInput<z.output<Query>, z.output<Body>>) => unknown
 }
 
@@ -42,19 +44,19 @@ export interface Answer {
   readonly status?: number | 'default'
   readonly description: string
   readonly json?: z.ZodType
-  /** The content type of any other answer, which the handler returns as a Reply. Null: no body. */
+  /** The content type, if the handler returns a Reply that is not JSON. Null means no body. */
   readonly contentType?: string | null
   /** The response headers that matter to a client, each with its description. */
   readonly headers?: Readonly<Record<string, string>>
 }
 
 export interface RouteInput<Query, Body> {
-  /** The headers of the client, and signals that abort when it disconnects. */
+  /** The request's headers, and signals that abort when the client disconnects. */
   readonly client: Pick<
     HttpExchange,
     'address' | 'header' | 'gone' | 'connectionClosed' | 'tookEffect'
   >
-  /** The parts of the path that are in braces, decoded like names of members. */
+  /** The values of the path's `{placeholders}`, percent-decoded by `decodePart`. */
   readonly parameters: Readonly<Record<string, string>>
   /** Requests with the same query may share this object. */
   readonly query: Readonly<Query>
@@ -67,7 +69,10 @@ export type Replied = Reply | StreamReply
 export interface Route extends RouteDefinition<z.ZodType, z.ZodType> {
   readonly method: string
   readonly path: string
-  /** Synchronous if the handler is, because most requests to an agent read a key. */
+  /**
+   * Validates the input and calls the handler. It returns synchronously if the handler does, which
+   * speeds up the most common request: reading a key.
+   */
   readonly run: (
     exchange: HttpExchange,
     parameters: Readonly<Record<string, string>>,
@@ -75,7 +80,7 @@ export interface Route extends RouteDefinition<z.ZodType, z.ZodType> {
   ) => Replied | Promise<Replied>
 }
 
-/** Most JSON bodies only hold small things, such as addresses and keys. */
+/** The default limit for JSON bodies. Most hold only small values, such as addresses and keys. */
 const maxJsonBytes = 65_536
 const nothing = new Uint8Array(0)
 
@@ -118,7 +123,10 @@ async function withBody<Body extends z.ZodType>(
   }
 }
 
-/** A client sends the same query with most calls, such as none or `acks=1`, so the last is kept. */
+/**
+ * Returns a function that parses and validates a query. It caches the last result, because clients
+ * usually repeat the same query, such as none or `acks=1`.
+ */
 function queryChecker(schema: z.ZodType = z.strictObject({})): (search: string) => unknown {
   let lastSearch: string | undefined
   let lastQuery: unknown
@@ -141,7 +149,9 @@ function check(schema: z.ZodType, value: unknown, what: string): unknown {
   throw new HttpProblem(code, `${what} is not what this call takes: ${issues.join('; ')}.`)
 }
 
-/** Decodes percent-encoded bytes as names of members, which need not be UTF-8. */
+/**
+ * Percent-decodes a part of a path. Invalid UTF-8 is preserved, because member names may have it.
+ */
 export function decodePart(part: string): string {
   if (!part.includes('%')) return part
   const bytes = Buffer.from(part, 'utf8')

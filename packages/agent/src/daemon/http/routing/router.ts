@@ -1,14 +1,18 @@
 import { HttpProblem } from '../../../contract/problem.ts'
 import { decodePart, type Route } from './route.ts'
 
+/** All routes that share one path pattern, by method. */
 class Place {
-  /** Whether a call here needs no token, or writes by GET. */
+  /** `open`: a route at this path needs no token. `writes`: its GET changes data. */
   open = false
   writes = false
   private readonly path: string
-  /** What comes before the first parameter. */
+  /** The part of the path before its first parameter. */
   private readonly prefix: string
-  /** The only parameter, if it takes all that follows the prefix. Such a path needs no pattern. */
+  /**
+   * The name of the only parameter, if it matches the whole rest of the path. Matching then needs
+   * no regular expression.
+   */
   private readonly rest: string | undefined
   private readonly pattern: RegExp
   private readonly names: string[] = []
@@ -51,7 +55,10 @@ class Place {
     this.writes ||= route.writes === true
   }
 
-  /** HEAD is answered like GET, unless that GET writes. @throws HttpProblem 405 */
+  /**
+   * Returns the route for a method. HEAD uses the GET route, unless that writes.
+   * @throws HttpProblem 405
+   */
   route(method: string): Route {
     const route = this.routes.get(method === 'HEAD' ? 'GET' : method)
     if (route !== undefined && !(method === 'HEAD' && route.writes === true)) return route
@@ -67,8 +74,8 @@ export interface Found {
 }
 
 /**
- * Finds the route by the raw path, because a key may contain `..`, `//` or a line feed. A path
- * without parameters wins over one with them.
+ * Finds routes by the raw path, without normalizing it, because a key may contain `..`, `//` or a
+ * line feed. A path without parameters takes precedence over one with parameters.
  */
 export class Router {
   private readonly fixed = new Map<string, Found>()

@@ -12,12 +12,15 @@ export interface HeldBody {
 
 const nothing: HeldBody = { bytes: new Uint8Array(0), release: () => {} }
 
-/** Smaller buffers may share their memory with others. */
+/**
+ * Buffers below this size may share their memory with other buffers, so `free` leaves them alone.
+ */
 const largeBytes = 65_536
 
 /**
- * The body, if it is small, has arrived whole and there is memory for it. Most bodies come together
- * with their head, and need no listeners then. Otherwise use `readBody`.
+ * Returns the body at once if it is small, has fully arrived, and fits in memory. Most bodies
+ * arrive together with their headers, and then need no listeners. If this returns undefined, use
+ * `readBody`.
  */
 export function readArrivedBody(
   { incoming }: HttpExchange,
@@ -32,9 +35,8 @@ export function readArrivedBody(
 }
 
 /**
- * Reads the body of a request once there is memory for it. If its announced length is too large, it
- * is refused before any of it is read. If no length is announced, we reserve as much as the largest
- * takes.
+ * Reads the body of a request once there is memory for it. If its Content-Length is too large, it
+ * is refused before any of it is read. Without a Content-Length, we reserve `maxBytes`.
  */
 export async function readBody(
   exchange: HttpExchange,
@@ -69,11 +71,11 @@ function received(
   claim: Claim,
 ): Promise<Uint8Array> {
   const { incoming } = exchange
-  // The client left while the request waited for its turn, so no event will come.
+  // The client disconnected while the request was queued, so no more events will be emitted.
   if (incoming.destroyed) return Promise.reject(brokenOff())
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
-    // If the length is known, the bytes go straight into their final place.
+    // If the length is known, we copy each chunk straight into one buffer of that size.
     const whole = length === undefined ? undefined : Buffer.allocUnsafeSlow(length)
     let count = 0
     const take = (chunk: Buffer) => {
@@ -96,9 +98,12 @@ function received(
 
 const discardMs = 2_000
 
-/** Many clients read the answer only after they sent everything, so they get a moment. */
+/**
+ * Reads and drops a refused body for a limited time. Many clients read the response only after they
+ * have sent the whole request.
+ */
 function discard({ incoming, outgoing }: HttpExchange): void {
-  // Node would close right after the answer for who wants no further one, before it is read.
+  // If the client asked for `Connection: close`, Node would close before the response is read.
   outgoing.shouldKeepAlive = true
   const timer = setTimeout(() => incoming.socket.destroy(), discardMs).unref()
   incoming.once('close', () => clearTimeout(timer)).resume()
@@ -128,9 +133,9 @@ const { port1: nowhere, port2 } = new MessageChannel()
 port2.close()
 
 /**
- * Releases the memory of a large buffer at once. Nothing may use it any more, not even a pending
- * write. The garbage collector is slow to free memory outside its heap. Without this, some hundred
- * MiB gather and reach a container's limit.
+ * Frees the memory of a large buffer at once. Nothing may use the buffer afterwards, not even a
+ * pending write. The garbage collector is slow to free memory outside its heap, so without this,
+ * hundreds of MiB could pile up and reach a container's limit.
  */
 export function free({ buffer, byteLength }: Uint8Array): void {
   // A buffer that is transferred to a closed port is freed.

@@ -4,20 +4,22 @@ import { isEventStream } from './event-streams.ts'
 
 interface Connection {
   latest: ServerResponse | undefined
-  /** When data last arrived. The number only grows. */
+  /** A sequence number for the connection's opening or latest request. Lower means longer ago. */
   at: number
 }
 
 /**
- * The open connections. When there are too many, a new one replaces the one that has waited longest
- * for its client: for a request, for the rest of it, or for an answer to be read. So a flood of
- * connections cannot keep out a health check. Streams of events have their own limits, and do not
- * count.
+ * Limits the number of open connections. When there are too many, a new one replaces the one that
+ * has waited longest for its client to send a request, finish sending it, or read the response. A
+ * flood of connections therefore cannot keep out a health check. Event streams have their own
+ * limits, and do not count.
  */
 export class Connections {
   private readonly max: number
   private readonly open = new Map<Duplex, Connection>()
-  /** Those that were found to carry a stream when there seemed to be too many. */
+  /**
+   * Connections that carry an event stream. They move here from `open` when the limit is reached.
+   */
   private readonly streams = new WeakMap<Duplex, Connection>()
   private last = 0
 

@@ -15,17 +15,18 @@ const WARNING_INTERVAL_MS = 60_000
 
 const streaming = new WeakSet<ServerResponse>()
 
-/** Whether this answer is an open stream of events. Those have limits of their own. */
+/** Whether this response is an open event stream. Event streams have their own limits. */
 export function isEventStream(outgoing: ServerResponse): boolean {
   return streaming.has(outgoing)
 }
 
 interface StreamOptions {
   readonly maxReaders?: number
-  /** Is called once a minute at most while readers are refused. */
+  /** Called at most once a minute while clients are being refused. */
   readonly warn?: (text: string) => void
 }
 
+/** All open server-sent event streams of one kind. Limits their number and their unsent bytes. */
 export class EventStreams {
   private readonly what: string
   private readonly options: StreamOptions
@@ -33,21 +34,22 @@ export class EventStreams {
   private sweeper: NodeJS.Timeout | undefined
   private warnedAt = Number.NEGATIVE_INFINITY
 
-  /** @param what as it stands after "readers of": `the events` */
+  /** @param what names this kind of stream in errors, after "readers of", such as `the events` */
   constructor(what: string, options: StreamOptions = {}) {
     this.what = what
     this.options = options
   }
 
   /**
-   * @param start begins to send to the reader; what it returns is called once, when the reader is gone
-   * @returns what throws an HttpProblem when it is opened while there are too many readers
+   * @param start begins to send events, and returns a cleanup function that runs when the stream
+   * ends
+   * @returns a reply whose `open` throws an HttpProblem if there are too many clients
    */
   reply(start: (reader: EventReader) => () => void): StreamReply {
     return new StreamReply(headers, (outgoing, more) => {
       this.checkRoom()
       const reader = new EventReader(outgoing, this.shareBytes)
-      // Nothing is written yet: if this fails, that is answered as an error.
+      // No headers are written yet, so if `start` throws, the client gets an error response.
       const stop = start(reader)
       this.readers.add(reader)
       if (this.readers.size > httpLimits.streamReaders) {
@@ -74,7 +76,10 @@ export class EventStreams {
     throw new HttpProblem('ERR_OVERLOAD', text)
   }
 
-  /** Each stalled reader may exceed its share by one frame, and thousands of those add up. */
+  /**
+   * Disconnects stalled clients until their unsent bytes fit the total limit. Each may exceed its
+   * share by one event, and with thousands of clients that adds up.
+   */
   private sweep(): void {
     if (this.readers.size <= httpLimits.streamReaders) {
       clearInterval(this.sweeper)
@@ -91,17 +96,18 @@ export class EventStreams {
 }
 
 /**
- * One event of a stream, with the id that a reader sends when it reconnects.
- * @param type browsers give it to the listeners for that type; default `message`
+ * Encodes one server-sent event, with the id that the client sends back when it reconnects.
+ * @param type the event type, by which browsers select listeners; default `message`
  */
 export function frame(id: string | undefined, json: string, type?: string): string {
   const head = `${id === undefined ? '' : `id: ${id}\n`}${type === undefined ? '' : `event: ${type}\n`}`
   return `${head}data: ${json}\n\n`
 }
 
+/** The event stream to one client. */
 class EventReader {
   private readonly outgoing: ServerResponse
-  /** Frames from before the head. */
+  /** Events that are buffered until the headers are written. Undefined afterwards. */
   private early: (Buffer | string)[] | undefined = []
   private opening = 'retry: 1000\n'
   private heartbeat: NodeJS.Timeout | undefined
@@ -122,7 +128,9 @@ class EventReader {
     this.opening += `id: ${position}\n`
   }
 
-  /** @param release called once, when the reader is gone */
+  /**
+   * Writes the headers and the buffered events. @param release called once, when the stream ends
+   */
   begin(more: Readonly<Record<string, string>>, release: () => void): void {
     this.outgoing.writeHead(200, headerList([headers, more, constantHeaders], 200))
     this.outgoing.write(`${this.opening}\n${this.early?.join('') ?? ''}`)
@@ -135,7 +143,7 @@ class EventReader {
     }
     streaming.add(this.outgoing)
     this.gone.signal.addEventListener('abort', release)
-    // Shows proxies and the reader that the stream is alive.
+    // Heartbeats show proxies and the client that the stream is alive.
     this.heartbeat = setInterval(() => this.beat(), httpLimits.heartbeatMs).unref()
   }
 
@@ -146,22 +154,26 @@ class EventReader {
     else this.outgoing.write(text)
   }
 
-  /** For sources that can wait: resolves when there is room for a frame, or the reader is gone. */
+  /** Backpressure: resolves when the client can accept another event, or has disconnected. */
   async room(): Promise<void> {
     const { writableLength, writableNeedDrain } = this.outgoing
     if (this.isGone || !writableNeedDrain || writableLength < this.shareBytes()) return
     this.waitingSince = performance.now()
-    // Rejects when the reader is gone. The next `send` deals with that.
+    // `once` rejects if the client disconnects. We ignore that, since `send` then does nothing.
     await once(this.outgoing, 'drain', { signal: this.gone.signal }).catch(() => undefined)
     this.waitingSince = Number.POSITIVE_INFINITY
   }
 
-  /** What waits for this reader, if its source has been waiting for room for a while. */
+  /**
+   * The unsent bytes for this client if `room` has been waiting for a second or more, otherwise 0.
+   */
   get stalledBytes(): number {
     return performance.now() - this.waitingSince >= SWEEP_MS ? this.outgoing.writableLength : 0
   }
 
-  /** Unlike `end`, this frees what waits. The reader can go on by its last id. */
+  /**
+   * Drops the connection. Unlike `end`, this frees the unsent bytes. The client can resume by id.
+   */
   cutOff(): void {
     this.outgoing.destroy()
   }
@@ -178,7 +190,9 @@ class EventReader {
     return this.gone.signal.aborted
   }
 
-  /** So much is waiting for this reader that the next frame would end the connection. */
+  /**
+   * Whether the unsent bytes have reached their limit, so that the next event would end the stream.
+   */
   get isBehind(): boolean {
     return this.outgoing.writableLength >= httpLimits.behindBytes
   }

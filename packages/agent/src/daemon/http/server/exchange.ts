@@ -16,7 +16,7 @@ export class HttpExchange implements RequestHead {
   readonly incoming: IncomingMessage
   readonly outgoing: ServerResponse
   readonly method: string
-  /** Exactly as it was sent: nothing is decoded, and no `..` is resolved. */
+  /** The path exactly as it was sent: nothing is decoded, and no `..` is resolved. */
   readonly path: string
   readonly search: string
   /** Set while later requests of the connection have to wait for this one. */
@@ -43,13 +43,19 @@ export class HttpExchange implements RequestHead {
     return Array.isArray(value) ? value.join(', ') : value
   }
 
-  /** Lets the connection's next request start. A write calls this early, so that several share a sync. */
+  /**
+   * Lets the connection's next request start. A write calls this before it waits for the disk, so
+   * that pipelined writes share one sync.
+   */
   tookEffect(): void {
     this.pipeline?.next()
     this.pipeline = undefined
   }
 
-  /** Aborts when the client disconnects early. Made on demand: most calls do not wait. */
+  /**
+   * Aborts if the client disconnects before the response is sent. It is created on demand, because
+   * most requests never wait.
+   */
   get gone(): AbortSignal {
     if (this.aborter === undefined) {
       const gone = new AbortController()
@@ -82,7 +88,7 @@ function watchClose(socket: Socket): AbortSignal {
   return closed.signal
 }
 
-/** The client is gone, so nobody sees this error, and it does not belong in the log. */
+/** The error for a client that has disconnected. No client sees it, and it is not logged. */
 export function brokenOff(): HttpProblem {
   return new HttpProblem('ERR_BODY', 'The body ended before it was complete.')
 }

@@ -1,12 +1,13 @@
 import type { Socket } from 'node:net'
 import type { Turns } from './turns.ts'
 
-/** With more waiting requests than this, we stop reading from their connection. */
+/** If more requests than this are queued on a connection, we stop reading from it. */
 const maxWaiting = 64
 
 /**
- * Starts the requests of one connection in their order, each when the one before has taken effect.
- * Otherwise a pipelined write could overtake one that waits for its turn, its body or a check.
+ * Starts the requests of one connection in order, each after the previous one has taken effect.
+ * Otherwise a pipelined write could overtake a request that is still queued, or is waiting for its
+ * body or a check.
  */
 export class Pipeline {
   private readonly socket: Socket
@@ -21,10 +22,10 @@ export class Pipeline {
     socket.on('resume', this.pauseIfFull)
   }
 
-  /** @param start must lead to one call of `next` */
+  /** @param start starts the request, which must later call `next` exactly once */
   add(start: () => void): void {
     if (!this.isBusy) this.turns.run(start)
-    // A pause has no effect while Node is parsing.
+    // Pausing the socket has no effect while Node is parsing, so we pause in the next tick.
     else if (this.waiting.push(start) === maxWaiting + 1) process.nextTick(this.pauseIfFull)
     this.isBusy = true
   }

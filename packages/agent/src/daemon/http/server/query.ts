@@ -1,9 +1,9 @@
-/** Objects with this prototype inherit no names, and V8 keeps them faster than those with none. */
+/** A prototype without inherited properties. V8 is faster with it than with a null prototype. */
 const noNames = Object.create(null) as object
-/** What only `URLSearchParams` knows how to read. */
+/** Matches queries that need decoding. Those go to `URLSearchParams`, which is slower. */
 const encoded = /^\?|[%+\u0080-\uffff]/
 
-/** The parameters of a query. If one is repeated, the first one counts, as in Go. */
+/** Parses a query string. If a parameter is repeated, its first value is used, as in Go. */
 export function parseQuery(search: string): Record<string, string> {
   const given = Object.create(noNames) as Record<string, string>
   if (encoded.test(search)) {

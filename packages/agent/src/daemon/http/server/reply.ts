@@ -7,7 +7,7 @@ import type { Claim } from './room.ts'
 
 type Headers = Readonly<Record<string, string>>
 
-/** A few bytes as a Latin-1 string, which is how the store keeps small values. */
+/** A small value as a Latin-1 string with one character per byte, as the store keeps it. */
 class PackedBytes {
   readonly text: string
 
@@ -20,7 +20,7 @@ class PackedBytes {
   }
 }
 
-/** A string is sent as UTF-8. */
+/** A response body. A plain string is sent as UTF-8. */
 type Body = Uint8Array | string | PackedBytes
 
 export class Reply {
@@ -35,7 +35,7 @@ export class Reply {
   }
 }
 
-/** A streamed answer. `open` writes it with its head, and may throw before that. */
+/** A streamed response. `open` writes its headers and body, and may throw before it writes. */
 export class StreamReply {
   readonly headers: Headers
   readonly open: (outgoing: ServerResponse, headers: Headers) => void
@@ -51,7 +51,7 @@ export function jsonReply(value: unknown, status = 200, headers: Headers = {}): 
   return new Reply(`${jsonText(value)}\n`, all, status)
 }
 
-/** @param value as `getPacked` returns it */
+/** @param value bytes, or a Latin-1 string of bytes, as `getPacked` returns them */
 export function valueReply(value: Uint8Array | string, headers: Headers): Reply {
   return new Reply(typeof value === 'string' ? new PackedBytes(value) : value, headers)
 }
@@ -75,20 +75,23 @@ export function hasTag(
   return header.split(',').some((each) => matching.includes(each.trim()))
 }
 
-/** On every answer: browsers must not guess the type, and no other page may embed it. */
+/** Headers of every response. Browsers must not guess its type, or let other pages embed it. */
 export const constantHeaders: Headers = {
   'x-content-type-options': 'nosniff',
   'cross-origin-resource-policy': 'same-origin',
-  // Asks clients to close idle connections. Node leaves it out without its own `keepAliveTimeout`.
+  // Asks clients to close idle connections. Node omits this header if `keepAliveTimeout` is 0.
   'keep-alive': `timeout=${httpLimits.keepAliveMs / 1_000}`,
 }
 
-/** Bodies up to this size are sent together with the head, in one write instead of two. */
+/** Bodies up to this size are sent together with the headers, in one write instead of two. */
 const joinedBytes = 16_384
-/** Larger ones are sent in parts, so that we see whether the client reads them. */
+/** Large bodies are sent in parts of this size, so that we can see how fast the client reads. */
 const partBytes = 262_144
 
-/** Writes it with a length, so that it is not chunked. @param claim the memory that it takes */
+/**
+ * Writes the response with a Content-Length, so that it is not chunked.
+ * @param claim the memory reserved for the body, which is released when the response closes
+ */
 export function write(
   outgoing: ServerResponse,
   { status, headers, body }: Reply,
@@ -117,7 +120,10 @@ function endWith(outgoing: ServerResponse, text: string): void {
   outgoing.end()
 }
 
-/** The bytes of the body. A small one comes as a Latin-1 string, which Node joins with the head. */
+/**
+ * Returns the body's bytes. A small body becomes a Latin-1 string, which Node sends in one write
+ * with the headers.
+ */
 function bytesOf(body: Body): Uint8Array | string {
   if (body instanceof PackedBytes) return body.text
   const isSmall = body.length <= joinedBytes

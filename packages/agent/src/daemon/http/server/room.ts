@@ -1,8 +1,9 @@
 import { httpLimits } from '../../../contract/limits.ts'
 
+/** Memory that is reserved for one body. `moved` reports how many more bytes were transferred. */
 export interface Claim {
   readonly moved: (bytes: number) => void
-  /** The request is complete: the client waits for us now, and its speed does not matter. */
+  /** Marks the request as fully received, so that its client is no longer disconnected as slow. */
   readonly settle: () => void
   readonly release: () => void
 }
@@ -19,9 +20,10 @@ interface Waiting {
 }
 
 /**
- * Memory for the bodies of all requests and for large answers. One body may take at most half of
- * what is free, so there is always room for small ones. If there is no room, the request waits and
- * its bytes stay in the network. As soon as somebody waits, very slow clients are disconnected.
+ * Shares a fixed amount of memory among request bodies and large responses. One body may take at
+ * most half of the free memory, so there is always room for small ones. If a body does not fit, its
+ * request waits, and its bytes stay in the network. While any request waits, very slow clients are
+ * disconnected.
  */
 export class Room {
   private readonly held = new Set<Held>()
@@ -36,12 +38,12 @@ export class Room {
   }
 
   /**
-   * Reserves memory at once. Undefined: there is none now, and the caller has to `wait`.
-   * @param giveWay disconnects a slow client; undefined if its request is complete
+   * Reserves memory at once. Returns undefined if too little is free, and the caller has to `wait`.
+   * @param giveWay disconnects the client if it is slow; undefined if its request has fully arrived
    */
   take(bytes: number, giveWay: (() => void) | undefined): Claim | undefined {
     if (bytes > this.free / 2) return undefined
-    // A client that starts between two checks has until the second one.
+    // A new client is credited with enough progress to pass its first speed check.
     const held: Held = { bytes, moved: httpLimits.slowestBytes, giveWay }
     this.held.add(held)
     this.free -= bytes
@@ -60,7 +62,7 @@ export class Room {
     }
   }
 
-  /** @param gone when it aborts, the promise rejects */
+  /** Waits for memory, and reserves it. @param gone rejects the promise when it aborts */
   async wait(bytes: number, giveWay: () => void, gone: AbortSignal): Promise<Claim> {
     for (;;) {
       gone.throwIfAborted()
@@ -79,9 +81,9 @@ export class Room {
 
   private letIn(): void {
     let free = this.free
-    // The newest first: one that has waited for long is slow, or one of very many.
+    // The newest request goes first: an old one is likely to be slow, or part of a flood.
     for (const waiting of [...this.waiting].reverse()) {
-      // It is next. Otherwise small requests would always get ahead of it.
+      // Stop at the first request that does not fit. Otherwise small ones would always overtake it.
       if (waiting.bytes > free / 2) return
       free -= waiting.bytes
       this.waiting.delete(waiting)

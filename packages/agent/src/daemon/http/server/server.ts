@@ -10,7 +10,7 @@ import { EncodedConnection } from './utf8-url.ts'
 
 type Bound = 'connections' | 'headersMs' | 'requestMs' | 'stuckAnswerMs' | 'checkIntervalMs'
 
-/** `checkIntervalMs`: how often Node checks for requests that take too long. */
+/** `checkIntervalMs` is how often Node checks for requests that take too long. */
 const defaultBounds: Readonly<Record<Bound, number>> = { ...httpLimits, checkIntervalMs: 1_000 }
 
 export class HttpServer implements AsyncDisposable {
@@ -31,15 +31,16 @@ export class HttpServer implements AsyncDisposable {
     const server = createServer({
       headersTimeout: bounds.headersMs,
       requestTimeout: bounds.requestMs,
-      // The listener below keeps idle connections, so this would only cost two timers per request.
+      // The timeout listener below keeps idle connections open, so a keep-alive timeout would only
+      // cost two timers per request.
       keepAliveTimeout: 0,
       connectionsCheckingInterval: bounds.checkIntervalMs,
       maxHeaderSize: httpLimits.headerBytes,
-      // How much may wait in each direction of a connection.
+      // The buffer size for each direction of a connection.
       highWaterMark: 16_384,
     })
-    // Nothing was transferred for that long. A client that waits for us may go on waiting. One that
-    // we wait for is disconnected.
+    // After this long without traffic, we disconnect a client that is not reading its response. A
+    // client that is waiting for us, or is idle, stays connected.
     server.setTimeout(bounds.stuckAnswerMs, (socket) => {
       if (socket.writableLength > 0) socket.destroy()
     })
@@ -59,9 +60,11 @@ export class HttpServer implements AsyncDisposable {
     return new HttpServer(server, { host: at.host, port })
   }
 
-  /** Goes through the same delay as an application, unless `cutShort` resolves first. */
+  /**
+   * Keeps serving during the shutdown delay, as an application does, or until `cutShort` resolves.
+   */
   async serveDuringDelay(delayMs: number, cutShort: Promise<unknown>): Promise<void> {
-    // Requests are tracked only from here on, since that costs time.
+    // We track requests only from now on, because tracking costs time on each request.
     const servers = new Servers()
     servers.add(this.server)
     await Promise.race([beginDelay(servers, systemClock, delayMs), cutShort])

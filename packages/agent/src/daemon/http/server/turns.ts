@@ -1,12 +1,12 @@
 const maxMs = 10
 
 /**
- * Works on requests after the event loop has read all ready sockets. Reading many and then answering
- * many costs far less CPU than alternating between the two.
+ * Handles requests in batches, after the event loop has read all ready sockets. Reading many and
+ * then answering many costs far less CPU than alternating between the two.
  *
- * After `maxMs` of work, the remaining requests wait for the next turn, so that many expensive calls
- * delay neither health checks nor gossip. The newest go first then, because clients that waited long
- * may have given up.
+ * After `maxMs` of work, the remaining requests wait for the next turn of the event loop, so that
+ * many expensive requests delay neither health checks nor gossip. The newest then go first, because
+ * clients that have waited long may have given up.
  */
 export class Turns {
   private readonly waiting: (() => void)[] = []

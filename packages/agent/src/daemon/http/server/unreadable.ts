@@ -6,9 +6,8 @@ import { problemReply } from './problem-reply.ts'
 import { constantHeaders } from './reply.ts'
 
 /**
- * Answers requests that Node's parser refused or that never became complete, then closes the
- * connection.
- * @param latest the last answer on this connection. This one must not be written into it.
+ * Answers a request that Node's parser refused or that timed out, then closes the connection.
+ * @param latest the connection's last response. If it is half written, we close without an answer
  */
 export function answerUnreadable(
   error: Error,
