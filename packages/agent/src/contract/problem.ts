@@ -1,6 +1,6 @@
 import { type ProblemCode, translations } from './problem-codes.ts'
 
-interface More {
+interface ProblemOptions {
   readonly status?: number
   readonly hint?: string
   readonly headers?: Readonly<Record<string, string>>
@@ -13,11 +13,11 @@ export class HttpProblem extends Error {
   readonly status: number
   readonly code: ProblemCode
   readonly hint: string
-  readonly headers: More['headers']
-  readonly extra: More['extra']
+  readonly headers: ProblemOptions['headers']
+  readonly extra: ProblemOptions['extra']
 
   /** @param more overrides the code's usual status and hint, and adds headers or fields */
-  constructor(code: ProblemCode, detail: string, more: More = {}) {
+  constructor(code: ProblemCode, detail: string, more: ProblemOptions = {}) {
     super(detail)
     const [status, hint] = translations[code]
     this.status = more.status ?? status

@@ -258,27 +258,30 @@ describe('The OpenAPI document', () => {
     (samples[name] ?? []).map((sample) => ({ name, operation, ...sample })),
   )
 
-  test.each(tries)('describes the response of $name to $path, with status $status', async ({ name, operation, ...sample }) => {
-    const { before, body, headers = {}, path, status } = sample
-    const api = apiOf({ list: new FakeMemberlist([memberOf('bob')], [new Uint8Array(16)]) })
-    await before?.(api)
-    const method = name.split(' ')[0] ?? ''
-    const init = { headers, ...(body !== undefined && { body }) }
-    const response = await api.call(method.toUpperCase(), path, init)
-    expect(response.status).toBe(status)
-    const said = operation.responses[String(status)] ?? operation.responses['default']
-    const given = response.headers.get('content-type')?.split(';')[0]
-    if (given === undefined || said?.content === undefined) {
-      expect(await response.text()).toBe('')
-      expect(given).toBeUndefined()
-      return
-    }
-    expect(Object.keys(said.content)).toContain(given)
-    const schema = said.content[given]?.schema ?? {}
-    const content = await bodyOf(response, given)
-    if (content !== undefined) checkOf(schema).parse(content)
-    await response.body?.cancel().catch(() => {})
-  })
+  test.each(tries)(
+    'describes the response of $name to $path, with status $status',
+    async ({ name, operation, ...sample }) => {
+      const { before, body, headers = {}, path, status } = sample
+      const api = apiOf({ list: new FakeMemberlist([memberOf('bob')], [new Uint8Array(16)]) })
+      await before?.(api)
+      const method = name.split(' ')[0] ?? ''
+      const init = { headers, ...(body !== undefined && { body }) }
+      const response = await api.call(method.toUpperCase(), path, init)
+      expect(response.status).toBe(status)
+      const said = operation.responses[String(status)] ?? operation.responses['default']
+      const given = response.headers.get('content-type')?.split(';')[0]
+      if (given === undefined || said?.content === undefined) {
+        expect(await response.text()).toBe('')
+        expect(given).toBeUndefined()
+        return
+      }
+      expect(Object.keys(said.content)).toContain(given)
+      const schema = said.content[given]?.schema ?? {}
+      const content = await bodyOf(response, given)
+      if (content !== undefined) checkOf(schema).parse(content)
+      await response.body?.cancel().catch(() => {})
+    },
+  )
 
   test('lists no status that the sample requests do not produce', () => {
     const unseen = operations.flatMap(({ name, operation }) =>

@@ -145,7 +145,9 @@ describe('Pipelined requests take effect in order', () => {
     expect(slow).toHaveBeenCalledTimes(2)
   })
 
-  test('and the server stops reading them while the first one is blocked', { tags: 'slow' }, async () => {
+  test('and the server stops reading them while the first one is blocked', {
+    tags: 'slow',
+  }, async () => {
     const { agent, answer, store } = apiOf()
     store.counters = { peers: 1, peersAhead: 1 }
     agent.readiness.firstCopy.begin(0)

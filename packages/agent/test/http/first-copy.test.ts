@@ -97,26 +97,32 @@ describe('A starting agent', () => {
     ['PUT', '/v1/kv/a', { body: 'x', headers: { 'if-match': '*' } }, 412, 200],
   ]
 
-  test.each(calls)('delays %s %s until it has copied the keys', async (method, path, init, _, status) => {
-    const { call, firstCopy, store, wait } = starting()
-    const asked = call(method, path, init)
-    await vi.waitUntil(() => wait.mock.calls.length === 1, { interval: 1, timeout: 5_000 })
-    await store.put('a', Buffer.from('real'))
-    store.counters = { peers: 1 }
-    firstCopy.update()
-    const answer = await asked
-    expect([answer.status, answer.headers.get('hearsay-incomplete')]).toEqual([status, null])
-    await answer.body?.cancel()
-  })
+  test.each(calls)(
+    'delays %s %s until it has copied the keys',
+    async (method, path, init, _, status) => {
+      const { call, firstCopy, store, wait } = starting()
+      const asked = call(method, path, init)
+      await vi.waitUntil(() => wait.mock.calls.length === 1, { interval: 1, timeout: 5_000 })
+      await store.put('a', Buffer.from('real'))
+      store.counters = { peers: 1 }
+      firstCopy.update()
+      const answer = await asked
+      expect([answer.status, answer.headers.get('hearsay-incomplete')]).toEqual([status, null])
+      await answer.body?.cancel()
+    },
+  )
 
-  test.each(calls)('marks the response to %s %s as incomplete if it has reached no member', async (method, path, init, status) => {
-    const { agent, call, firstCopy } = starting({})
-    agent.readiness.isSeeking = true
-    firstCopy.update()
-    const answer = await call(method, path, init)
-    expect([answer.status, answer.headers.get('hearsay-incomplete')]).toEqual([status, 'true'])
-    await answer.body?.cancel()
-  })
+  test.each(calls)(
+    'marks the response to %s %s as incomplete if it has reached no member',
+    async (method, path, init, status) => {
+      const { agent, call, firstCopy } = starting({})
+      agent.readiness.isSeeking = true
+      firstCopy.update()
+      const answer = await call(method, path, init)
+      expect([answer.status, answer.headers.get('hearsay-incomplete')]).toEqual([status, 'true'])
+      await answer.body?.cancel()
+    },
+  )
 
   test.each(calls.slice(5))(
     'refuses %s %s if it is still copying after the wait',

@@ -176,12 +176,15 @@ describe('A conditional request', () => {
     { 'if-match': 'v1' },
     { 'if-match': '"v0", "v1"' },
     { 'if-match': '*' },
-  ])('whose condition holds (%j) is written, and the store compares the version again', async (headers) => {
-    const api = apiOf()
-    await put(api, 'a', 'old')
-    expect((await write(api, 'PUT', headers)).status).toBe(200)
-    expect(api.store.asked.at(-1)).toEqual({ key: 'a', value: 'new', ifVersion: 'v1' })
-  })
+  ])(
+    'whose condition holds (%j) is written, and the store compares the version again',
+    async (headers) => {
+      const api = apiOf()
+      await put(api, 'a', 'old')
+      expect((await write(api, 'PUT', headers)).status).toBe(200)
+      expect(api.store.asked.at(-1)).toEqual({ key: 'a', value: 'new', ifVersion: 'v1' })
+    },
+  )
 
   test.each([
     { 'if-match': '"v0"' },

@@ -29,13 +29,16 @@ describe('A topic over HTTP', () => {
     ['seven', {}, 400, 'ERR_BODY'],
     ['1\nseven', ndjson, 400, 'ERR_BODY'],
     [`1\n"${'x'.repeat(1_048_576)}"`, ndjson, 413, 'ERR_TOO_LARGE'],
-  ])('publishes nothing if any part of the body is invalid', async (body, headers, status, code) => {
-    const api = apiOf()
-    const response = await api.call('POST', '/v1/topics/a', { body, headers })
-    expect(response.status).toBe(status)
-    expect(await response.json()).toMatchObject({ code })
-    expect(api.cluster.published).toEqual([])
-  })
+  ])(
+    'publishes nothing if any part of the body is invalid',
+    async (body, headers, status, code) => {
+      const api = apiOf()
+      const response = await api.call('POST', '/v1/topics/a', { body, headers })
+      expect(response.status).toBe(status)
+      expect(await response.json()).toMatchObject({ code })
+      expect(api.cluster.published).toEqual([])
+    },
+  )
 
   test('refuses a reserved name', async () => {
     for (const method of ['GET', 'POST']) {

@@ -57,7 +57,7 @@ export class ApiClient {
     try {
       return shape.parse(JSON.parse(answer.toString('utf8')))
     } catch {
-      throw this.stranger()
+      throw this.notAnAgent()
     }
   }
 
@@ -141,7 +141,7 @@ export class ApiClient {
       const exitCode = code === 'ERR_JOIN' ? exitCodes.unreachable : exitCodes.failed
       return new CommandFailure(exitCode, code, printable(detail), hint && printable(hint))
     } catch {
-      return status === 404 ? this.stranger() : this.refusedByProxy(status)
+      return status === 404 ? this.notAnAgent() : this.refusedByProxy(status)
     }
   }
 
@@ -157,7 +157,7 @@ export class ApiClient {
     return new CommandFailure(exitCodes.unreachable, 'ERR_UNREACHABLE', text, hint)
   }
 
-  private stranger(): CommandFailure {
+  private notAnAgent(): CommandFailure {
     return new CommandFailure(
       exitCodes.unreachable,
       'ERR_UNREACHABLE',

@@ -5,13 +5,13 @@ import type { RequestHead } from './server/exchange.ts'
 import { Reply } from './server/reply.ts'
 
 /** The access rules of the requested route. */
-interface Sought {
+interface RouteAccess {
   readonly open: boolean
   /** Whether a GET changes data here. Browsers send a GET for any link or image. */
   readonly writes: boolean
 }
 
-export type Guard = (head: RequestHead, sought: Sought) => void
+export type Guard = (head: RequestHead, access: RouteAccess) => void
 
 /**
  * Returns the function that decides whether a request may use the API. Any web page in a nearby
@@ -37,7 +37,7 @@ export function createGuard(token: string | undefined, crossOrigin: CrossOrigin)
     }
     const isWrite = writes || (head.method !== 'GET' && head.method !== 'HEAD')
     if (!crossOrigin.allows(head.header('origin'))) refuseForeignPages(head, given, isWrite)
-    if (writes) refuseUnasked(head)
+    if (writes) refuseAutomaticWrite(head)
     if (open || expected === undefined) return
     const authorization = (head.header('authorization') ?? '').replace(/^bearer +/i, 'Bearer ')
     if (!timingSafeEqual(digest(authorization), expected)) throw unauthorized(authorization)
@@ -82,7 +82,7 @@ function refuseForeignPages(head: RequestHead, host: string, isWrite: boolean): 
 }
 
 /** Refuses a writing GET that is a prefetch, or comes from a browser without Sec-Fetch-Site. */
-function refuseUnasked(head: RequestHead): void {
+function refuseAutomaticWrite(head: RequestHead): void {
   const purpose = head.header('sec-purpose') ?? head.header('purpose')
   if (purpose !== undefined) {
     throw new HttpProblem('ERR_FOREIGN_ORIGIN', `A ${purpose} may not change anything.`)

@@ -17,7 +17,7 @@ import { problemOf } from '../server/problem-reply.ts'
 import { Reply } from '../server/reply.ts'
 import type { AgentServices } from './agent-services.ts'
 import { afterFirstCopy } from './first-copy-gate.ts'
-import { checkStays } from './kv-routes.ts'
+import { checkNotLeaving } from './kv-routes.ts'
 import { checkMapWrite } from './map-guard.ts'
 
 const contentType = 'application/x-ndjson'
@@ -88,7 +88,7 @@ async function exportPage(
 }
 
 async function importKeys(agent: AgentServices, json: KvImportJson): Promise<KvImportedJson> {
-  checkStays(agent)
+  checkNotLeaving(agent)
   const entries = json.entries.map((line, index) => intactEntry(line) ?? refuseDamaged(index))
   const result: KvImportedJson = { keys: 0, bytes: 0, expired: 0 }
   const usedMaps = new Map<string, Promise<boolean>>()
@@ -100,7 +100,7 @@ async function importKeys(agent: AgentServices, json: KvImportJson): Promise<KvI
     }
     try {
       const checking = checkMapWrite(agent, key, value, usedMaps)
-      if (checking !== undefined) await checking.then(() => checkStays(agent))
+      if (checking !== undefined) await checking.then(() => checkNotLeaving(agent))
       await agent.store.put(key, value, expiresAt === undefined ? {} : { expiresAt })
       result.keys++
       result.bytes += value.length

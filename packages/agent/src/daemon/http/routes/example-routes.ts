@@ -5,7 +5,7 @@ import { type Route, route } from '../routing/route.ts'
 import { Reply, valueReply } from '../server/reply.ts'
 import type { AgentServices } from './agent-services.ts'
 import { afterFirstCopy, checkCopied } from './first-copy-gate.ts'
-import { checkStays } from './kv-routes.ts'
+import { checkNotLeaving } from './kv-routes.ts'
 
 const nothing = { description: 'Done; there is no text', contentType: null }
 const empty = new Reply('', { 'cache-control': 'no-store' })
@@ -30,7 +30,7 @@ export function exampleRoutes(agent: AgentServices): Route[] {
       query: exampleAddQuery,
       answer: nothing,
       handle: async ({ client, query: { key = '', val = '' } }) => {
-        checkStays(agent)
+        checkNotLeaving(agent)
         const writing = store.put(key, Buffer.from(val))
         client.tookEffect()
         await writing
@@ -55,7 +55,7 @@ export function exampleRoutes(agent: AgentServices): Route[] {
       query: exampleReadQuery,
       answer: nothing,
       handle: async ({ client, query: { key = '' } }) => {
-        checkStays(agent)
+        checkNotLeaving(agent)
         const entry = entryOf(store, key)
         if (!entry) checkCopied(agent)
         if (entry === null) return empty

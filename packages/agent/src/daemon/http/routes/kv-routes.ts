@@ -166,7 +166,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
   ])
 }
 
-export function checkStays({ isLeaving }: AgentServices): void {
+export function checkNotLeaving({ isLeaving }: AgentServices): void {
   if (!isLeaving) return
   const text = 'This member is leaving and takes no more writes. Nothing was changed.'
   throw new HttpProblem('ERR_CLOSED', text)
@@ -194,8 +194,8 @@ type Options = { -readonly [Name in keyof WriteOptions]: WriteOptions[Name] }
 
 /** Assigns the options one by one, because several spreads in one object are slow in Node 20. */
 function writeOptions(agent: AgentServices, key: string, input: WriteInput): Options {
-  checkStays(agent)
-  if (isConditional(input.client) && !keepsWhileFull(agent, key)) checkCopied(agent)
+  checkNotLeaving(agent)
+  if (isConditional(input.client) && !hasKeyInFullStore(agent, key)) checkCopied(agent)
   const { acks, timeout, trace } = input.query
   const options: Options = writeConditions(agent.store, key, input.client)
   if (acks !== undefined) {
@@ -212,7 +212,7 @@ function writeOptions(agent: AgentServices, key: string, input: WriteInput): Opt
  * Whether the store is full, has not finished its first copy, and has this key. A full store cannot
  * catch up, so a condition may be checked against the version that it has.
  */
-function keepsWhileFull({ readiness, store }: AgentServices, key: string): boolean {
+function hasKeyInFullStore({ readiness, store }: AgentServices, key: string): boolean {
   return !readiness.firstCopy.isSettled && store.stats().full && store.get(key) !== undefined
 }
 

@@ -79,7 +79,7 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
         const { any, member, owner = '', timeout: timeoutMs } = query
         const to = any ? ({ any } as const) : (member ?? { owner })
         const data = readData(client, bytes)
-        const asking = whileHere([client.gone, leaving], (signal) =>
+        const asking = askUntilInterrupted([client.gone, leaving], (signal) =>
           requireLinks(cluster).ask(
             to,
             name,
@@ -124,7 +124,7 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
  * Runs `ask` with a signal that aborts if the client disconnects or the agent leaves. If the agent
  * leaves, the client gets ERR_CLOSED.
  */
-async function whileHere<Result>(
+async function askUntilInterrupted<Result>(
   [gone, leaving]: readonly [gone: AbortSignal, leaving: AbortSignal],
   ask: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {

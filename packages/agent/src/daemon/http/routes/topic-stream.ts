@@ -21,35 +21,37 @@ function messageFrame(data: unknown, from: string): string {
 /**
  * Streams a topic's messages from now on. A client that is too slow or was disconnected misses
  * messages, and gets a `gap` event, as any subscriber does.
- * @param wasHere whether the client is reconnecting after its connection broke
+ * @param isReconnecting whether the client is reconnecting after its connection broke
  */
 export function topicStream(
   streams: EventStreams,
   topic: Pick<Topic<unknown>, 'on' | 'subscribe'>,
-  wasHere: boolean,
+  isReconnecting: boolean,
 ): StreamReply {
   return streams.reply((reader) => {
     let misses = false
     // Any id makes a browser send Last-Event-ID when it reconnects, so that it gets a `gap`.
     reader.openAt('0')
-    const tellGap = (gap: Omit<Extract<TopicEventJson, { event: 'gap' }>, 'event'>): void => {
+    const sendGap = (gap: Omit<Extract<TopicEventJson, { event: 'gap' }>, 'event'>): void => {
       reader.send(frame(undefined, jsonDataText({ event: 'gap', ...gap }), 'gap'))
     }
     const wait = async (): Promise<void> => {
       misses = true
       await reader.room()
       misses = false
-      tellGap({ reason: 'behind' })
+      sendGap({ reason: 'behind' })
     }
-    const hear = (tell: () => void): void => {
+    const sendUnlessBehind = (send: () => void): void => {
       if (misses) return
       if (reader.isBehind) void wait()
-      else tell()
+      else send()
     }
-    if (wasHere) tellGap({ reason: 'reconnected' })
+    if (isReconnecting) sendGap({ reason: 'reconnected' })
     const stops = [
-      topic.on('gap', (gap) => hear(() => tellGap(gap))),
-      topic.subscribe((data, { from }) => hear(() => reader.send(messageFrame(data, from)))),
+      topic.on('gap', (gap) => sendUnlessBehind(() => sendGap(gap))),
+      topic.subscribe((data, { from }) =>
+        sendUnlessBehind(() => reader.send(messageFrame(data, from))),
+      ),
     ]
     return () => {
       for (const stop of stops) stop()

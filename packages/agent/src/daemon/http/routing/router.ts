@@ -2,7 +2,7 @@ import { HttpProblem } from '../../../contract/problem.ts'
 import { decodePart, type Route } from './route.ts'
 
 /** All routes that share one path pattern, by method. */
-class Place {
+class PathRoutes {
   /** `open`: a route at this path needs no token. `writes`: its GET changes data. */
   open = false
   writes = false
@@ -69,7 +69,7 @@ class Place {
 }
 
 export interface Found {
-  readonly place: Place
+  readonly place: PathRoutes
   readonly parameters: Readonly<Record<string, string>>
 }
 
@@ -79,12 +79,12 @@ export interface Found {
  */
 export class Router {
   private readonly fixed = new Map<string, Found>()
-  private readonly withParameters: Place[] = []
+  private readonly withParameters: PathRoutes[] = []
 
   constructor(routes: readonly Route[]) {
-    const places = new Map<string, Place>()
+    const places = new Map<string, PathRoutes>()
     for (const route of routes) {
-      const place = places.get(route.path) ?? new Place(route.path)
+      const place = places.get(route.path) ?? new PathRoutes(route.path)
       places.set(route.path, place)
       place.add(route)
     }

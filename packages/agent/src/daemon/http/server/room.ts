@@ -8,15 +8,15 @@ export interface Claim {
   readonly release: () => void
 }
 
-interface Held {
+interface Reservation {
   readonly bytes: number
   moved: number
-  giveWay: (() => void) | undefined
+  disconnect: (() => void) | undefined
 }
 
-interface Waiting {
+interface WaitingRequest {
   readonly bytes: number
-  readonly enter: () => void
+  readonly wake: () => void
 }
 
 /**
@@ -26,8 +26,8 @@ interface Waiting {
  * disconnected.
  */
 export class Room {
-  private readonly held = new Set<Held>()
-  private readonly waiting = new Set<Waiting>()
+  private readonly held = new Set<Reservation>()
+  private readonly waiting = new Set<WaitingRequest>()
   private readonly checkIntervalMs: number
   private free: number
   private clock: NodeJS.Timeout | undefined
@@ -39,12 +39,12 @@ export class Room {
 
   /**
    * Reserves memory at once. Returns undefined if too little is free, and the caller has to `wait`.
-   * @param giveWay disconnects the client if it is slow; undefined if its request has fully arrived
+   * @param disconnect disconnects the client if it is slow; undefined if its request has fully arrived
    */
-  take(bytes: number, giveWay: (() => void) | undefined): Claim | undefined {
+  take(bytes: number, disconnect: (() => void) | undefined): Claim | undefined {
     if (bytes > this.free / 2) return undefined
     // A new client is credited with enough progress to pass its first speed check.
-    const held: Held = { bytes, moved: httpLimits.slowestBytes, giveWay }
+    const held: Reservation = { bytes, moved: httpLimits.slowestBytes, disconnect }
     this.held.add(held)
     this.free -= bytes
     return {
@@ -52,34 +52,34 @@ export class Room {
         held.moved += more
       },
       settle: () => {
-        held.giveWay = undefined
+        held.disconnect = undefined
       },
       release: () => {
         if (!this.held.delete(held)) return
         this.free += bytes
-        if (this.waiting.size > 0) this.letIn()
+        if (this.waiting.size > 0) this.admitWaiting()
       },
     }
   }
 
   /** Waits for memory, and reserves it. @param gone rejects the promise when it aborts */
-  async wait(bytes: number, giveWay: () => void, gone: AbortSignal): Promise<Claim> {
+  async wait(bytes: number, disconnect: () => void, gone: AbortSignal): Promise<Claim> {
     for (;;) {
       gone.throwIfAborted()
-      const claim = this.take(bytes, giveWay)
+      const claim = this.take(bytes, disconnect)
       if (claim !== undefined) return claim
-      await new Promise<void>((enter) => {
-        const waiting = { bytes, enter }
+      await new Promise<void>((wake) => {
+        const waiting = { bytes, wake }
         this.waiting.add(waiting)
-        gone.addEventListener('abort', () => this.waiting.delete(waiting) && enter(), {
+        gone.addEventListener('abort', () => this.waiting.delete(waiting) && wake(), {
           once: true,
         })
-        this.clock ??= setInterval(() => this.hurry(), this.checkIntervalMs).unref()
+        this.clock ??= setInterval(() => this.disconnectSlowClients(), this.checkIntervalMs).unref()
       })
     }
   }
 
-  private letIn(): void {
+  private admitWaiting(): void {
     let free = this.free
     // The newest request goes first: an old one is likely to be slow, or part of a flood.
     for (const waiting of [...this.waiting].reverse()) {
@@ -87,11 +87,11 @@ export class Room {
       if (waiting.bytes > free / 2) return
       free -= waiting.bytes
       this.waiting.delete(waiting)
-      waiting.enter()
+      waiting.wake()
     }
   }
 
-  private hurry(): void {
+  private disconnectSlowClients(): void {
     if (this.waiting.size === 0) {
       clearInterval(this.clock)
       this.clock = undefined
@@ -99,7 +99,7 @@ export class Room {
     for (const held of this.held) {
       const isSlow = held.moved < httpLimits.slowestBytes
       held.moved = 0
-      if (isSlow && this.waiting.size > 0) held.giveWay?.()
+      if (isSlow && this.waiting.size > 0) held.disconnect?.()
     }
   }
 }
