@@ -16,7 +16,7 @@ import { httpLimits } from './limits.ts'
 
 const key = text.describe('1 to 512 bytes of UTF-8')
 const version = text.describe('Changes with every write; the ETag without its quotes')
-const origin = text.describe('The member that took the write')
+const origin = text.describe('The member that accepted the write')
 
 export const kvEntrySchema = z.strictObject({
   key,
@@ -29,8 +29,10 @@ export const kvEntrySchema = z.strictObject({
 export type KvEntryJson = z.infer<typeof kvEntrySchema>
 
 export const kvListSchema = object('KvList', {
-  entries: z.array(kvEntrySchema).describe('By the bytes of the key'),
-  next: text.optional().describe('When there are more: give it as `after`'),
+  entries: z.array(kvEntrySchema).describe('Sorted by the bytes of the key'),
+  next: text
+    .optional()
+    .describe('Set if there are more keys. Pass it as `after` to get the next page'),
 })
 export type KvListJson = z.infer<typeof kvListSchema>
 
@@ -38,9 +40,7 @@ export const kvWrittenSchema = object('KvWritten', {
   key,
   version,
   existed: z.boolean().describe('Whether the key was here before'),
-  holders: z
-    .array(text)
-    .describe('Members that are known to hold the write by now, this one aside'),
+  holders: z.array(text).describe('The other members that are known to have the write so far'),
 })
 export type KvWrittenJson = z.infer<typeof kvWrittenSchema>
 
@@ -67,7 +67,11 @@ export const kvImportSchema = object('KvImport', {
         base64: text.describe('The value'),
         // The checksum covers this text, so a generated client must not parse and reformat it.
         expiresAt: instant.meta({ format: undefined }).optional(),
-        crc32: z.int().describe('Of the value, the key, a line feed and `expiresAt`, in turn'),
+        crc32: z
+          .int()
+          .describe(
+            'The checksum of the value, the key, a line feed and `expiresAt`, in that order',
+          ),
       }),
     )
     .max(httpLimits.batchKeys)
@@ -92,7 +96,9 @@ export const maxWatchedValueBytes = 65_536
 const last = z
   .literal(true)
   .optional()
-  .describe('Ends the state after a `reset`: on its last put, or on the reset if there is none')
+  .describe(
+    'Marks the last put of the state that follows a `reset`, or the reset itself if the state is empty',
+  )
 
 export const kvChangeSchema = named(
   'KvChange',
@@ -114,7 +120,7 @@ export const kvChangeSchema = named(
       z.strictObject({ type: z.literal('reset'), last }),
     ])
     .describe(
-      'What became of a key. After a `reset` the whole state follows as puts: the reader was away for too long, or asked for it',
+      'A change of a key. If the client has missed changes or asked for everything, it gets a `reset`, and then the whole state as puts',
     ),
 )
 export type KvChangeJson = z.infer<typeof kvChangeSchema>
@@ -123,7 +129,7 @@ const since = text
   .max(256)
   .optional()
   .describe(
-    'With `watch`, as the Last-Event-ID header: go on after this one; 0: the whole state first',
+    'With `watch`: resume after this id, like the header Last-Event-ID. 0 sends the whole state first',
   )
 
 const keyParameter = text
@@ -137,7 +143,7 @@ export const kvReadQuery = z.strictObject({
 })
 
 export const kvListQuery = z.strictObject({
-  prefix: text.optional().describe('Only keys that begin with it'),
+  prefix: text.optional().describe('Only keys that begin with this'),
   limit: wholeNumberText(1, kvLimits.pageEntries).describe('Entries in one answer; default 100'),
   after: text.optional().describe('Only keys that come after this one'),
   watch: presence.describe('Changes of these keys as server-sent events'),
@@ -148,16 +154,18 @@ export const kvExportQuery = kvListQuery.pick({ prefix: true, after: true })
 
 const writeQuery = {
   key: keyParameter,
-  acks: wholeNumberText(0, 1_024).describe('Answer when so many other members hold the write'),
+  acks: wholeNumberText(0, 1_024).describe(
+    'Respond only when this many other members have the write',
+  ),
   timeout: flagText(readDuration(1, kvLimits.askMs)).describe(
-    'How long to wait for them; default 2s',
+    'How long to wait for the acks; default 2s',
   ),
   trace: presence.describe('Follow how the write spreads: GET /v1/spread'),
 }
 
 export const kvPutQuery = z.strictObject({
   ttl: flagText(readDuration(1, kvLimits.ttlMs)).describe(
-    'Forget the key after this time, such as 30s or 24h',
+    'The key expires after this time, such as 30s or 24h',
   ),
   expires: text
     // An unencoded `+` arrives as a space, and Python writes an offset without its colon.

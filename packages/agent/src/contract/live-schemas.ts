@@ -9,7 +9,7 @@ export const historySchema = named(
   'History',
   z
     .strictObject({
-      intervalMs: count.describe('From one row to the next'),
+      intervalMs: count.describe('The time between two rows'),
       columns: z.strictObject({
         time: z.array(z.number()).describe('End of the interval, seconds since the epoch'),
         packetsIn: counted('Packets received'),
@@ -20,7 +20,7 @@ export const historySchema = named(
         health: counts.describe('Local health: 0 is best'),
         roundTripMs: z
           .array(z.number().nullable())
-          .describe('Median of the probes that were answered; null: none was'),
+          .describe('The median round-trip time of the probes, or null if none was answered'),
         probesFailed: counted('Probes without an answer'),
         suspicions: counted('Members that came under suspicion'),
         failures: counted('Members that failed'),
@@ -45,17 +45,21 @@ export const historyQuery = z.strictObject({
 
 const spreadMemberSchema = object('SpreadMember', {
   name: text,
-  afterMs: z.number().describe('From the write until its acknowledgement was here'),
+  afterMs: z.number().describe('The time from the write until the ack of this member arrived'),
 })
 export const spreadShape = {
   version: text,
   key: text,
   startedAt: instant,
   expected: count.describe('Members other than the writer that take part in the key/value store'),
-  members: z.array(spreadMemberSchema).describe('Who has the write, in the order of their answers'),
+  members: z
+    .array(spreadMemberSchema)
+    .describe('The members that have the write, in the order of their acks'),
   missing: z
     .array(text)
-    .describe('Others that take part, also those that failed, of whom nothing is heard'),
+    .describe(
+      'The other members of the store that have not confirmed the write, including failed ones',
+    ),
 }
 export const spreadSchema = object('Spread', spreadShape)
 export type SpreadJson = z.infer<typeof spreadSchema>

@@ -2,7 +2,7 @@ import type { KvErrorCode } from '@hearsay/kv'
 import type { ErrorCode } from '@hearsay/memberlist'
 import type { ErrorCode as ClusterErrorCode } from 'hearsay'
 
-const seeApi = 'GET /openapi.json describes what each call takes.'
+const seeApi = 'GET /openapi.json describes the parameters and body of each route.'
 
 /** The status and hint for each error code that only the HTTP API uses. */
 const ownProblems = {
@@ -40,7 +40,7 @@ const ownProblems = {
   ],
   ERR_UNKNOWN_VERSION: [
     404,
-    'Write with PUT /v1/kv/{key}?trace on this member, and ask soon: the last writes are kept.',
+    'Write with PUT /v1/kv/{key}?trace on this member, and ask soon afterwards, because only recent traces are kept.',
   ],
 } as const
 
@@ -60,14 +60,14 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
     ERR_CONFIG: [400, 'Correct the value.'],
     ERR_DATA: [
       400,
-      'Send what JSON can hold, less deeply nested. A number beyond 1.8e308 needs quotes.',
+      'Send a value that JSON can represent, with less nesting. A number beyond 1.8e308 needs quotes.',
     ],
     ERR_DELEGATE: [500, "See the agent's log."],
     ERR_DISCOVERY: [500, "See the agent's log."],
     ERR_HANDLER: [500, 'The log of the member that was asked may say more.'],
     ERR_JOIN: [502, 'Check that a member runs there, and that it has the same label and keys.'],
     ERR_KEY: [400, 'Correct the key.'],
-    ERR_MEMBER_GONE: [502, 'GET /v1/members (hearsay members) shows who is there.'],
+    ERR_MEMBER_GONE: [502, 'GET /v1/members (hearsay members) lists the current members.'],
     ERR_NAME: [400, 'Choose another name.'],
     ERR_NAME_TAKEN: [409, 'Start the agent with a --name of its own.'],
     ERR_NO_HANDLER: [404, 'GET /v1/owners shows which members handle which requests.'],
@@ -88,7 +88,7 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
     ERR_KV_ABORTED: [503, 'Read the key to see whether it was written.'],
     ERR_KV_ACKS: [
       504,
-      'It is written and still spreads; read it elsewhere, or write with fewer acks.',
+      'The key is written and is still replicating. Read it at another agent, or ask for fewer acks.',
     ],
     ERR_KV_CLOCK: [409, 'Check the clocks of all members.'],
     ERR_KV_CLOSED: [503, 'The agent is ending; ask another one.'],
@@ -108,6 +108,6 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
       'Make room on the disk of its --data-dir, or repair it. The agent then takes writes again. Other agents may take the write.',
     ],
     ERR_KV_TIMEOUT: [503, 'Try again when the agent has copied the keys of the others.'],
-    ERR_KV_TOO_LARGE: [413, 'Write less, or in parts under several keys.'],
-    ERR_KV_UNSUPPORTED: [501, 'Leave it out, or start the agents with --kv native.'],
+    ERR_KV_TOO_LARGE: [413, 'Write a smaller value, or split it over several keys.'],
+    ERR_KV_UNSUPPORTED: [501, 'Omit this option, or start the agents with --kv native.'],
   }

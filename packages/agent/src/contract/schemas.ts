@@ -31,22 +31,24 @@ export const memberSchema = object('Member', {
   tags: z.record(text, text).optional().describe('The metadata as tags, in a Serf cluster'),
   protocol: versionsSchema,
   delegate: versionsSchema,
-  local: z.boolean().describe('True for the member that answers'),
+  local: z.boolean().describe('True for the member of this agent'),
   since: instant.optional().describe('When the state last changed, as seen from here'),
   lastSeenBy: text
     .optional()
-    .describe('Of a failed one: the member that had the last answer from it, as far as is known'),
-  lastSeen: instant.optional().describe('When that was'),
+    .describe('If this member has failed: the last member that is known to have heard from it'),
+  lastSeen: instant.optional().describe('When `lastSeenBy` last heard from this member'),
   roundTripMs: z.number().optional(),
   suspicion: z
     .strictObject({
       from: z.array(text),
-      confirmations: count.describe('How many beyond the first'),
+      confirmations: count.describe('The number of suspecting members besides the first'),
       deadline: instant,
-      remainingMs: count.describe('Until the deadline, when this was said'),
+      remainingMs: count.describe('The time that was left until the deadline when this was sent'),
     })
     .optional()
-    .describe('While suspect: who suspects it, and until when at the latest'),
+    .describe(
+      'If this member is suspect: the members that suspect it, and when it will be declared failed',
+    ),
 })
 export type MemberJson = z.infer<typeof memberSchema>
 
@@ -55,9 +57,9 @@ export const membersSchema = named('Members', z.array(memberSchema))
 const joinErrorSchema = object('JoinError', { address: text, code: text, detail: text })
 
 export const joinedSchema = object('Joined', {
-  addresses: z.array(text).describe('What was tried'),
-  reached: count.describe('How many answered'),
-  errors: z.array(joinErrorSchema).describe('Why the others did not'),
+  addresses: z.array(text).describe('The addresses that were tried'),
+  reached: count.describe('The number of addresses that answered'),
+  errors: z.array(joinErrorSchema).describe('The error of each address that failed'),
 })
 export type JoinedJson = z.infer<typeof joinedSchema>
 
@@ -85,7 +87,7 @@ export const eventSchema = named(
         ...about('message'),
         bytes: z.base64(),
         via: z.enum(['packet', 'stream']),
-        from: text.optional().describe('The member that sent it, where that is known'),
+        from: text.optional().describe('The sender, if it is known'),
         ...where,
       }),
       z.strictObject({ ...about('joined'), ...joinedSchema.shape }),
@@ -102,13 +104,13 @@ export const eventSchema = named(
       z.strictObject({ ...about('spread'), ...spreadShape }),
       z.strictObject({
         ...about('kv-full'),
-        bytes: count.describe('In the key/value store'),
-        maxBytes: count.describe('What it may hold'),
+        bytes: count.describe('The size of the key/value store'),
+        maxBytes: count.describe('The size limit of the store'),
       }),
       z.strictObject({ ...about('serf-event'), name: text, payload: z.base64() }),
       z.strictObject({ ...about('left'), name: text }),
     ])
-    .describe('What happened, in the order in which it happened'),
+    .describe('An event in the cluster. Events arrive in the order in which they happened'),
 )
 export type AgentEvent = z.infer<typeof eventSchema>
 
@@ -118,7 +120,7 @@ export const problemSchema = named(
     type: text,
     title: text,
     status: z.int(),
-    code: text.describe('For programs'),
+    code: text.describe('A stable identifier for programs'),
     detail: text.describe('What happened, and what was expected'),
     hint: text.optional().describe('What to do'),
   }),
@@ -134,8 +136,11 @@ export const keyRequestSchema = object('KeyRequest', {
   key: text
     .min(1)
     .max(128)
-    .describe('16, 24 or 32 bytes in base64 or hexadecimal, or the id of a key that is there'),
-  primary: z.boolean().optional().describe('Encrypt with it from now on; it is added if it is new'),
+    .describe('16, 24 or 32 bytes in base64 or hexadecimal, or the id of an installed key'),
+  primary: z
+    .boolean()
+    .optional()
+    .describe('Encrypt with this key from now on, and add it if it is new'),
 })
 
 const keySchema = z.strictObject({
@@ -146,7 +151,7 @@ const keySchema = z.strictObject({
 })
 export const keysSchema = object('Keys', {
   keys: z.array(keySchema),
-  warning: text.optional().describe('If the change may have cut this agent off'),
+  warning: text.optional().describe('Set if the change may have cut this agent off'),
 })
 export type KeysJson = z.infer<typeof keysSchema>
 
@@ -199,7 +204,7 @@ const reasonSchema = z.strictObject({
       'store-version',
       'data-gone',
     ])
-    .describe('For programs'),
+    .describe('A stable identifier for programs'),
   text: text.describe('What is wrong, and what to do'),
 })
 export type ReadinessReason = z.infer<typeof reasonSchema>
@@ -215,10 +220,10 @@ export const stateQuery = z.strictObject({
       const states = given === undefined ? memberStates : given.split(',')
       const unknown = states.find((state) => !memberStates.some((each) => each === state))
       if (unknown === undefined) return new Set(states)
-      context.addIssue(`"${unknown}" is no state; there are ${memberStates.join(', ')}`)
+      context.addIssue(`"${unknown}" is not a state; the states are ${memberStates.join(', ')}`)
       return z.NEVER
     })
-    .describe('Only members in these states, parted by commas'),
+    .describe('Only members in these states, separated by commas'),
 })
 export const revealQuery = z.strictObject({ reveal: presence })
 export const reliableQuery = z.strictObject({ reliable: presence })
@@ -228,11 +233,15 @@ export const broadcastQuery = z.strictObject({
     .max(255)
     .optional()
     .describe('A newer broadcast of the same name replaces an older one'),
-  wait: presence.describe('Answer when it was sent as often as it should, or was replaced'),
+  wait: presence.describe(
+    'Respond only after the last retransmission, or after the message was replaced',
+  ),
 })
 export const eventsQuery = z.strictObject({
   after: text
     .max(64)
     .optional()
-    .describe('As the Last-Event-ID header, for clients that cannot set it; 0: all that is kept'),
+    .describe(
+      'Like the header Last-Event-ID, for clients that cannot set it. 0 replays all stored events',
+    ),
 })

@@ -7,13 +7,15 @@ export const dataSchema = named(
   z
     .unknown()
     .describe(
-      'JSON. Where it holds bytes: {"base64": …}; a Date is a text in ISO 8601, a bigint one in digits',
+      'Any JSON value. In responses, bytes become {"base64": …}, a Date becomes ISO 8601 text, and a bigint a text of digits',
     ),
 )
 
 export const publishedSchema = object('Published', {
-  messages: count.describe('How many were published'),
-  receivers: count.describe('Processes that subscribe, and whose connection took them'),
+  messages: count.describe('The number of messages that were published'),
+  receivers: count.describe(
+    'The number of subscribing processes whose connections accepted the messages',
+  ),
 })
 
 export const topicEventSchema = named(
@@ -27,17 +29,21 @@ export const topicEventSchema = named(
     z
       .strictObject({
         event: z.literal('gap'),
-        from: text.optional().describe('The member whose messages may be missing; none: any'),
+        from: text
+          .optional()
+          .describe('The member whose messages may be missing. If absent, it may be any member'),
         reason: text.describe('missed, silent, failed, restarted, behind or reconnected'),
       })
-      .describe('Something may be missing: load again what was kept from this topic'),
+      .describe('Messages may be missing. Reload any state that you derive from this topic'),
   ]),
 )
 export type TopicEventJson = z.infer<typeof topicEventSchema>
 
 const incomplete = z
   .array(text)
-  .describe('Members of which not all is known: they did not answer, or do more than they can tell')
+  .describe(
+    'Members whose data is incomplete, because they did not answer or have too much to report',
+  )
 
 export const topicsSchema = object('Topics', {
   topics: z
@@ -45,7 +51,10 @@ export const topicsSchema = object('Topics', {
       z.strictObject({
         name: text,
         publishers: z.array(
-          z.strictObject({ member: text, messages: count.describe('Since it joined') }),
+          z.strictObject({
+            member: text,
+            messages: count.describe('Messages since that member joined'),
+          }),
         ),
         subscribers: z.array(text),
         gaps: count.describe('How often subscribers were told that something may be missing'),
@@ -61,7 +70,7 @@ export const linkSchema = z.strictObject({
   member: text,
   peer: text,
   openMs: milliseconds.describe('How long it has been open'),
-  roundTripMs: milliseconds.describe('Of the greeting'),
+  roundTripMs: milliseconds.describe('The round-trip time of the handshake'),
   waitingBytes: count.describe('Written by `member`, and not taken by the network yet'),
 })
 export const linksSchema = object('Links', {
@@ -73,25 +82,27 @@ export type LinksJson = z.infer<typeof linksSchema>
 export const ownersSchema = object('Owners', {
   handlers: z
     .array(z.strictObject({ name: text, members: z.array(text) }))
-    .describe('Which members answer which questions'),
+    .describe('Each request handler, with the members that have it'),
   singletons: z
     .array(
       z.strictObject({
         name: text,
-        runsAt: z.array(text).describe('One, but for a moment; none: it is about to begin'),
+        runsAt: z
+          .array(text)
+          .describe('Normally one member. Empty if the singleton is about to start'),
         waitsAt: z.array(text).describe('Members that would take over'),
       }),
     )
-    .describe('What is kept running at one member'),
+    .describe('Tasks that run on one member at a time'),
 })
 export type OwnersJson = z.infer<typeof ownersSchema>
 
 export const ownerSchema = object('Owner', {
   key: text,
-  owner: text.optional().describe('The member that keeps the key; missing: there is none'),
+  owner: text.optional().describe('The member that owns the key, if there is one'),
 })
 export const ownerQuery = z.strictObject({
-  handles: text.optional().describe('Only among members that answer this question'),
+  handles: text.optional().describe('Consider only the members that have this request handler'),
 })
 
 const maxTimeoutMs = 3_600_000
@@ -107,5 +118,5 @@ export const askQuery = z
   .refine(
     ({ any, member, owner }) =>
       [any, member !== undefined, owner !== undefined].filter(Boolean).length === 1,
-    'say whom to ask: one of ?member=NAME, ?owner=KEY and ?any',
+    'give exactly one of ?member=NAME, ?owner=KEY and ?any',
   )

@@ -14,11 +14,13 @@ export const maxRows = 5_000
 const amount = z.number().nonnegative()
 const silent = z
   .array(text)
-  .describe('Members that did not answer, or are too old to. What they know is missing')
+  .describe('Members that did not answer, or whose release is too old. Their data is missing')
 const timeout = flagText(readDuration(1, 3_600_000)).describe(
   'How long to wait for a member that does not answer; default 2s',
 )
-const limit = wholeNumberText(1, maxRows).describe('The most rows of a list; default 1000')
+const limit = wholeNumberText(1, maxRows).describe(
+  'The maximum number of rows in a list; default 1000',
+)
 const key = text.optional().describe('The key, if it is not in the path')
 
 export const overviewQuery = z.strictObject({
@@ -47,7 +49,9 @@ export const overviewSchema = object('Overview', {
         name: text,
         holder: text.nullable().describe('Null: no process is known to run it'),
         heldMs: amount,
-        failedStarts: count.default(0).describe('Starts that threw in a row at its holder'),
+        failedStarts: count
+          .default(0)
+          .describe('The number of consecutive starts that failed at its holder'),
       }),
     )
     .describe('The longest held first'),
@@ -79,7 +83,7 @@ export const overviewSchema = object('Overview', {
           .describe('The last ten, the newest first'),
       }),
     )
-    .describe('Those of the adapters for node-cron and NestJS, by name'),
+    .describe('The jobs of the adapters for node-cron and NestJS, sorted by name'),
   silent,
   truncated: z.array(z.enum(listNames)).describe('The lists that had more rows than `limit`'),
 })
@@ -113,7 +117,9 @@ export const mapSetQuery = keyQuery.extend({
 const otherMaps = z
   .array(text)
   .optional()
-  .describe('Only if this map had no keys, as when its name is misspelt: up to 20 that have some')
+  .describe(
+    'If this map had no keys, perhaps because its name is misspelt: up to 20 maps that have keys',
+  )
 
 export function otherMapsText(names: readonly string[]): string {
   if (names.length === 0) return 'No other map has any.'

@@ -238,7 +238,7 @@ describe('An agent that cannot be asked', () => {
     const { at } = await strangerAt((_, response) => response.end('<html>'))
     const { failure } = await run(['members', '--http', at])
     expect(failure?.exitCode).toBe(3)
-    expect(failure?.message).toContain('is no hearsay agent')
+    expect(failure?.message).toContain('is not a hearsay agent')
   })
 
   test('because it does not answer in time ends with 3', async () => {

@@ -53,7 +53,7 @@ describe('The member routes', () => {
     expect(await json(wrong)).toMatchObject({
       code: 'ERR_QUERY',
       detail: expect.stringContaining(
-        '"dead" is no state; there are alive, suspect, failed, left',
+        '"dead" is not a state; the states are alive, suspect, failed, left',
       ) as string,
     })
     expect((await call('GET', '/v1/members?stat=alive')).status).toBe(400)

@@ -161,8 +161,8 @@ export class ApiClient {
     return new CommandFailure(
       exitCodes.unreachable,
       'ERR_UNREACHABLE',
-      `What answers at ${this.options.http} is no hearsay agent.`,
-      "Give the agent's HTTP address with --http; the agent tells it when it starts.",
+      `The server at ${this.options.http} is not a hearsay agent.`,
+      "Give the agent's HTTP address with --http; the agent prints it when it starts.",
     )
   }
 }

@@ -91,13 +91,12 @@ function refuseAutomaticWrite(head: RequestHead): void {
   if (!isBrowser || head.header('sec-fetch-site') !== undefined) return
   throw new HttpProblem(
     'ERR_FOREIGN_ORIGIN',
-    'A browser that does not tell which page a request comes from may not change anything.',
+    'This browser does not say which page sent the request, so the request may not change data.',
   )
 }
 
 function unauthorized(authorization: string): HttpProblem {
-  const detail =
-    authorization === '' ? 'A bearer token is asked for.' : 'The bearer token is not the right one.'
+  const detail = authorization === '' ? 'A bearer token is required.' : 'The bearer token is wrong.'
   const headers = { 'www-authenticate': 'Bearer realm="hearsay"' }
   return new HttpProblem('ERR_UNAUTHORIZED', detail, { headers })
 }

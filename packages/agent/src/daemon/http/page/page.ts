@@ -18,9 +18,9 @@ export function indexPage(name: string, routes: readonly Route[], hasToken: bool
 <style>:root { color-scheme: light dark; font-family: system-ui }</style>
 <h1>${escaped(name)}</h1>
 <p>This is a hearsay agent. Its dashboard was not built: run <code>npm run build</code> where hearsay
-is installed from its sources, and start the agent again. Until then, these are the calls of its HTTP API.
+is installed from its sources, and start the agent again. Until then, these are the routes of its HTTP API.
 <a href="/v1/members">/v1/members</a> shows who is alive; <a href="/openapi.json">/openapi.json</a>
-describes all of them.${hasToken ? ' Most ask for the bearer token that the agent was started with.' : ''}</p>
+describes all of them.${hasToken ? ' Most require the bearer token that the agent was started with.' : ''}</p>
 <table>
 ${rows}
 </table>

@@ -43,7 +43,7 @@ export function backupRoutes(agent: AgentServices): Route[] {
       call: 'POST /v1/import',
       summary: 'Write many keys, each as PUT /v1/kv/{key} would; some may fail while others do not',
       body: { json: kvImportSchema, maxBytes: httpLimits.importBytes },
-      answer: { description: 'How many were written', json: kvImportedSchema },
+      answer: { description: 'The number of keys that were written', json: kvImportedSchema },
       handle: ({ json }) => importKeys(agent, json),
     }),
   ])

@@ -26,7 +26,10 @@ export function clusterRoutes(agent: AgentServices): Route[] {
       call: 'POST /v1/join',
       summary: 'Join other members',
       body: { json: joinRequestSchema },
-      answer: { description: 'Others answered, or only this member is there', json: joinedSchema },
+      answer: {
+        description: 'At least one address answered, or all addresses belong to this member',
+        json: joinedSchema,
+      },
       handle: async ({ json, client }) => {
         for (const address of json.addresses) parseJoinAddress(address, 0)
         const timeoutMs = json.timeoutMs ?? defaultTimeoutMs
@@ -40,7 +43,7 @@ export function clusterRoutes(agent: AgentServices): Route[] {
     route({
       call: 'POST /v1/leave',
       summary: 'Leave the cluster; the agent ends afterwards',
-      answer: { description: 'The others were told', json: leftSchema },
+      answer: { description: 'The agent has announced that it leaves', json: leftSchema },
       handle: async () => {
         const { name } = agent.list.local
         await agent.leave(defaultTimeoutMs, true)
@@ -54,7 +57,11 @@ export function clusterRoutes(agent: AgentServices): Route[] {
       query: broadcastQuery,
       // This is the largest packet size that the settings allow.
       body: { maxBytes: 65_507 },
-      answer: { status: 202, description: 'Queued, or what became of it', json: broadcastSchema },
+      answer: {
+        status: 202,
+        description: 'The message is queued. With `wait`: its outcome',
+        json: broadcastSchema,
+      },
       handle: async ({ client, query, bytes }) => {
         const options = query.name === undefined ? {} : { name: query.name }
         const { finished } = agent.list.broadcast(bytes, options)
@@ -65,7 +72,7 @@ export function clusterRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /v1/events',
-      summary: 'What happens, as server-sent events; Last-Event-ID goes on where a reader was',
+      summary: 'The events of the cluster, as server-sent events. Last-Event-ID resumes the stream',
       query: eventsQuery,
       headers: { 'Last-Event-ID': 'Resume after the event that has this id' },
       answer: {

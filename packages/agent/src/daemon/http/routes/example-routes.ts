@@ -7,7 +7,7 @@ import type { AgentServices } from './agent-services.ts'
 import { afterFirstCopy, checkCopied } from './first-copy-gate.ts'
 import { checkNotLeaving } from './kv-routes.ts'
 
-const nothing = { description: 'Done; there is no text', contentType: null }
+const nothing = { description: 'Done. The body is empty', contentType: null }
 const empty = new Reply('', { 'cache-control': 'no-store' })
 /**
  * Values are always sent as plain text. Go guesses the type, which would let a value be rendered as
@@ -39,7 +39,7 @@ export function exampleRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /get',
-      summary: 'Read a key, as in the Go example: nothing where there is no such key',
+      summary: 'Read a key, as in the Go example: a missing key gives an empty body',
       query: exampleReadQuery,
       answer: { description: 'The bytes of the value', contentType: 'text/plain' },
       otherAnswers: [{ ...nothing, description: 'No such key, or an empty value' }],

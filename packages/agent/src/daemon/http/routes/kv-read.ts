@@ -65,7 +65,7 @@ export function writeConditions(
 
 function conditionFailed(key: string, version: string | undefined): KvError {
   const now = version === undefined ? 'there is no such key' : `its version is ${version}`
-  const text = `The key "${key}" is not as the condition wants it: ${now}, on this member. Nothing was changed.`
+  const text = `The key "${key}" does not meet the condition on this member: ${now}. Nothing was changed.`
   return new KvError('ERR_KV_CONDITION', text, { key, version })
 }
 

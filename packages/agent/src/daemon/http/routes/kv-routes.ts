@@ -36,17 +36,17 @@ const resumeHeader = {
 const ifMatch = { 'If-Match': 'The version that the key must have, or * if it only has to exist' }
 const etag = { ETag: 'The version of the key, in quotes' }
 const conditionProblem = {
-  412: 'The key is not as If-Match or If-None-Match want it; nothing was changed',
+  412: 'The key does not meet If-Match or If-None-Match; nothing was changed',
 }
 const writeProblems = {
   ...conditionProblem,
   503: 'Too many writes are under way, or this one depends on keys that are still being copied; nothing was changed, Retry-After says when to try again',
-  504: 'Fewer members than asked for answered in time; it is written, and `holders` says who has it',
+  504: 'Too few members confirmed in time. The key is written, and `holders` lists the members that have it',
   507: 'The store is full, or cannot be written; nothing was changed',
 }
 
 const writeAnswer = {
-  description: 'Written, durably where there is a data directory',
+  description: 'Written, and on disk if the agent has a data directory',
   json: kvWrittenSchema,
   headers: etag,
 }
@@ -80,7 +80,11 @@ export function kvRoutes(agent: AgentServices): Route[] {
       },
       otherAnswers: [
         changes,
-        { status: 304, description: 'If-None-Match has its version', contentType: null },
+        {
+          status: 304,
+          description: 'The key still has the version in If-None-Match',
+          contentType: null,
+        },
       ],
       problems: { 404: 'There is no such key on this member', ...conditionProblem },
       handle: (input) => {
@@ -92,13 +96,13 @@ export function kvRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'PUT /v1/kv/{key...}',
-      summary: 'Write a key; If-Match and If-None-Match: * compare with this member before',
+      summary: 'Write a key. Conditions are checked against the copy on this member',
       query: kvPutQuery,
       headers: { ...ifMatch, 'If-None-Match': 'With *, the key is written only if it is missing' },
       body: { maxBytes: kvLimits.valueBytes },
       answer: writeAnswer,
       problems: {
-        409: "It would miss or erase a value of one of the application's maps; nothing was changed",
+        409: "The write would miss or erase a value of one of the application's maps; nothing was changed",
         413: `The value is over ${kvLimits.valueBytes} bytes`,
         ...writeProblems,
       },
@@ -119,7 +123,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'DELETE /v1/kv/{key...}',
-      summary: 'Delete a key; If-Match compares with this member before',
+      summary: 'Delete a key. If-Match is checked against the copy on this member',
       query: kvDeleteQuery,
       headers: ifMatch,
       answer: writeAnswer,
@@ -137,7 +141,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
             input.client.tookEffect()
             await deleting.catch((error: unknown) => {
               if (!(error instanceof KvError && error.code === 'ERR_KV_ACKS')) throw error
-              const text = `${unknownKey(key).message} Its delete spreads, but too few members confirmed it in time.`
+              const text = `${unknownKey(key).message} The delete is replicating, but too few members confirmed it in time.`
               throw new HttpProblem('ERR_KV_UNKNOWN_KEY', text)
             })
           }
@@ -150,10 +154,10 @@ export function kvRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /v1/kv',
-      summary: 'Keys on this member, by their bytes, without the values',
+      summary: 'List the keys on this member in byte order, without their values',
       query: kvListQuery,
       headers: resumeHeader,
-      answer: { description: 'So many of them', json: kvListSchema },
+      answer: { description: 'One page of keys', json: kvListSchema },
       otherAnswers: [changes],
       handle: (input): KvListJson | StreamReply => {
         const { prefix = '', limit = defaultListLimit, after, watch } = input.query
@@ -183,7 +187,7 @@ function keyOf({ parameters, query }: KeyInput): string {
   const key = parameters['key'] || (query.key ?? '')
   const bytes = Buffer.byteLength(key)
   if (bytes >= 1 && bytes <= kvLimits.keyBytes && key.isWellFormed()) return key
-  const got = key.isWellFormed() ? `${bytes} bytes` : 'bytes that are no UTF-8'
+  const got = key.isWellFormed() ? `${bytes} bytes` : 'bytes that are not UTF-8'
   const takes = `1 to ${kvLimits.keyBytes} bytes of UTF-8`
   throw new HttpProblem('ERR_KV_KEY', `The key has ${got}; expected ${takes}.`)
 }

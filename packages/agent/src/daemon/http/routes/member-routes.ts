@@ -21,7 +21,7 @@ export function memberRoutes(agent: AgentServices): Route[] {
   return [
     route({
       call: 'GET /v1/members',
-      summary: 'All members that are known, also those that failed and are not dismissed',
+      summary: 'All known members, including failed ones that were not dismissed',
       query: stateQuery,
       answer: { description: 'The members, by name', json: membersSchema },
       handle: ({ query }) =>
@@ -42,8 +42,8 @@ export function memberRoutes(agent: AgentServices): Route[] {
     route({
       call: 'DELETE /v1/members/{name}',
       summary: 'Dismiss a member that failed: no agent shows it any more, until it comes back',
-      answer: { description: 'It is dismissed here', json: dismissedSchema },
-      problems: { 409: 'It did not fail' },
+      answer: { description: 'This agent has dismissed the member', json: dismissedSchema },
+      problems: { 409: 'The member has not failed' },
       handle: async ({ parameters: { name = '' } }) => {
         const dismissed = await agent.dismiss(name)
         if (dismissed !== undefined) return dismissed
@@ -59,7 +59,7 @@ export function memberRoutes(agent: AgentServices): Route[] {
         'Send a message to one member: a packet on a best-effort basis, or reliably by stream',
       query: reliableQuery,
       body: bytes,
-      answer: { status: 202, description: 'Sent; by stream: handed over', json: acceptedSchema },
+      answer: { status: 202, description: 'The message was sent', json: acceptedSchema },
       handle: async ({ parameters, query, bytes, client }) => {
         const member = known(agent, parameters['name'])
         if (query.reliable) await list.sendReliable(member, bytes, { signal: client.gone })
@@ -70,7 +70,7 @@ export function memberRoutes(agent: AgentServices): Route[] {
     route({
       call: 'POST /v1/members/{name}/ping',
       summary: 'Ping one member now',
-      answer: { description: 'The round trip, and what came with the ack', json: pingSchema },
+      answer: { description: 'The round-trip time, and the payload of the ack', json: pingSchema },
       handle: async ({ parameters, client }) => {
         const member = known(agent, parameters['name'])
         client.tookEffect()
@@ -80,13 +80,13 @@ export function memberRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /v1/self',
-      summary: 'The member that answers',
+      summary: 'The member of this agent',
       answer: { description: 'The member', json: memberSchema },
       handle: () => memberJson(list.local),
     }),
     route({
       call: 'PUT /v1/self/meta',
-      summary: 'Replace the metadata of the member that answers',
+      summary: 'Replace the metadata of this agent',
       body: { maxBytes: limits.metaBytes },
       answer: { description: 'The member with its new metadata', json: memberSchema },
       handle: async ({ bytes }) => {

@@ -27,7 +27,7 @@ export function operatorRoutes(
 ): Route[] {
   const { list, metrics } = agent
   const body = { json: keyRequestSchema }
-  const answer = { description: 'The keys, the one that encrypts first', json: keysSchema }
+  const answer = { description: 'The keys, beginning with the primary one', json: keysSchema }
   const logCutOff = rateLimited((text) => agent.log.warn(text))
   const logReveal = rateLimited((text) => agent.log.warn(text))
   return [
@@ -39,7 +39,7 @@ export function operatorRoutes(
       handle: ({ client, query }) => {
         if (query.reveal && !hasToken) {
           const hint = 'Start the agent with HEARSAY_TOKEN, or tell keys apart by their ids.'
-          const detail = 'Keys are revealed only where the API asks for a token.'
+          const detail = 'Keys are revealed only if the API requires a token.'
           throw new HttpProblem('ERR_KEY', detail, { status: 403, hint })
         }
         if (query.reveal) logReveal(`The gossip keys were revealed to ${client.address}.`)
@@ -48,7 +48,7 @@ export function operatorRoutes(
     }),
     route({
       call: 'POST /v1/keys',
-      summary: 'Add a key, or encrypt with one from now on',
+      summary: 'Add a gossip key, or make a key the primary one',
       body,
       answer,
       handle: ({ json }) => {
@@ -63,7 +63,7 @@ export function operatorRoutes(
     }),
     route({
       call: 'DELETE /v1/keys',
-      summary: 'Remove a key that does not encrypt',
+      summary: 'Remove a gossip key other than the primary one',
       body,
       answer,
       handle: ({ json }) => {
@@ -74,7 +74,7 @@ export function operatorRoutes(
     route({
       call: 'GET /v1/stats',
       summary: 'Counters and gauges of the member and of its key/value store',
-      answer: { description: 'As they are now', json: statsSchema },
+      answer: { description: 'The current values', json: statsSchema },
       handle: () => ({
         ...agent.stats(),
         kv: agent.store.stats(),
@@ -108,15 +108,21 @@ export function operatorRoutes(
       call: 'GET /healthz',
       summary: 'Whether the process answers',
       open: true,
-      answer: { description: 'It does', json: healthSchema },
+      answer: { description: 'The check passed', json: healthSchema },
       handle: () => ({ status: 'ok' }),
     }),
     route({
       call: 'GET /readyz',
       summary: 'Whether the member is ready: it is in its cluster, and its store takes writes',
       open: true,
-      answer: { description: 'It does', json: healthSchema },
-      otherAnswers: [{ status: 503, description: 'It does not, and why', json: notReadySchema }],
+      answer: { description: 'The check passed', json: healthSchema },
+      otherAnswers: [
+        {
+          status: 503,
+          description: 'The agent is not ready, for these reasons',
+          json: notReadySchema,
+        },
+      ],
       handle: () => {
         const { reasons } = agent.readiness
         if (reasons.length === 0) return { status: 'ready' }

@@ -23,17 +23,17 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
   return [
     route({
       call: 'GET /v1/topics',
-      summary: 'All topics, with who publishes and who subscribes',
+      summary: 'All topics, with their publishers and subscribers',
       answer: { description: 'The topics', json: topicsSchema },
       handle: () => census.topics(),
     }),
     route({
       call: 'POST /v1/topics/{name...}',
       summary:
-        'Publish the body to every process that subscribes: JSON; with the type application/x-ndjson a message a line; with application/octet-stream the bytes',
+        'Publish the JSON body to all subscribers. With the type application/x-ndjson, each line is a message. With application/octet-stream, the body is sent as bytes',
       body: { maxBytes: linkLimits.publicationBytes, isAnyJson: true },
-      answer: { description: 'It is published', json: publishedSchema },
-      problems: { 400: 'The body is not JSON, or the name is none. Nothing was published' },
+      answer: { description: 'The messages were published', json: publishedSchema },
+      problems: { 400: 'The body is not JSON, or the name is invalid. Nothing was published' },
       handle: async ({ parameters: { name = '' }, bytes, client }) => {
         const topic = requireLinks(cluster).topic(name)
         const messages = readMessages(client, bytes)
@@ -45,7 +45,7 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
     route({
       call: 'GET /v1/topics/{name...}',
       summary:
-        'Subscribe: each message as a server-sent event, and an event `gap` where some may be missing',
+        'Subscribe: each message as a server-sent event, and a `gap` event if messages may be missing',
       headers: { 'Last-Event-ID': 'With any value, the stream begins with a `gap` event' },
       answer: {
         description: 'A stream, each `data` of which is a message or a gap',
@@ -62,15 +62,15 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
     route({
       call: 'POST /v1/ask/{name...}',
       summary:
-        'Ask one member, and get what its handler returns. The body is what it is asked with: JSON, nothing, or bytes with the type application/octet-stream',
+        'Call a request handler on one member. The body is its argument: JSON, empty, or bytes with the type application/octet-stream',
       query: askQuery,
       body: { maxBytes: linkLimits.requestBytes, isAnyJson: true, isOptional: true },
-      answer: { description: 'What the handler returned', json: dataSchema },
+      answer: { description: 'The result of the handler', json: dataSchema },
       otherAnswers: [
-        { description: 'The same, where that is bytes', contentType: 'application/octet-stream' },
+        { description: 'The result, if it is bytes', contentType: 'application/octet-stream' },
       ],
       problems: {
-        404: 'There is no such member, or none that answers this question. Nothing ran',
+        404: 'There is no such member, or no member has this handler. Nothing ran',
         500: 'The handler failed; `handler` has its message and code',
         502: 'The member is gone. The handler may have run',
         504: 'No answer in time. The handler may have run',
@@ -98,18 +98,18 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
     route({
       call: 'GET /v1/links',
       summary: 'The connections between members that carry topics and requests',
-      answer: { description: 'Those that are open', json: linksSchema },
+      answer: { description: 'The open connections', json: linksSchema },
       handle: () => census.links(),
     }),
     route({
       call: 'GET /v1/owners',
       summary: 'Which members handle which requests, and where singletons run',
-      answer: { description: 'By name', json: ownersSchema },
+      answer: { description: 'The handlers and singletons, sorted by name', json: ownersSchema },
       handle: () => census.owners(),
     }),
     route({
       call: 'GET /v1/owners/{key...}',
-      summary: 'Which member keeps a key',
+      summary: 'Which member owns a key',
       query: ownerQuery,
       answer: { description: 'The key and its owner', json: ownerSchema },
       handle: ({ parameters: { key = '' }, query: { handles } }) => {

@@ -93,7 +93,7 @@ export function readMessages(client: Client, bytes: Uint8Array): unknown[] {
       return [JSON.parse(line) as unknown]
     } catch {
       const text = `Line ${index + 1} of the body is not JSON. Nothing was published.`
-      throw new HttpProblem('ERR_BODY', text, { hint: 'A text is JSON in quotes.' })
+      throw new HttpProblem('ERR_BODY', text, { hint: 'In JSON, a text needs quotes.' })
     }
   })
 }

@@ -15,8 +15,8 @@ export function viewRoutes(agent: AgentServices): Route[] {
   return [
     route({
       call: 'GET /v1/view',
-      summary: 'Who sees whom, gathered from all agents, and what is wrong',
-      answer: { description: 'As it is now', json: viewSchema },
+      summary: 'The diagnosis, and how each agent sees the other members',
+      answer: { description: 'The current view', json: viewSchema },
       handle: () => diagnosis.view(),
     }),
     route({
@@ -27,21 +27,21 @@ export function viewRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /v1/history',
-      summary: 'How the member was doing in the last 15 minutes',
+      summary: 'The metrics of this member for the last 15 minutes',
       query: historyQuery,
-      answer: { description: 'A row a second, in columns', json: historySchema },
+      answer: { description: 'One value per second for each metric', json: historySchema },
       handle: ({ query }) => history.json(query.since),
     }),
     route({
       call: 'GET /v1/spread',
       summary: 'Which members have a write that was made here with ?trace, and after how long',
       query: spreadQuery,
-      answer: { description: 'As far as is known now', json: spreadSchema },
+      answer: { description: 'The confirmations so far', json: spreadSchema },
       problems: { 404: 'No write of that version was traced here, or it is forgotten' },
       handle: ({ query }) => {
         const spread = agent.store.spread(query.version)
         if (spread !== undefined) return spreadJson(spread, agent)
-        const text = `No write of version "${query.version}" is followed by this member.`
+        const text = `No write of version "${query.version}" is being traced by this member.`
         throw new HttpProblem('ERR_UNKNOWN_VERSION', text)
       },
     }),

@@ -40,7 +40,7 @@ export function workRoutes({ inspector }: AgentServices): Route[] {
       call: 'GET /v1/overview',
       summary: 'Locks, singletons and objects with their holders, and the last runs of jobs',
       query: overviewQuery,
-      answer: { description: 'What the processes hold now', json: overviewSchema },
+      answer: { description: 'The current state of all processes', json: overviewSchema },
       handle: async ({ query: { lists, prefix = '', search = '', limit = rows, timeout } }) => {
         const options = { prefix, limit, timeoutMs: timeout ?? timeoutMs }
         const filter = { search, lists: listNames.filter((name) => lists?.includes(name) ?? true) }
@@ -82,7 +82,7 @@ function limitRoutes(inspector: AgentServices['inspector']): Route[] {
       call: 'GET /v1/limits/{limiter}/{key...}',
       summary: 'How much a key has used of a rate limit. It consumes nothing',
       query: keyQuery,
-      answer: { description: 'How the key stands', json: limitSchema },
+      answer: { description: 'The current usage of the key', json: limitSchema },
       problems,
       handle: (input) => ask(input, false),
     }),
@@ -90,7 +90,7 @@ function limitRoutes(inspector: AgentServices['inspector']): Route[] {
       call: 'DELETE /v1/limits/{limiter}/{key...}',
       summary: 'Give a key its whole limit back, and lift its block',
       query: keyQuery,
-      answer: { description: 'How the key stood before', json: limitSchema },
+      answer: { description: 'The usage of the key before the reset', json: limitSchema },
       problems,
       handle: (input) => ask(input, true),
     }),
@@ -123,7 +123,7 @@ function mapRoutes(inspector: AgentServices['inspector']): Route[] {
       summary:
         "The entries of one of the application's maps, by the name that the program gives it",
       query: mapListQuery,
-      answer: { description: 'The first of them', json: mapListSchema },
+      answer: { description: 'The first entries', json: mapListSchema },
       handle: async (input) => {
         const { prefix: key = '', limit = rows } = input.query
         const { entries, isTruncated, otherMaps } = await ask(input, { action: 'list', key, limit })
@@ -144,7 +144,7 @@ function mapRoutes(inspector: AgentServices['inspector']): Route[] {
       query: mapSetQuery,
       // The value is forwarded in one request together with its key, so we leave room for the key.
       body: { maxBytes: kvLimits.valueBytes - 4_096, isAnyJson: true },
-      answer: { description: 'It is set', json: mapChangeSchema },
+      answer: { description: 'The key is set', json: mapChangeSchema },
       problems: { 400: 'The body is not JSON. Nothing was changed' },
       handle: async (input) => {
         const key = keyOf(input)
@@ -159,7 +159,7 @@ function mapRoutes(inspector: AgentServices['inspector']): Route[] {
       call: 'DELETE /v1/maps/{map}/{key...}',
       summary: 'Delete a key of a map',
       query: keyQuery,
-      answer: { description: 'It is deleted', json: mapChangeSchema },
+      answer: { description: 'The key is deleted', json: mapChangeSchema },
       problems,
       handle: async (input) => {
         const { key, value } = await existing(input, 'delete')

@@ -86,7 +86,7 @@ function operation(route: Route, hasToken: boolean): Json {
       answer,
       ...otherAnswers,
       ...Object.entries(problems).map(([status, text]) => problem(Number(status), text)),
-      problem('default', 'What went wrong, and what to do'),
+      problem('default', 'An error, with its cause and a hint'),
     ]),
   }
 }

@@ -146,7 +146,7 @@ function check(schema: z.ZodType, value: unknown, what: string): unknown {
     path.length === 0 ? message : `${path.join('.')}: ${message}`,
   )
   const code = what === 'The query' ? 'ERR_QUERY' : 'ERR_BODY'
-  throw new HttpProblem(code, `${what} is not what this call takes: ${issues.join('; ')}.`)
+  throw new HttpProblem(code, `${what} is invalid: ${issues.join('; ')}.`)
 }
 
 /**

@@ -23,7 +23,11 @@ function problemFor(code: string | undefined): HttpProblem {
   switch (code) {
     case 'ERR_HTTP_REQUEST_TIMEOUT': {
       const more = { status: 408, hint: 'Send it again, faster. Nothing was changed.' }
-      return new HttpProblem('ERR_TIMEOUT', 'The request was not complete in time.', more)
+      return new HttpProblem(
+        'ERR_TIMEOUT',
+        'The request did not arrive completely within the time limit.',
+        more,
+      )
     }
     case 'HPE_HEADER_OVERFLOW': {
       const more = { status: 431, hint: 'Send fewer or shorter headers, and a shorter URL.' }
@@ -38,7 +42,7 @@ function problemFor(code: string | undefined): HttpProblem {
         },
       )
     default:
-      return new HttpProblem('ERR_REQUEST', 'What came is no HTTP request.')
+      return new HttpProblem('ERR_REQUEST', 'The request is not valid HTTP.')
   }
 }
 
