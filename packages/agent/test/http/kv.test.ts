@@ -337,7 +337,7 @@ describe('A write that the store refuses', () => {
       code: 'ERR_KV_ACKS',
       holders: ['b'],
       version: 'v7',
-      hint: expect.stringContaining('It is written') as string,
+      hint: expect.stringContaining('The key is written') as string,
     })
   })
 
