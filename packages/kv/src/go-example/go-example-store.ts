@@ -27,16 +27,19 @@ import { Spreader } from './spreader.ts'
 import type { MissedListener } from './streamer.ts'
 
 export interface GoExampleStoreOptions extends Optional<Pick<KvSettings, 'maxBytes'>> {
-  /** Where it is kept across restarts; the store closes it. Default: nowhere, as in the example. */
+  /**
+   * The storage that keeps the entries across restarts. The store closes it. By default nothing is
+   * kept, as in the Go example.
+   */
   readonly storage?: Storage | undefined
 }
 
 /**
- * Opens the map of the Go example (github.com/asim/memberlist): programs that speak its protocol and
- * this store share keys. Use it as `openNativeStore`; `delegate` carries the state of joins, so give
- * it to `Memberlist.create`.
+ * Opens a store that speaks the protocol of the Go example (github.com/asim/memberlist), and so
+ * shares its keys with that program. Use it like `openNativeStore`, and pass its `delegate` to
+ * `Memberlist.create`, because the delegate copies the keys during a join.
  *
- * Values are text, and there are no `acks`, `ttlMs` and `trace` on this wire (ERR_KV_UNSUPPORTED).
+ * Values must be text. The options `acks`, `ttlMs` and `trace` fail with ERR_KV_UNSUPPORTED.
  * @throws KvError ERR_KV_OPTION, ERR_KV_STORAGE
  */
 export async function openGoExampleStore(options: GoExampleStoreOptions = {}): Promise<KvStore> {
@@ -51,16 +54,16 @@ export async function openGoExampleStore(options: GoExampleStoreOptions = {}): P
 }
 
 /**
- * The map of the well-known Go example, on its own protocol. It guarantees as little as the example
- * does: each write is gossiped once, and a member that joins gets the current state. There are no
- * stamps. So the last update that arrives wins, members that have missed an update differ until the
- * key is written again, and a key that was deleted while a member was away comes back with it.
- * Versions are those of this replica only.
+ * A store that uses the Go example's own protocol, and guarantees as little as the example does:
+ * each write is gossiped once, and a joining member gets the current state. Writes have no
+ * timestamps. So the last update to arrive wins, a member that missed an update differs until the
+ * key is written again, and a member that was away brings deleted keys back. Versions are
+ * meaningful only on this replica.
  */
 class GoExampleStore extends BaseStore implements KvStore {
   readonly wire = 'go-example'
   readonly delegate: Delegate = {
-    // The example merges only the state of a join, so periodic push/pulls need not carry it.
+    // The Go example merges state only during a join, so periodic push/pulls need not carry it.
     localState: (join) => (join ? encodeState(this.replica.items.values()) : new Uint8Array(0)),
     mergeRemoteState: (state, join) => {
       if (join && !this.isClosed) this.merge(state)
@@ -69,10 +72,10 @@ class GoExampleStore extends BaseStore implements KvStore {
   private readonly replica: ExampleReplica
   private readonly counters = newCounters()
   private memberlist: Memberlist | undefined
-  /** Whether the state of a join has arrived, and this store has had room for all of it. */
+  /** Whether a member's keys have arrived during a join, and all of them fit into this store. */
   private hasCopied = false
   private spreader: Spreader | undefined
-  /** Resolves when the latest write was stored and given to the spreader, or has failed. */
+  /** Resolves when the latest write has been stored and passed to the `Spreader`, or has failed. */
   private lastWrite: Promise<void> = Promise.resolve()
 
   static {
@@ -90,19 +93,19 @@ class GoExampleStore extends BaseStore implements KvStore {
   }
 
   /**
-   * Sends nothing. This wire has no versions, so a busy member could apply the delete after a later
-   * write of the key, and would lack that value for good.
+   * Does nothing. This protocol has no versions, so a busy member could apply the delete after a
+   * later write of the key, and would lose that value for good.
    */
   deleteAbsent(): Promise<void> {
     return Promise.resolve()
   }
 
-  /** Nobody acknowledges on this wire. */
+  /** Always returns undefined, because this protocol has no acknowledgements to trace. */
   spread(): undefined {
     return undefined
   }
 
-  /** Zero for whatever this wire does not have. */
+  /** Returns the store's statistics. The figures that do not apply to this protocol are 0. */
   stats(): KvStats {
     const { bytes, isFull, items, maxBytes, waitingBytes } = this.replica
     return {
@@ -216,7 +219,8 @@ class GoExampleStore extends BaseStore implements KvStore {
       this.malformed(`A message from ${host}:${port}`)
       return
     }
-    // The example's members only send their own writes, and from the port that they listen on.
+    // The sender is the writer: members of the Go example send only their own writes, from the port
+    // that they listen on.
     const sender = this.memberlist?.members.find(
       (member) => member.port === port && member.host === host,
     )
@@ -224,9 +228,10 @@ class GoExampleStore extends BaseStore implements KvStore {
   }
 
   /**
-   * When two members join, each gets the other's state. Members of the example then take the other's
-   * value of a key that both had, so the two values are swapped. Here the greater value stays, and
-   * is sent again: a member of the example takes it, and two of ours decide alike.
+   * Merges another member's state during a join, in which each side gets the other's state. Members
+   * of the Go example always take the other's value of a key that both had, so they swap values.
+   * This store keeps the greater value and sends it again. A Go member then takes that value, and
+   * two hearsay members reach the same result.
    */
   private merge(state: Uint8Array): void {
     this.counters.bytesReceived += state.length
@@ -251,7 +256,7 @@ class GoExampleStore extends BaseStore implements KvStore {
   private take({ action, key, value }: Update, origin: string): void {
     const current = this.replica.items.get(key)
     const bytes = action === 'add' ? Buffer.from(value) : undefined
-    // Gossip brings everything several times.
+    // An update that changes nothing is skipped. Gossip delivers each update several times.
     const isKnown =
       bytes === undefined ? current === undefined : current && bytes.equals(current.value)
     if (isKnown) this.counters.superseded++
