@@ -10,6 +10,8 @@ const json = async (response: Response): Promise<unknown> => response.json()
 describe('GET /v1/history', () => {
   test('returns all rows, or only those after ?since', async () => {
     const { call, history } = apiOf()
+    // Stops the timer, which would add rows on a slow machine.
+    history[Symbol.dispose]()
     history.sample()
     const { columns } = historySchema.parse(await json(await call('GET', '/v1/history')))
     expect(columns.time).toHaveLength(1)
