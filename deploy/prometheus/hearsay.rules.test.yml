@@ -76,6 +76,9 @@ tests:
       - { series: 'hearsay_verdict{job="hearsay", instance="b", code="store", member="c"}', values: "_x18 1x11" }
       - { series: 'hearsay_verdict{job="hearsay", instance="a", code="data-gone", member="c"}', values: "_x18 1x11" }
       - { series: 'hearsay_verdict{job="hearsay", instance="a", code="overloaded", member="c"}', values: "_x18 1x11" }
+      - { series: 'hearsay_verdict{job="hearsay", instance="a", code="degraded", member="c", subject="unencrypted"}', values: "_x18 1x11" }
+      - { series: 'hearsay_verdict{job="hearsay", instance="b", code="degraded", member="c", subject="unencrypted"}', values: "_x18 1x11" }
+      - { series: 'hearsay_verdict{job="hearsay", instance="a", code="degraded", member="c", subject="data-copy"}', values: "_x18 1x11" }
       - { series: 'memberlist_health_score{job="hearsay", instance="a"}', values: "2x30" }
       - { series: 'memberlist_queue_broadcasts{job="hearsay", instance="a"}', values: "600x30" }
       - { series: 'hearsay_pauses_total{job="hearsay", instance="a"}', values: "0+1x30" }
@@ -111,6 +114,7 @@ tests:
           - { labels: '{alertname="HearsayStore"}', value: 1 }
           - { labels: '{alertname="HearsayDataGone"}', value: 1 }
           - { labels: '{alertname="HearsayOverloaded"}', value: 1 }
+          - { labels: '{alertname="HearsayDegraded"}', value: 2 }
           - { labels: '{alertname="HearsayUnhealthy"}', value: 1 }
           - { labels: '{alertname="HearsayStandsStill"}', value: 1 }
           - { labels: '{alertname="HearsayAccused"}', value: 1 }

@@ -94,7 +94,7 @@ interface Measured {
 }
 
 /** What is wrong in the cluster, as that agent finds out when it is asked. */
-type Verdicts = () => Promise<readonly Pick<VerdictJson, 'code' | 'members'>[]>
+type Verdicts = () => Promise<readonly Pick<VerdictJson, 'code' | 'members' | 'subject'>[]>
 
 type Samples = readonly (readonly [labels: Readonly<Record<string, string>>, value: number])[]
 
@@ -135,13 +135,16 @@ export class Metrics {
       ]),
     )
     const verdict = 'Always 1: something is wrong with that member, see `hearsay doctor`'
-    this.add('hearsay_verdict', verdict, ['code', 'member'], async () =>
-      (await verdicts()).flatMap(({ code, members }) =>
+    this.add('hearsay_verdict', verdict, ['code', 'member', 'subject'], async () =>
+      (await verdicts()).flatMap(({ code, members, subject }) => {
+        // The code `degraded` has many causes, and only the subject tells them apart.
+        const cause = code === 'degraded' &&
+          subject !== undefined && { subject: printable(subject) }
         // A stranger with another key is no member, and has no name.
-        (members.length === 0 ? [''] : members).map(
-          (name) => [{ code, member: printable(name) }, 1] as const,
-        ),
-      ),
+        return (members.length === 0 ? [''] : members).map(
+          (name) => [{ code, member: printable(name), ...cause }, 1] as const,
+        )
+      }),
     )
     this.add('hearsay_build_info', 'Always 1', ['version'], () => [[{ version }, 1]])
     addProcessMetrics(this.registry)
