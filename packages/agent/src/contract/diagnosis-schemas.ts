@@ -71,6 +71,10 @@ export const viewSchema = object('View', {
     .describe('By observer, in ms; left out in clusters of more than 64 members'),
   http: z.record(text, text).describe('Where the HTTP API of each agent is, HOST:PORT'),
   verdicts: z.array(verdictSchema).describe('What is wrong, the worst first'),
+  notices: z
+    .array(verdictSchema)
+    .optional()
+    .describe('Findings that may be intended or may pass. Releases up to 0.9 send none'),
 })
 export type ViewJson = z.infer<typeof viewSchema>
 

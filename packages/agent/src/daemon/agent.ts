@@ -3,7 +3,7 @@ import { isGoExampleMessage, type KeyValueStore, type KvEventMap } from '@hearsa
 import { handOverKeys, onSourceLost } from '@hearsay/kv/internal'
 import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
 import { isSerfMessage, type Serf } from '@hearsay/serf'
-import { type Inspector, text as isText, isVisitor } from 'hearsay/internal'
+import { type Inspector, text as isText } from 'hearsay/internal'
 import { tagsFromMetadata } from '../configuration/tags.ts'
 import { base64 } from '../contract/bytes-json.ts'
 import { copyRemedy } from '../contract/copy-remedy.ts'
@@ -11,6 +11,7 @@ import type { DismissedJson, JoinedJson, MemberJson } from '../contract/schemas.
 import { Diagnosis } from './diagnosis/diagnosis.ts'
 import { FailureTracker } from './diagnosis/failure-tracker.ts'
 import { GoExampleWriters } from './diagnosis/go-example-writers.ts'
+import { OwnProblems } from './diagnosis/own-problems.ts'
 import type { DataDirectory } from './disk/data-directory.ts'
 import { eventJson, isVisible, joinedJson } from './events/event-json.ts'
 import type { EventLog } from './events/event-log.ts'
@@ -20,6 +21,7 @@ import type { AgentServices } from './http/routes/agent-services.ts'
 import { Completeness } from './lifecycle/completeness.ts'
 import type { Whereabouts } from './lifecycle/lack.ts'
 import { dataGone, Readiness } from './lifecycle/readiness.ts'
+import { SavedMembers } from './lifecycle/saved-members.ts'
 import { SuccessorSearch } from './lifecycle/successor-search.ts'
 import type { Log } from './logging/log.ts'
 import { MetricHistory } from './metrics/history.ts'
@@ -73,6 +75,8 @@ export class Agent implements AgentServices, Disposable {
   readonly leaving: AbortSignal
   private readonly parts: AgentParts
   private readonly narrator: Narrator
+  private readonly problems: OwnProblems
+  private readonly saved: SavedMembers
   private readonly spreads: SpreadEvents
   private readonly successors: SuccessorSearch
   readonly leaveAsked: () => void
@@ -82,9 +86,7 @@ export class Agent implements AgentServices, Disposable {
   private hasLeft = false
   /** Events from before `ready`, which must be the first line of the output. */
   private held: (() => void)[] | undefined = []
-  private saving: NodeJS.Timeout | undefined
   private readonly dataWatch: NodeJS.Timeout
-  private hasUnsavedMembers = false
   private unreachedAddresses: readonly string[] = []
 
   constructor(parts: AgentParts) {
@@ -109,12 +111,14 @@ export class Agent implements AgentServices, Disposable {
     this.readiness = new Readiness(parts.list, parts.store)
     const wasLast = parts.data?.wasLast() === true
     this.completeness = new Completeness(parts.list, parts.store, this.readiness.firstCopy, wasLast)
+    const hasAllKeys = () => this.completeness.reason === undefined
+    this.saved = new SavedMembers({ ...parts, hasAllKeys })
+    this.problems = new OwnProblems({ ...parts, readiness: this.readiness })
     this.successors = new SuccessorSearch({ ...parts, isLeaving: () => this.isLeaving })
-    parts.peers.answer(dismissal, isText, (name) => this.failures.dismiss(name))
+    parts.peers.answer(dismissal, isText, (name) => this.dismissHere(name))
     this.narrator = new Narrator(parts.log, parts.narratesEvents)
     this.tellOfStore()
     this.followSerf()
-    this.endCopyIfJoined()
     this.warnOfCopy()
     this.list.on('event', (event) => {
       // `left` is the last event, but others may still send something.
@@ -122,15 +126,14 @@ export class Agent implements AgentServices, Disposable {
       if (event.type === 'message' && this.isInternal(event.bytes)) return
       // The protocol forgets it; it is still shown.
       if (event.type === 'forget' && this.failures.isRemembered(event.member.name)) return
-      if (event.type === 'join') this.endCopyIfJoined()
       if (!isVisible(event)) return
       this.afterReady(() => {
-        if (event.type === 'joined') this.joined(joinedJson(event.result))
+        if (event.type === 'joined') this.joined(event.result)
         this.events.append(eventJson(event))
         this.narrator.tell(event)
         const isLast =
           (event.type === 'leave' || event.type === 'fail') && this.list.members.length === 1
-        if (event.type === 'join' || event.type === 'forget' || isLast) this.saveMembers()
+        if (event.type === 'join' || event.type === 'forget' || isLast) this.saved.save()
       })
     })
     this.diagnosis = new Diagnosis({
@@ -140,6 +143,7 @@ export class Agent implements AgentServices, Disposable {
       peers: parts.peers,
       overviews: parts.inspector?.overviews,
       isVisitor: parts.isVisitor === true,
+      problems: parts.isVisitor === true ? undefined : this.problems,
       dataDir: parts.data?.path,
       isDataGone: () => this.readiness.isDataGone,
       copyOf: () => this.copyOf,
@@ -155,7 +159,8 @@ export class Agent implements AgentServices, Disposable {
 
   [Symbol.dispose](): void {
     clearInterval(this.dataWatch)
-    clearTimeout(this.saving)
+    this.saved[Symbol.dispose]()
+    this.problems[Symbol.dispose]()
     this.readiness.firstCopy[Symbol.dispose]()
     this.completeness[Symbol.dispose]()
     this.history[Symbol.dispose]()
@@ -164,16 +169,33 @@ export class Agent implements AgentServices, Disposable {
     this.failures[Symbol.dispose]()
   }
 
-  /** Stops showing a lost member, here and at all other agents. Undefined: there is none. */
+  /**
+   * Stops showing a failed or absent member, here and at all other agents.
+   * Resolves with undefined if the member is present, or if no agent shows it.
+   */
   async dismiss(name: string): Promise<DismissedJson | undefined> {
-    if (!this.failures.dismiss(name)) return undefined
+    if (this.list.members.some((member) => member.name === name)) return undefined
+    const wasShownHere = this.dismissHere(name)
     const answers = await askAll(this.parts.peers, dismissal, name, dismissalMs)
+    if (!wasShownHere && !answers.some(([, wasShown]) => wasShown === true)) return undefined
+    this.diagnosis.outdate()
     const names = (isTold: boolean) =>
       answers.flatMap(([peer, answer]) => ((answer !== undefined) === isTold ? peer : []))
     return { name, told: names(true), notTold: names(false) }
   }
 
+  /** Returns whether this agent was showing the member. */
+  private dismissHere(name: string): boolean {
+    const wasAbsent = this.problems.absentMembers.dismiss(name)
+    if (!this.failures.dismiss(name) && !wasAbsent) return false
+    this.saved.remove(name)
+    this.diagnosis.outdate()
+    return true
+  }
+
   private forgotten(member: MemberJson): void {
+    this.problems.absentMembers.dismiss(member.name)
+    this.diagnosis.outdate()
     this.readiness.dismissed(member.name)
     this.afterReady(() => this.events.append({ event: 'forget', member }))
   }
@@ -198,7 +220,7 @@ export class Agent implements AgentServices, Disposable {
     })
     // `serf force-leave` does for a failed member what `hearsay forget` does.
     this.parts.serf?.on('member-leave', ({ member: { name } }) => {
-      if (this.failures.failed.some((each) => each.name === name)) this.failures.dismiss(name)
+      if (this.failures.failed.some((each) => each.name === name)) this.dismissHere(name)
     })
   }
 
@@ -241,6 +263,7 @@ export class Agent implements AgentServices, Disposable {
   }
 
   private warn(code: string, text: string): void {
+    this.problems.warnings.add({ code, text })
     this.afterReady(() => {
       this.events.append({ event: 'warning', code, text })
       this.log.warn({ code }, text)
@@ -288,34 +311,23 @@ export class Agent implements AgentServices, Disposable {
     })
     const result = await attempted
     const joined = joinedJson(result)
-    this.joined(joined)
+    this.joined(result)
     this.events.append({ event: 'joined', ...joined })
     const isTriedAgain = options.retry ?? this.list.settings.reconnectIntervalMs > 0
     this.narrator.joined(joined, isTriedAgain)
     return result
   }
 
-  /** Forgets the saved members, because the original may be down at the copy's next start. */
+  /** Called when the agent that saved our data directory turns out to be still running. */
   foundCopy(original: string): void {
     this.narrator.isCopy = true
-    this.keep((data) => {
-      data.copyOf = original
-      this.endCopyIfJoined()
-      this.warnOfCopy()
-      data.forgetMembers()
-    })
-    this.saveMembers()
+    this.problems.absentMembers.clear()
+    this.saved.markAsCopyOf(original)
+    this.warnOfCopy()
   }
 
-  /** The agent whose data directory this one has a copy of, until this one has had a peer. */
   get copyOf(): string | undefined {
-    return this.parts.data?.copyOf
-  }
-
-  private endCopyIfJoined(): void {
-    const { data, list } = this.parts
-    if (data?.copyOf === undefined) return
-    if (list.members.some(({ local, name }) => !local && !isVisitor(name))) data.copyOf = undefined
+    return this.saved.copyOf
   }
 
   private warnOfCopy(): void {
@@ -338,7 +350,9 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /** Finding only ourselves at these addresses counts as an answer, and so does a taken name. */
-  private joined({ reached, errors }: JoinedJson): void {
+  private joined(result: Omit<JoinResult, 'errors'>): void {
+    const { reached, errors } = joinedJson(result)
+    this.problems.joinFailure.record(result.outcomes)
     this.unreachedAddresses = errors.map(({ address }) => address)
     const isRefused = errors.some(({ code }) => code === nameTaken)
     this.readiness.isSeeking = reached === 0 && errors.length > 0 && !isRefused
@@ -347,13 +361,11 @@ export class Agent implements AgentServices, Disposable {
   /** Says goodbye and ends. Clients can ask for this, and signals do it. */
   async leave(timeoutMs: number, forget: boolean): Promise<void> {
     if (this.isLeaving) return
-    this.writeMembers()
+    this.saved.close(forget)
     this.readiness.isLeaving = true
     this.left.abort()
     this.readiness.joinRefusal.end()
     this.readiness.firstCopy[Symbol.dispose]()
-    clearTimeout(this.saving)
-    if (forget) this.keep((data) => data.forgetMembers())
     try {
       const isFirstCopy = await this.successors.run()
       // It hands over the claims that it keeps for others while they still see it as a member.
@@ -379,24 +391,6 @@ export class Agent implements AgentServices, Disposable {
     )
   }
 
-  /**
-   * Writes at once, because a process may be killed as soon as it has joined. After that, at most
-   * once a second, because a thousand members may join in one second.
-   */
-  private saveMembers(): void {
-    this.hasUnsavedMembers = this.saving !== undefined
-    if (this.hasUnsavedMembers || this.isLeaving) return
-    this.writeMembers()
-    this.saving = setTimeout(() => {
-      this.saving = undefined
-      if (this.hasUnsavedMembers) this.saveMembers()
-    }, 1_000).unref()
-  }
-
-  private writeMembers(): void {
-    this.keep((data) => data.saveMembers(this.list.members, this.completeness.reason === undefined))
-  }
-
   private lookAtData(): void {
     if (this.parts.data?.isGone !== true) return
     clearInterval(this.dataWatch)
@@ -405,14 +399,6 @@ export class Agent implements AgentServices, Disposable {
       this.events.append({ event: 'warning', code: 'data-gone', text: dataGone })
       this.log.error(dataGone)
     })
-  }
-
-  private keep(write: (data: DataDirectory) => void): void {
-    try {
-      if (this.parts.data !== undefined) write(this.parts.data)
-    } catch (error) {
-      this.log.warn({ error: String(error) }, 'The known members could not be kept.')
-    }
   }
 }
 

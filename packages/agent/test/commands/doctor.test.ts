@@ -3,6 +3,8 @@ import { createServer } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { HttpServer } from '../../src/daemon/http/server/server.ts'
+import { StartingApp } from '../../src/daemon/http/starting-app.ts'
 import type { FakeCluster } from '../fakes/fake-cluster.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
@@ -29,6 +31,26 @@ describe('hearsay doctor', () => {
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
     expect(exitCode).toBe(0)
     expect(stdout).toBe('All 2 members are heard. 1 of them cannot be asked what they see.\n')
+  })
+
+  test('prints a notice first and exits with 0, and keeps notices out of its JSON', async () => {
+    const { agent, ask, askOnTerminal } = await listening()
+    agent.readiness.isJoining = true
+    const { exitCode, stdout } = await askOnTerminal(['doctor'])
+    expect(exitCode).toBe(0)
+    expect(stdout).toMatch(/^! self is not ready: joining\.[^]*\nThis member is alone\.\n$/)
+    const piped = await ask(['doctor', '-o', 'json'])
+    expect([piped.stdout, piped.stderr]).toEqual(['[]\n', expect.stringContaining('not ready')])
+  })
+
+  test('says that an agent is loading its keys, instead of that none answers', {
+    tags: 'slow',
+  }, async () => {
+    const { answer } = new StartingApp(undefined, [])
+    await using server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, answer)
+    const words = ['doctor', '--timeout', '500ms', '--http', `127.0.0.1:${server.bound.port}`]
+    const { failure } = await run(words, fakeSurroundings())
+    expect(failure).toMatchObject({ exitCode: 3, message: expect.stringContaining('loading') })
   })
 
   test('says where each singleton runs', async () => {

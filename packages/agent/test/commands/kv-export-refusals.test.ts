@@ -64,7 +64,7 @@ describe('An export keeps the earlier backup', () => {
 describe('An agent that reaches nobody', () => {
   async function refusalOf(directory) {
     const { agent, list, refusal } = await start({ directory })
-    const error = { code: 'ERR_CONNECT', message: 'refused' }
+    const error = { code: 'ERR_CONNECT', message: 'refused', data: {} }
     const outcomes = ['127.0.0.1:7946', 'seed:7946'].map((address) => ({ address, error }))
     list.tell({ type: 'joined', result: { joined: 0, outcomes } })
     agent.readiness.firstCopy.begin(0)

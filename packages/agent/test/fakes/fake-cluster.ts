@@ -66,8 +66,10 @@ export class FakeCluster implements AgentCluster {
 
   owner = () => self
   readonly entries = [{ member: 'self', id: 'handles:stock', value: true as unknown }]
+  readonly lostLinks = new Set<string>()
   readonly node: AgentNode = {
     drain: async () => {},
+    isLost: (name) => this.lostLinks.has(name),
     state: { list: (prefix) => this.entries.filter(({ id }) => id.startsWith(prefix)) },
   }
   stats = () => ({

@@ -82,6 +82,23 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '{names} 使用另一个 Agent 数据目录的副本独自运行。',
     '原来的 Agent 当时仍在运行，因此副本没有加入它的集群，双方的写入互不同步。',
   ],
+  'degraded link-unreachable': [
+    '{names} 的链路端口无法连接。',
+    'gossip 正常，但键值和消息要通过链路传输，因此无法送达。',
+  ],
+  'degraded tcp-blocked': ['{names} 只应答 UDP，不应答 TCP。', '新成员无法通过它加入集群。'],
+  'degraded address-unreachable': ['其他成员连不上 {names} 通告的地址。', '原文：{details}'],
+  'degraded join-failed': ['{names} 没有连上任何一个加入地址。', '原文：{details}'],
+  'degraded absent-member': [
+    '{names} 还没有回来。',
+    'Agent 重启之前，它还是集群的成员。在它回来之前，只保存在它那里的键都读不到。',
+  ],
+  'degraded joining': ['{names} 尚未就绪。', '它正在加入集群，请稍候。'],
+  'degraded leaving': ['{names} 正在退出集群。', '它不再处于就绪状态。'],
+  'degraded store-behind': [
+    '{names} 尚未就绪。',
+    '它还没有复制完其他成员的键值。如果一直如此，请检查 gossip 端口和链路端口的 TCP 连接。',
+  ],
   'store-version': [
     '{names} 运行的是第一个发行版，新版成员无法读取其键值。',
     '新旧成员之间不会同步写入。没有数据目录时，键值会随最后一个旧成员一起丢失。',
@@ -179,6 +196,16 @@ export const chineseSteps: Readonly<Record<string, string>> = {
     '如果它应当属于那个集群，请带上 --join 和某个成员的地址重新启动它。',
   'If it is meant to stay alone, stop it and delete members.json in its data directory.':
     '如果它本来就该独自运行，请停止它，并删除其数据目录中的 members.json。',
+  'Is its link port open for TCP?': '它的链路端口对 TCP 开放吗？',
+  'Open that port in the firewall, or correct --advertise-link-port on that member.':
+    '在防火墙中开放该端口，或更正那个成员的 --advertise-link-port。',
+  'Restart it with an --advertise address that the others can reach, or open that port.':
+    '把 --advertise 改为其他成员能访问的地址后重启，或开放该端口。',
+  'Check that --join lists gossip ports, and that --bind is an address on their network.':
+    '确认 --join 里写的是 gossip 端口，并且 --bind 是同一网络中的地址。',
+  'If this is the first member, start the others. It keeps trying to reach them.':
+    '如果它是第一个成员，请启动其他成员。它会一直重试。',
+  "If this lasts, read that agent's log.": '如果一直如此，请查看那个 Agent 的日志。',
   'Is the disk full, or read-only?': '磁盘已满，还是只读？',
   'Make room. The member then takes writes again by itself.': '腾出空间后，写入会自动恢复。',
 }

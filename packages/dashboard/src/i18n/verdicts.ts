@@ -1,6 +1,7 @@
 import type { Verdict } from '../api/types.ts'
 import { language } from '../state/preferences.ts'
 import { chineseSteps, chineseVerdicts } from './chinese-verdicts.ts'
+import { chineseWarnings } from './chinese-warnings.ts'
 import { fill } from './fill.ts'
 
 type Words = Pick<Verdict, 'text' | 'why' | 'steps'>
@@ -8,15 +9,23 @@ type Words = Pick<Verdict, 'text' | 'why' | 'steps'>
 /** A verdict in the reader's language. */
 export function verdictWords(verdict: Verdict, self: string | undefined): Words {
   if (language.value !== 'zh') return verdict
-  const { code, members, steps, subject = '' } = verdict
-  const isSelf = code === 'cut-off' && members[0] === self
-  const words = chineseVerdicts[`${code} ${subject}`] ?? chineseVerdicts[isSelf ? 'self' : code]
-  const [text, why] = words ?? [verdict.text, verdict.why]
+  const { members, steps, subject = '' } = verdict
+  const [text, why] = chineseWords(verdict, self) ?? [verdict.text, verdict.why]
   const names =
     members.slice(0, 3).join('、') + (members.length > 3 ? ` 等 ${members.length} 个` : '')
   return {
     text: fill(text, { names, subject }),
-    why: fill(why, { names }),
+    why: fill(why, { names, details: verdict.why }),
     steps: steps.map((step) => ({ ...step, text: chineseSteps[step.text] ?? step.text })),
   }
+}
+
+/** An agent's warning or reason for being unready has the code `degraded`, and its own as the subject. */
+function chineseWords({ code, members, subject = '' }: Verdict, self: string | undefined) {
+  const words = chineseVerdicts[`${code} ${subject}`]
+  if (words !== undefined) return words
+  if (code === 'degraded' && subject !== '') {
+    return ['{names} 报告了问题：{subject}。', `${chineseWarnings[subject] ?? ''}原文：{details}`]
+  }
+  return chineseVerdicts[code === 'cut-off' && members[0] === self ? 'self' : code]
 }

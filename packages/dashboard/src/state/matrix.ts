@@ -7,6 +7,8 @@ import { client } from './session.ts'
 
 /** Who sees whom. Undefined until the first read. */
 export const matrix = signal<View | undefined>(undefined)
+/** The findings that may be intended or may pass. They are shown after the verdicts. */
+export const notices = computed(() => matrix.value?.notices ?? [])
 /** When it was read, by the agent's clock. */
 export const matrixAt = signal(0)
 const changes = signal<Changes | undefined>(undefined)

@@ -12,6 +12,7 @@ const MAX_KNOWN = 256
 /** Tells agents which members this process hears, which it lost, and its health, for `hearsay doctor`. */
 export function reportVisibility(node: ClusterNode): void {
   const { clock, membership, requests } = node
+  const startedAt = clock.now()
   /** When each lost member failed, and where it was. */
   const lost = new Map<string, { readonly since: number; readonly at: object }>()
   membership.on('fail', ({ member }) => {
@@ -32,6 +33,7 @@ export function reportVisibility(node: ClusterNode): void {
     const { allowsPlaintext } = node
     return {
       now: clock.wallNow(),
+      uptimeMs: now - startedAt,
       sees,
       health,
       allowsPlaintext,

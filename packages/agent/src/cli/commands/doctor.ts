@@ -1,17 +1,19 @@
 import { timeoutFlag } from '../../configuration/common-flags.ts'
 import { type ViewJson, viewSchema } from '../../contract/diagnosis-schemas.ts'
+import { healthSchema } from '../../contract/schemas.ts'
 import { type OwnersJson, ownersSchema } from '../../contract/topic-schemas.ts'
 import { overviewSchema } from '../../contract/work-schemas.ts'
-import { exitCodes } from '../../failure.ts'
+import { CommandFailure, exitCodes } from '../../failure.ts'
+import { plain } from '../../output/color.ts'
 import { printable } from '../../output/printable.ts'
 import type { ApiClient } from '../client/api-client.ts'
-import { noVerdictLine, verdictLines } from '../views/verdict-lines.ts'
+import { findingsOf, noVerdictLine, verdictLines } from '../views/verdict-lines.ts'
 import { clusterCommand } from './cluster-command.ts'
 import { withClientFlags } from './suggested-commands.ts'
 
 export const doctor = clusterCommand({
   description:
-    'Asks all members whom they see and what is stuck, tries to connect to those that are lost, and explains each problem with what to do next. Also lists where each singleton runs. Exits with 0 if nothing is wrong, 1 if something is, 3 if nobody answers.',
+    'Asks all members whom they see and what is stuck, tries to connect to those that are lost, and explains each problem with what to do next. Also lists where each singleton runs. Exits with 1 if something is certainly wrong, 3 if nobody answers, and otherwise 0. A notice, marked with !, may be intended and does not change the exit code.',
   // An agent that hangs is what one looks for: no long wait.
   flags: { timeout: timeoutFlag('8s') },
   examples: [
@@ -24,19 +26,25 @@ export const doctor = clusterCommand({
     // Waiting that long by default would delay every report on a frozen member.
     const hasTimeout = resolved.origins.timeout.source !== 'default'
     await visitor?.connected(hasTimeout ? values.timeout : undefined)
-    const whole = await client.call({ path: '/v1/view' }, viewSchema.loose())
+    const whole = await viewOf(client)
     const view =
       visitor === undefined
         ? withClientFlags(whole, invocation)
         : withoutVisitor(whole, visitor.name)
-    if (output.format !== 'table') output.list(view.verdicts, [], () => [])
-    else if (view.verdicts.length === 0) output.line(noVerdictLine(view))
-    else {
-      const now = Date.now()
-      const blocks = view.verdicts.map((verdict) => verdictLines(verdict, now, output.paint))
+    const now = Date.now()
+    const findings = findingsOf(view)
+    if (output.format !== 'table') {
+      output.list(view.verdicts, [], () => [])
+      // Scripts take each item of the list for a fault, so notices go to stderr.
+      for (const notice of findings.filter(({ isNotice }) => isNotice)) {
+        for (const line of verdictLines(notice, now, plain)) output.narrate(line)
+      }
+    } else {
+      const blocks = findings.map((finding) => verdictLines(finding, now, output.paint))
+      if (view.verdicts.length === 0) blocks.push([noVerdictLine(view)])
       output.lines(blocks.flatMap((lines, index) => (index === 0 ? lines : ['', ...lines])))
       // People paste this output into tickets, so it never has the token.
-      if (resolved.origins.token.source === 'flag') {
+      if (findings.length > 0 && resolved.origins.token.source === 'flag') {
         output.narrate('Set HEARSAY_TOKEN before you run a suggested hearsay command.')
       }
     }
@@ -51,23 +59,39 @@ export const doctor = clusterCommand({
   },
 })
 
+/** An agent that is loading its keys answers only health checks, which tells it from one that hangs. */
+async function viewOf(client: ApiClient): Promise<ViewJson> {
+  const health = client.call({ path: '/healthz' }, healthSchema.loose()).catch(() => undefined)
+  try {
+    return await client.call({ path: '/v1/view' }, viewSchema.loose())
+  } catch (error) {
+    const isUnanswered = error instanceof CommandFailure && error.code === 'ERR_UNREACHABLE'
+    if (!isUnanswered || (await health)?.loadedPercent === undefined) throw error
+    const text = 'The agent is not ready: it is still loading its keys from disk.'
+    const hint = 'Wait a moment, or ask another agent with --http.'
+    throw new CommandFailure(exitCodes.unreachable, 'ERR_UNREACHABLE', text, hint)
+  }
+}
+
 /** The visitor is gone in a moment, so it is neither counted nor judged, and takes no advice. */
 function withoutVisitor(view: ViewJson, visitor: string): ViewJson {
   const needsAgent = ({ command = '' }) => /^hearsay (forget|join|events|keys) /.test(command)
   const needsStore = ({ command = '' }) => /^hearsay kv (?!.*--http)/.test(command)
-  const verdicts = view.verdicts
-    .filter(({ members }) => members.length === 0 || members.some((name) => name !== visitor))
-    .map((verdict) => ({
-      ...verdict,
-      steps: verdict.steps
-        .filter((step) => !needsAgent(step))
-        .map((step) => (needsStore(step) ? { text: step.text } : step)),
-    }))
+  const withoutIt = (verdicts: ViewJson['verdicts'] = []) =>
+    verdicts
+      .filter(({ members }) => members.length === 0 || members.some((name) => name !== visitor))
+      .map((verdict) => ({
+        ...verdict,
+        steps: verdict.steps
+          .filter((step) => !needsAgent(step))
+          .map((step) => (needsStore(step) ? { text: step.text } : step)),
+      }))
   return {
     ...view,
     members: view.members.filter((name) => name !== visitor),
     sees: Object.fromEntries(Object.entries(view.sees).filter(([name]) => name !== visitor)),
-    verdicts,
+    verdicts: withoutIt(view.verdicts),
+    notices: withoutIt(view.notices),
   }
 }
 

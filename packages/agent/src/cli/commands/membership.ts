@@ -58,8 +58,8 @@ export const leave = clientCommand({
 
 export const forget = clientCommand({
   description:
-    'Agents show a failed member until it comes back. Use this if it never will: then no agent shows it any more. If it does come back, it is a member again.',
-  operands: [{ form: '<member>', meaning: 'the name of a member that failed' }],
+    'Agents show a failed member until it comes back, and also a saved member that has been absent since their restart. Use this if it never will: then no agent shows it any more. If it does come back, it is a member again.',
+  operands: [{ form: '<member>', meaning: 'the name of a member that failed or is absent' }],
   examples: [
     ['hearsay forget node-2', 'node-2 is not coming back'],
     ['hearsay forget node-2 --http 127.0.0.1:4002', 'the same, said to another agent'],

@@ -19,11 +19,12 @@ export function withClientFlags(
     // After `--`, flags would be taken for operands.
     return command.replace(/^hearsay \w+(?= -- )|$/, (start) => start + address + file)
   }
-  const verdicts = view.verdicts.map((verdict) => ({
-    ...verdict,
-    steps: verdict.steps.map((step) =>
-      step.command === undefined ? step : { ...step, command: complete(step.command) },
-    ),
-  }))
-  return { ...view, verdicts }
+  const completed = (verdicts: ViewJson['verdicts'] = []) =>
+    verdicts.map((verdict) => ({
+      ...verdict,
+      steps: verdict.steps.map((step) =>
+        step.command === undefined ? step : { ...step, command: complete(step.command) },
+      ),
+    }))
+  return { ...view, verdicts: completed(view.verdicts), notices: completed(view.notices) }
 }

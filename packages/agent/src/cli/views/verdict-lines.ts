@@ -3,7 +3,14 @@ import { ageText } from '../../output/age.ts'
 import type { Paint } from '../../output/color.ts'
 import { fit, printable } from '../../output/printable.ts'
 
-export function verdictLines(verdict: VerdictJson, now: number, paint: Paint): string[] {
+type Finding = VerdictJson & { readonly isNotice?: true }
+
+/** The verdicts, followed by the notices. */
+export function findingsOf({ verdicts, notices = [] }: ViewJson): Finding[] {
+  return [...verdicts, ...notices.map((notice) => ({ ...notice, isNotice: true as const }))]
+}
+
+export function verdictLines(verdict: Finding, now: number, paint: Paint): string[] {
   const { steps, why } = verdict
   const numbered = steps.flatMap(({ command, text }, index) => [
     `  ${index + 1}. ${printable(text)}`,
@@ -12,14 +19,15 @@ export function verdictLines(verdict: VerdictJson, now: number, paint: Paint): s
   return [headline(verdict, now, paint), `  ${printable(why)}`, ...numbered]
 }
 
-function headline(verdict: VerdictJson, now: number, paint: Paint): string {
+function headline(verdict: Finding, now: number, paint: Paint): string {
   const { agree, of, since, text } = verdict
   const agreed = of > 1 ? `, ${agree} of ${of} say so` : ''
   const spread = since === undefined ? '' : ` (for ${ageText(now - Date.parse(since))}${agreed})`
-  return `${paint('red', `✗ ${printable(text)}`)}${paint('dim', spread)}`
+  const [hue, mark] = verdict.isNotice ? (['yellow', '!'] as const) : (['red', '✗'] as const)
+  return `${paint(hue, `${mark} ${printable(text)}`)}${paint('dim', spread)}`
 }
 
-export function noVerdictLine({ members, sees }: ViewJson): string {
+export function noVerdictLine({ members, notices = [], sees }: ViewJson): string {
   const observers = Object.keys(sees)
   // A member that has just failed gets no verdict until its port has been probed.
   const suspects = members.filter((name) =>
@@ -28,7 +36,11 @@ export function noVerdictLine({ members, sees }: ViewJson): string {
   if (suspects.length > 0) {
     return `Suspected: ${printable(suspects.join(', '))}. Nothing to do yet: most suspicions end within seconds.`
   }
-  if (members.length === 1) return 'This member is alone, and nothing is wrong.'
+  if (members.length === 1) {
+    return notices.length > 0
+      ? 'This member is alone.'
+      : 'This member is alone, and nothing is wrong.'
+  }
   const silent = members.length - observers.length
   const others = silent === 0 ? '' : ` ${silent} of them cannot be asked what they see.`
   return `All ${members.length} members are heard.${others}`
@@ -36,11 +48,12 @@ export function noVerdictLine({ members, sees }: ViewJson): string {
 
 /** All headlines, and the steps of the first verdict only, so that they fit on a screen. */
 export function briefLines(view: ViewJson, now: number, paint: Paint, width: number): string[] {
-  const [first] = view.verdicts
+  const findings = findingsOf(view)
+  const [first] = findings
   if (first === undefined) return [paint('bold', fit(noVerdictLine(view), width))]
   const [, why = '', ...steps] = verdictLines(first, now, (_hue, text) => text)
   return [
-    ...view.verdicts.map((verdict) => headline(verdict, now, paint)),
+    ...findings.map((verdict) => headline(verdict, now, paint)),
     '',
     ...[why, ...steps].map((line) => fit(line, width)),
   ]

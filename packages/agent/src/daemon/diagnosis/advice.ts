@@ -145,6 +145,22 @@ export const steps = {
       'hearsay events --replay --only join,suspect,alive,fail',
     ),
   ],
+  linkPort: (_name: string, { host, linkPort }: MemberInfo): Step[] => [
+    step('Is its link port open for TCP?', linkPort ? `nc -zv ${host} ${linkPort}` : undefined),
+    step('Open that port in the firewall, or correct --advertise-link-port on that member.'),
+  ],
+  advertise: (): Step[] => [
+    step('Restart it with an --advertise address that the others can reach, or open that port.'),
+  ],
+  joinFailed: (): Step[] => [
+    step('Check that --join lists gossip ports, and that --bind is an address on their network.'),
+    step('If this is the first member, start the others. It keeps trying to reach them.'),
+  ],
+  absent: (name: string): Step[] => [
+    step('Start it again.'),
+    step('Gone for good? Dismiss it.', `hearsay forget ${operand(name)}`),
+  ],
+  readLog: (): Step[] => [step("If this lasts, read that agent's log.")],
   name: (): Step[] => [step('Stop one of the two, or start it with another --name.')],
   key: (): Step[] => [
     step('Compare the ids of the keys, here and there.', 'hearsay keys list'),

@@ -8,7 +8,7 @@ import { PortProbe, type Reachability } from './port-probe.ts'
 import { type Report, reportSchema } from './report.ts'
 import { Reporter, type ReporterParts } from './reporter.ts'
 import { knownMembers, type MemberInfo, type Snapshot } from './snapshot.ts'
-import { verdictsOf } from './verdicts.ts'
+import { findingsOf } from './verdicts.ts'
 import { viewJson } from './view-json.ts'
 
 const requests = { report: 'hearsay:sees', changes: 'hearsay:changes' } as const
@@ -56,7 +56,6 @@ interface ReceivedReport {
 
 interface CachedView {
   readonly at: number
-  readonly forgottenCount: number
   readonly view: Promise<ViewJson>
 }
 
@@ -79,7 +78,7 @@ export class Diagnosis implements Disposable {
     this.portProbe = new PortProbe((target) => parts.list.reconnect(target, handshakeMs))
     this.reporter = new Reporter(parts)
     parts.peers.answer(requests.report, anything, () => {
-      void this.reporter.nameConflicts.probe()
+      void this.reporter.probe()
       return this.reporter.report()
     })
     parts.peers.answer(requests.changes, anything, () => this.reporter.changes.report())
@@ -107,15 +106,16 @@ export class Diagnosis implements Disposable {
   /** All callers within a second get the same view. */
   view(): Promise<ViewJson> {
     const now = performance.now()
-    const { forgottenCount } = this.parts.failures
-    const isSame = this.cached?.forgottenCount === forgottenCount
-    if (this.cached !== undefined && isSame && now - this.cached.at < freshMs) {
-      return this.cached.view
-    }
-    const view = this.snapshot().then((snapshot) => viewJson(snapshot, verdictsOf(snapshot)))
-    this.cached = { at: now, forgottenCount, view }
+    if (this.cached !== undefined && now - this.cached.at < freshMs) return this.cached.view
+    const view = this.snapshot().then((snapshot) => viewJson(snapshot, findingsOf(snapshot)))
+    this.cached = { at: now, view }
     void view.then(({ verdicts }) => this.noteCutOff(verdicts))
     return view
+  }
+
+  /** Makes the next view a fresh one, because an operator has just changed something. */
+  outdate(): void {
+    this.cached = undefined
   }
 
   /** For callers that poll, such as Prometheus. The larger the cluster, the longer they are cached. */
@@ -206,7 +206,7 @@ export class Diagnosis implements Disposable {
     const [reach, work] = await Promise.all([
       this.portProbe.probe(targets),
       hasProcesses ? this.troubledWork() : undefined,
-      this.reporter.nameConflicts.probe(),
+      this.reporter.probe(),
     ])
     const report = this.reporter.report()
     const suspects = isSilence ? silentMembers(report, reach) : []
@@ -256,7 +256,9 @@ export class Diagnosis implements Disposable {
   }
 
   /** Another agent may know of failures that this one missed, or have seen a failed member later. */
-  private learn(name: string, { http, lost, runs, sees }: Report): void {
+  private learn(name: string, report: Report): void {
+    const { http, lost, runs, sees } = report
+    this.parts.problems?.absentMembers.learnFrom(report)
     this.processes.set(name, { http, launch: runs })
     const now = Date.now()
     for (const member of lost) {

@@ -45,8 +45,6 @@ export class FailureTracker implements Disposable {
   private readonly failures = new Map<string, Failure>()
   /** When each was dismissed, so that reports of others do not bring it back. Bound: `maxFailures`. */
   private readonly dismissed = new Map<string, number>()
-  /** Grows when a failed member is forgotten, which outdates cached views. */
-  forgottenCount = 0
   /** When each member last answered a probe of ours. Bound: the members that the protocol knows. */
   private readonly heard = new Map<string, number>()
   /** Members that we have suspected since the last ack from anyone. Bound: as above. */
@@ -174,7 +172,6 @@ export class FailureTracker implements Disposable {
     const failure = this.failures.get(name)
     if (failure === undefined) return false
     this.failures.delete(name)
-    this.forgottenCount++
     this.options.onForgotten(failureJson(failure))
     return true
   }

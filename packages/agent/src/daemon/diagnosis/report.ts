@@ -8,12 +8,28 @@ export const maxRoundTrips = 64
 export const maxKnown = 256
 export const maxReportedFailures = 64
 export const maxGoExampleWriters = 64
+export const maxProblems = 64
+export const maxProblemText = 1_024
 
 /** How long a warning counts. memberlist repeats it every 30 s while its cause lasts. */
 export const warningLastsMs = 75_000
 
 const name = z.string().max(1_024)
 const age = z.number().nonnegative()
+
+/** A reason why an agent is unready, or the subject of a warning that still holds. */
+const problemSchema = z.object({
+  /** A later release may send codes that this one does not know. They are shown all the same. */
+  code: z.string().max(64),
+  text: z.string().max(maxProblemText),
+  /** The other member that the problem is about, if there is one. */
+  member: name.optional(),
+  sinceMs: age.optional(),
+  /** False if the situation may be intended, or usually ends by itself. */
+  isCertain: z.boolean(),
+  isUnready: z.boolean().optional(),
+})
+export type Problem = z.infer<typeof problemSchema>
 
 /**
  * One member's report on itself and the others. Times are ages, because clocks may differ. It comes
@@ -22,6 +38,8 @@ const age = z.number().nonnegative()
  */
 export const reportSchema = z.object({
   now: z.number(),
+  uptimeMs: age.optional(),
+  problems: z.array(problemSchema).max(maxProblems).optional().catch(undefined),
   http: z.string().max(256).optional(),
   runs: launchSchema.optional().catch(undefined),
   sees: z

@@ -8,6 +8,7 @@ import type { GoExampleWriters } from './go-example-writers.ts'
 import { KeyMismatches } from './key-mismatches.ts'
 import { detectLaunch } from './launch.ts'
 import { NameConflicts } from './name-conflicts.ts'
+import type { OwnProblems } from './own-problems.ts'
 import { maxKnown, maxReportedFailures, maxRoundTrips, type Report } from './report.ts'
 import { TcpOnly } from './tcp-only.ts'
 
@@ -15,6 +16,8 @@ export interface ReporterParts {
   readonly list: AgentMemberlist
   readonly failures: FailureTracker
   readonly store: KeyValueStore
+  /** A visitor has none, because it ends with its command. */
+  readonly problems?: OwnProblems | undefined
   readonly dataDir?: string | undefined
   readonly isDataGone: () => boolean
   readonly copyOf?: () => string | undefined
@@ -25,11 +28,12 @@ export interface ReporterParts {
 /** Watches this agent's own member, and writes its report. */
 export class Reporter implements Disposable {
   readonly changes: MemberChangeLog
-  readonly nameConflicts: NameConflicts
+  private readonly nameConflicts: NameConflicts
   private readonly parts: ReporterParts
   private readonly keyMismatches: KeyMismatches
   private readonly tcpOnly: TcpOnly
   private readonly delay = new EventLoopDelay()
+  private readonly startedAt = performance.now()
   private readonly launch = detectLaunch()
 
   constructor(parts: ReporterParts) {
@@ -43,6 +47,11 @@ export class Reporter implements Disposable {
   [Symbol.dispose](): void {
     this.nameConflicts[Symbol.dispose]()
     this.delay[Symbol.dispose]()
+  }
+
+  /** Connects to the ports on which parts of the report depend. Never rejects. */
+  async probe(): Promise<void> {
+    await Promise.all([this.nameConflicts.probe(), this.parts.problems?.blockedPorts.probe()])
   }
 
   report(): Report {
@@ -62,6 +71,8 @@ export class Reporter implements Disposable {
     const known = new Set([...list.allMembers, ...failed].map(({ name }) => name))
     return {
       now,
+      uptimeMs: performance.now() - this.startedAt,
+      problems: this.parts.problems?.report(),
       ...(http() !== undefined && { http: http() }),
       runs: this.launch,
       sees: [

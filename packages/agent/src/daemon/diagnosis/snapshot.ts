@@ -12,6 +12,7 @@ import type { Report } from './report.ts'
 export interface MemberInfo {
   readonly host: string
   readonly port: number
+  readonly linkPort?: number | undefined
   readonly tags?: readonly string[] | undefined
   readonly http?: string | undefined
   readonly launch?: Launch | undefined
@@ -105,6 +106,7 @@ export function knownMembers(
     isSuspectOrFailed: member.state === 'suspect',
     host: member.host,
     port: member.port,
+    linkPort: member.speaks?.links?.port,
     tags: tagsOf(memberJson(member).meta),
     sinceMs: now - member.since,
     hasLinks: member.speaks?.links !== undefined,

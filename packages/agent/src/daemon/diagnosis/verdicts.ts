@@ -1,4 +1,4 @@
-import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
+import type { VerdictJson, ViewJson } from '../../contract/diagnosis-schemas.ts'
 import { namesText } from '../../output/names-text.ts'
 import { steps } from './advice.ts'
 import { applicationHealth } from './application-health.ts'
@@ -6,9 +6,21 @@ import { disagreements } from './disagreements.ts'
 import { expiredCertificates, unencrypted } from './encryption.ts'
 import { groupByTime, type MissingMember, missingMembers } from './missing-members.ts'
 import { overload, overloadedMembers } from './overload.ts'
+import { problemVerdicts } from './problem-verdicts.ts'
 import { flapping, selfReports, unreadableMembers } from './self-reports.ts'
 import { infoOf, type MemberInfo, type Snapshot, verdict } from './snapshot.ts'
 import { workVerdicts } from './work.ts'
+
+export type Findings = Required<Pick<ViewJson, 'verdicts' | 'notices'>>
+
+/** All verdicts, worst first, and the notices. */
+export function findingsOf(snapshot: Snapshot): Findings {
+  const known = verdictsOf(snapshot)
+  const { verdicts, notices } = problemVerdicts(snapshot, known)
+  // A member that advertises a wrong address seems to be cut off, so the cause is shown first.
+  const causes = verdicts.filter(({ subject }) => subject === 'address-unreachable')
+  return { verdicts: [...new Set([...causes, ...known, ...verdicts])], notices }
+}
 
 /** What is wrong, worst first. A suspect member gets no verdict: most suspicions are refuted. */
 export function verdictsOf(snapshot: Snapshot): VerdictJson[] {

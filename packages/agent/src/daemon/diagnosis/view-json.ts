@@ -1,9 +1,10 @@
 import { addressText } from '../../configuration/address.ts'
-import type { VerdictJson, ViewJson } from '../../contract/diagnosis-schemas.ts'
+import type { ViewJson } from '../../contract/diagnosis-schemas.ts'
 import { type MemberInfo, type Observation, observationOf, type Snapshot } from './snapshot.ts'
+import type { Findings } from './verdicts.ts'
 
 /** The body of `GET /v1/view`. Names come from the network, so they are never assigned as keys. */
-export function viewJson(snapshot: Snapshot, verdicts: VerdictJson[]): ViewJson {
+export function viewJson(snapshot: Snapshot, findings: Findings): ViewJson {
   const { members, reports } = snapshot
   const names = [...members.keys()].sort()
   const sees = [...reports].map(([observer, report]) => {
@@ -22,7 +23,7 @@ export function viewJson(snapshot: Snapshot, verdicts: VerdictJson[]): ViewJson 
     sees: Object.fromEntries(sees),
     roundTrips: Object.fromEntries(roundTrips),
     http: Object.fromEntries([...members].flatMap(([name, info]) => httpOf(name, info))),
-    verdicts,
+    ...findings,
   }
 }
 

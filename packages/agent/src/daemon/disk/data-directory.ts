@@ -118,6 +118,15 @@ export class DataDirectory {
     return this.read()?.members ?? []
   }
 
+  /** When the list of members was last written, in milliseconds since the epoch. */
+  membersSavedAt(): number | undefined {
+    try {
+      return statSync(this.membersPath).mtimeMs
+    } catch {
+      return undefined
+    }
+  }
+
   /** The name by which those members knew this one. Releases up to 0.6 did not save it. */
   knownAs(): string | undefined {
     return this.read()?.name
@@ -152,6 +161,13 @@ export class DataDirectory {
   /** After an intended leave, and in a copy, so that the next start does not rejoin by itself. */
   forgetMembers(): void {
     this.write({ members: [] })
+  }
+
+  forgetMember(name: string): void {
+    const before = this.read()
+    const members = before?.members.filter((entry) => savedMemberOf(entry).name !== name)
+    if (members?.length !== before?.members.length)
+      this.write({ ...before, members: members ?? [] })
   }
 
   private write(content: z.infer<typeof membersSchema>): void {
@@ -199,6 +215,12 @@ function inUse(path: string, owner: number | undefined): CommandFailure {
 
 export function storePathIn(dataDir: string, wire: KeyValueStore['wire']): string {
   return join(dataDir, wire === 'native' ? 'kv' : `kv-${wire}`)
+}
+
+/** Splits an entry of `knownMembers`. A member that was saved without a name goes by its address. */
+export function savedMemberOf(entry: string): { readonly name: string; readonly address: string } {
+  const slash = entry.indexOf('/')
+  return { name: slash < 0 ? entry : entry.slice(0, slash), address: entry.slice(slash + 1) }
 }
 
 /** With the name, so that another process at that address is not mistaken for this member. */

@@ -1,7 +1,7 @@
 import type { JoinOutcome } from '@hearsay/memberlist'
 import { type Mismatch, wasTurnedAway } from '@hearsay/memberlist/internal'
-import { isVisitor } from 'hearsay/internal'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { hasRealPeer, onRealPeer } from './real-peers.ts'
 
 const RECHECK_MS = 1_000
 /** How many of the addresses that turned a join away are asked for the reason. */
@@ -30,9 +30,7 @@ export class JoinRefusal {
 
   constructor(list: AgentMemberlist) {
     this.list = list
-    list.on('event', (event) => {
-      if (event.type === 'join' && !event.member.local && !isVisitor(event.member.name)) this.end()
-    })
+    onRealPeer(list, () => this.end())
   }
 
   /**
@@ -42,8 +40,7 @@ export class JoinRefusal {
   begin(addresses: readonly string[], graceMs: number): void {
     this.addresses = addresses
     this.graceUntil = performance.now() + graceMs
-    const isAlone = this.list.members.every(({ local, name }) => local || isVisitor(name))
-    if (isAlone && addresses.length > 0) this.state = { is: 'checking' }
+    if (!hasRealPeer(this.list) && addresses.length > 0) this.state = { is: 'checking' }
   }
 
   /** Joins, and resolves when no member turns this one away any more. */

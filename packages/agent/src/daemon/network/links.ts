@@ -14,7 +14,7 @@ import type { Log } from '../logging/log.ts'
 export type AgentCluster = Pick<Cluster, 'ask' | 'members' | 'owner' | 'self' | 'stats' | 'topic'>
 
 /** The part of the cluster's node that the agent uses. */
-export interface AgentNode extends Pick<ClusterNode, 'drain'> {
+export interface AgentNode extends Pick<ClusterNode, 'drain' | 'isLost'> {
   readonly state: Pick<ClusterNode['state'], 'list'>
 }
 

@@ -25,6 +25,6 @@ export type AgentMemberlist = Pick<
   | 'stats'
   | 'updateMeta'
 > &
-  Partial<Pick<Memberlist, 'isCertificateExpired'>> & {
+  Partial<Pick<Memberlist, 'addressProblem' | 'isCertificateExpired'>> & {
     on(name: 'event', listener: (event: MemberlistEvent) => void): unknown
   }

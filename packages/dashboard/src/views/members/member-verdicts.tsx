@@ -1,20 +1,24 @@
 import { t } from '../../i18n/index.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
-import { matrix } from '../../state/matrix.ts'
+import { matrix, notices } from '../../state/matrix.ts'
 import { localMember } from '../../state/members.ts'
 import { Steps } from '../now/steps.tsx'
 
 /** What is wrong with a member, how that is known, and what to do. */
 export function MemberVerdicts({ name }: { readonly name: string }) {
-  const found = (matrix.value?.verdicts ?? []).filter(({ members }) => members.includes(name))
+  const all = [...(matrix.value?.verdicts ?? []), ...notices.value]
+  const found = all.filter(({ members }) => members.includes(name))
   return (
     <>
       {found.map((verdict) => {
         const { steps, text, why } = verdictWords(verdict, localMember.value?.name)
         return (
-          <section key={verdict.code} class="side">
+          <section key={`${verdict.code} ${verdict.subject ?? ''}`} class="side">
             <p>
-              <b class="state-failed">{text}</b> {why}
+              <b class={notices.value.includes(verdict) ? 'state-suspect' : 'state-failed'}>
+                {text}
+              </b>{' '}
+              {why}
             </p>
             {/* If there are several members, the commands name another one. */}
             {verdict.members.length === 1 && steps.length > 0 && (

@@ -6,7 +6,7 @@ import { spanText } from '../../i18n/span.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
 import { Countdown } from '../../parts/countdown.tsx'
 import { clockAhead, nowSeconds } from '../../state/clock.ts'
-import { matrix, startedAt } from '../../state/matrix.ts'
+import { matrix, notices, startedAt } from '../../state/matrix.ts'
 import { allMembers, doubted, localMember } from '../../state/members.ts'
 import { goBackTo, isKept } from '../../state/moment.ts'
 import { routeHash } from '../../state/route.ts'
@@ -20,10 +20,10 @@ const maxMore = 4
 /** The worst problem: what it is, since when, who says so and why. Next to it, what to do. */
 export function Headline() {
   const verdicts = matrix.value?.verdicts ?? []
-  const [first, ...more] = verdicts
-  if (first !== undefined) return <Trouble verdict={first} more={more} />
   const [member] = doubted.value
-  return member === undefined ? <AllWell /> : <Doubt member={member} />
+  if (verdicts.length === 0 && member !== undefined) return <Doubt member={member} />
+  const [first, ...more] = [...verdicts, ...notices.value]
+  return first === undefined ? <AllWell /> : <Trouble verdict={first} more={more} />
 }
 
 interface FrameProps {
@@ -59,7 +59,7 @@ function Trouble({ verdict, more }: { readonly verdict: Verdict; readonly more: 
         : t('verdictPart', { agree, count: of })
   return (
     <Frame
-      kind="trouble"
+      kind={notices.value.includes(verdict) ? 'doubted' : 'trouble'}
       title={linked(text, members)}
       side={<Steps title={t('whatToDo')} steps={steps} />}
     >
@@ -70,7 +70,10 @@ function Trouble({ verdict, more }: { readonly verdict: Verdict; readonly more: 
       )}
       <p class="because">{why}</p>
       {more.slice(0, maxMore).map((each) => (
-        <p class="also" key={`${each.code} ${each.subject ?? ''} ${each.members.join()}`}>
+        <p
+          class={notices.value.includes(each) ? 'also minor' : 'also'}
+          key={`${each.code} ${each.subject ?? ''} ${each.members.join()}`}
+        >
           <span>{linked(verdictWords(each, self).text, each.members)}</span>
         </p>
       ))}

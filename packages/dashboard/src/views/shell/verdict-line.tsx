@@ -2,7 +2,7 @@ import { t } from '../../i18n/index.ts'
 import { spanText } from '../../i18n/span.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
 import { clockAhead, nowSeconds } from '../../state/clock.ts'
-import { matrix } from '../../state/matrix.ts'
+import { matrix, notices } from '../../state/matrix.ts'
 import { doubted, localMember } from '../../state/members.ts'
 import { routeHash } from '../../state/route.ts'
 import { calmTitle } from '../now/calm-title.ts'
@@ -12,14 +12,15 @@ export function VerdictLine() {
   const { value: view } = matrix
   // Keeps its place until the verdicts are known.
   if (view === undefined) return <p class="verdict-line">{'\u00a0'}</p>
-  const [verdict, ...others] = view.verdicts
   const [doubtful] = doubted.value
+  const hasVerdicts = view.verdicts.length > 0
+  const [verdict, ...others] = [...view.verdicts, ...notices.value]
   const name = localMember.value?.name
-  if (verdict !== undefined) {
+  if (verdict !== undefined && (hasVerdicts || doubtful === undefined)) {
     const { since } = verdict
     const ageMs = nowSeconds.value + clockAhead.value - Date.parse(since ?? '')
     return (
-      <a class="verdict-line trouble" href={routeHash('now')}>
+      <a class={`verdict-line ${hasVerdicts ? 'trouble' : 'doubted'}`} href={routeHash('now')}>
         <b>{verdictWords(verdict, name).text}</b>
         {since !== undefined && <span>{t('since', { span: spanText(ageMs) })}</span>}
         {others.length > 0 && <span>{t('andMore', { count: others.length })}</span>}

@@ -1,0 +1,73 @@
+import type { Member } from '@hearsay/memberlist'
+import { isVisitor } from 'hearsay/internal'
+import { addressText } from '../../configuration/address.ts'
+import { type DataDirectory, savedMemberOf } from '../disk/data-directory.ts'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import type { Problem, Report } from './report.ts'
+
+type Data = Pick<DataDirectory, 'knownMembers' | 'membersSavedAt'>
+
+/**
+ * Tracks the members that were saved before this agent restarted, and have not come back since.
+ * After a power cut, no running member has seen them fail, so only the saved list knows of them.
+ */
+export class AbsentMembers {
+  /** The address of each absent member, by name. It only ever shrinks. */
+  private readonly addresses: Map<string, string>
+  private readonly startedAt = Date.now()
+  private readonly savedAt: number
+  private readonly forgetAfterMs: number
+
+  constructor(
+    list: Pick<AgentMemberlist, 'members' | 'on'>,
+    data: Data | undefined,
+    forgetAfterMs: number,
+  ) {
+    const saved = data?.knownMembers().map(savedMemberOf) ?? []
+    const lasting = saved.filter(({ name }) => !isVisitor(name))
+    this.addresses = new Map(lasting.map(({ name, address }) => [name, address]))
+    this.savedAt = data?.membersSavedAt() ?? this.startedAt
+    this.forgetAfterMs = forgetAfterMs
+    for (const member of list.members) this.onJoin(member)
+    list.on('event', (event) => {
+      if (event.type === 'join') this.onJoin(event.member)
+    })
+  }
+
+  /** Returns whether that member was absent. */
+  dismiss(name: string): boolean {
+    return this.addresses.delete(name)
+  }
+
+  clear(): void {
+    this.addresses.clear()
+  }
+
+  /**
+   * A peer that has been running since the list was saved has seen what became of each member. If
+   * it does not report a member as failed, that member has left or was dismissed. Releases up to
+   * 0.9 report no uptime, and count as such peers.
+   */
+  learnFrom({ sees, uptimeMs = Number.POSITIVE_INFINITY }: Report): void {
+    if (Date.now() - uptimeMs > this.savedAt) return
+    for (const name of this.addresses.keys()) {
+      if (!sees.some((each) => each.name === name && each.state !== 'left')) this.dismiss(name)
+    }
+  }
+
+  problems(): Problem[] {
+    const sinceMs = Math.max(0, Date.now() - this.startedAt)
+    if (sinceMs > this.forgetAfterMs) this.clear()
+    return [...this.addresses].map(([member, address]) => {
+      const text = `${member} was at ${address}.`
+      return { code: 'absent-member', member, text, sinceMs, isCertain: false }
+    })
+  }
+
+  /** Another member at the same address usually means a restart under a new name. */
+  private onJoin({ name, host, port }: Member): void {
+    for (const [saved, address] of this.addresses) {
+      if (saved === name || address === addressText(host, port)) this.dismiss(saved)
+    }
+  }
+}

@@ -1,0 +1,81 @@
+import type { Member } from '@hearsay/memberlist'
+import { isVisitor } from 'hearsay/internal'
+import { addressText } from '../../configuration/address.ts'
+import type { AgentNode } from '../network/links.ts'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { PortProbe } from './port-probe.ts'
+import type { Problem } from './report.ts'
+
+/** A member that has crashed loses its links too, but gossip suspects it well within this time. */
+const LOST_LINK_MS = 10_000
+
+/**
+ * Finds the members that are alive in gossip, although this agent cannot connect to one of their
+ * TCP ports. The warnings about that do not say when it has ended, so this checks the present state.
+ */
+export class BlockedPorts implements Disposable {
+  private readonly list: Pick<AgentMemberlist, 'member' | 'members'>
+  private readonly node: Pick<AgentNode, 'isLost'> | undefined
+  /** An open port is enough, so the probe needs no handshake. */
+  private readonly portProbe = new PortProbe(() => Promise.resolve(true))
+  /** When the link to each member was first seen to be lost, by name. Bound: the members. */
+  private lostLinks = new Map<string, number>()
+  /** The members with which an exchange on the gossip port has failed. Bound: the members. */
+  private readonly exchanges = new Map<string, { readonly since: number; isBlocked: boolean }>()
+
+  constructor(list: BlockedPorts['list'], node: BlockedPorts['node']) {
+    this.list = list
+    this.node = node
+  }
+
+  [Symbol.dispose](): void {
+    this.portProbe[Symbol.dispose]()
+  }
+
+  isLinkLost({ name, state, speaks }: Member): boolean {
+    const isAnswering = state === 'alive' && speaks?.links?.isStuck === false
+    return isAnswering && this.node?.isLost(name) === true && !isVisitor(name)
+  }
+
+  exchangeFailed({ name }: Member): void {
+    if (this.exchanges.has(name)) return
+    this.exchanges.set(name, { since: performance.now(), isBlocked: false })
+  }
+
+  /** Connects to the gossip ports at which an exchange has failed, and forgets the open ones. */
+  async probe(): Promise<void> {
+    const targets = [...this.exchanges.keys()].flatMap((name) => this.list.member(name) ?? [])
+    for (const [name, result] of await this.portProbe.probe(targets)) {
+      const exchange = this.exchanges.get(name)
+      if (result === 'answers') this.exchanges.delete(name)
+      else if (exchange !== undefined) exchange.isBlocked = true
+    }
+  }
+
+  /** Must be called regularly, because the durations are measured between calls. */
+  problems(): Problem[] {
+    const now = performance.now()
+    return [...this.linkProblems(now), ...this.gossipPortProblems(now)]
+  }
+
+  private linkProblems(now: number): Problem[] {
+    const lost = this.list.members.filter((member) => this.isLinkLost(member))
+    this.lostLinks = new Map(lost.map(({ name }) => [name, this.lostLinks.get(name) ?? now]))
+    return lost.flatMap(({ name, host, speaks }) => {
+      const sinceMs = now - (this.lostLinks.get(name) ?? now)
+      if (sinceMs < LOST_LINK_MS) return []
+      const text = `No link gets through to ${name} at ${addressText(host, speaks?.links?.port ?? 0)}.`
+      return { code: 'link-unreachable', member: name, text, sinceMs, isCertain: true }
+    })
+  }
+
+  private gossipPortProblems(now: number): Problem[] {
+    return [...this.exchanges].flatMap(([name, { since, isBlocked }]) => {
+      const member = this.list.member(name)
+      if (member?.state !== 'alive') this.exchanges.delete(name)
+      if (member?.state !== 'alive' || !isBlocked) return []
+      const text = `No TCP connection gets through to ${name} at ${addressText(member.host, member.port)}.`
+      return { code: 'tcp-blocked', member: name, text, sinceMs: now - since, isCertain: true }
+    })
+  }
+}

@@ -1,0 +1,49 @@
+import type { JoinOutcome } from '@hearsay/memberlist'
+import { isLoopback } from '../../configuration/address.ts'
+import { onRealPeer } from '../lifecycle/real-peers.ts'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import type { Problem } from './report.ts'
+
+type List = Pick<AgentMemberlist, 'bound' | 'members' | 'on'>
+
+/** Remembers why no join address could be reached, until this agent has had its first real peer. */
+export class JoinFailure {
+  private readonly list: List
+  private readonly savedAddresses: readonly string[]
+  private failed: readonly JoinOutcome[] = []
+  private since: number | undefined
+  private hasHadPeer = false
+
+  /** @param savedAddresses the saved members, which `AbsentMembers` reports instead */
+  constructor(list: List, savedAddresses: readonly string[]) {
+    this.list = list
+    this.savedAddresses = savedAddresses
+    onRealPeer(list, () => {
+      this.hasHadPeer = true
+    })
+  }
+
+  /** Takes the outcomes of the latest attempt to join. */
+  record(outcomes: readonly JoinOutcome[]): void {
+    this.failed = outcomes.filter(
+      ({ address, error }) => error !== undefined && !this.savedAddresses.includes(address),
+    )
+    this.since = this.failed.length === 0 ? undefined : (this.since ?? Date.now())
+  }
+
+  problems(): Problem[] {
+    if (this.hasHadPeer || this.since === undefined) return []
+    const sinceMs = Math.max(0, Date.now() - this.since)
+    return this.failed.map((outcome) => ({ code: 'join-failed', sinceMs, ...this.judge(outcome) }))
+  }
+
+  /** A seed that is down may be intended. An address that can never work is certainly a mistake. */
+  private judge({ error, resolved }: JoinOutcome): Pick<Problem, 'isCertain' | 'text'> {
+    const { host } = this.list.bound
+    if (isLoopback(host) && resolved !== undefined && !isLoopback(resolved.host)) {
+      const text = `It listens on the loopback address ${host}, so it cannot gossip with ${resolved.host}. Set --bind to an address on the network.`
+      return { text, isCertain: true }
+    }
+    return { text: error?.message ?? '', isCertain: error?.data['reason'] === 'unknown-type' }
+  }
+}

@@ -1,0 +1,88 @@
+// `doctor` must never be calmer than the agent. So every reason why the agent is unready, and every
+// warning that still holds, goes into the agent's report as a *problem*. A new reason or warning
+// needs no code here to be shown. `problem-verdicts.ts` turns the problems into verdicts and notices.
+
+import type { KeyValueStore } from '@hearsay/kv'
+import type { MemberlistWarning } from '@hearsay/memberlist'
+import { isVisitor } from 'hearsay/internal'
+import type { DataDirectory } from '../disk/data-directory.ts'
+import type { Readiness } from '../lifecycle/readiness.ts'
+import type { AgentNode } from '../network/links.ts'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { AbsentMembers } from './absent-members.ts'
+import { BlockedPorts } from './blocked-ports.ts'
+import { JoinFailure } from './join-failure.ts'
+import { RecentWarnings } from './recent-warnings.ts'
+import { maxProblems, maxProblemText, type Problem } from './report.ts'
+import { Unreadiness } from './unreadiness.ts'
+
+const SAMPLE_MS = 1_000
+
+interface Parts {
+  readonly list: AgentMemberlist
+  readonly store: Pick<KeyValueStore, 'stats'>
+  readonly node: Pick<AgentNode, 'isLost'> | undefined
+  readonly data: DataDirectory | undefined
+  readonly readiness: Pick<Readiness, 'reasons'>
+  readonly forgetFailedMs: number
+}
+
+/** Collects the problems of this agent. */
+export class OwnProblems implements Disposable {
+  readonly absentMembers: AbsentMembers
+  readonly blockedPorts: BlockedPorts
+  readonly joinFailure: JoinFailure
+  readonly warnings = new RecentWarnings()
+  private readonly list: AgentMemberlist
+  private readonly unreadiness: Unreadiness
+  private readonly timer: NodeJS.Timeout
+
+  constructor({ list, store, node, data, readiness, forgetFailedMs }: Parts) {
+    this.list = list
+    this.absentMembers = new AbsentMembers(list, data, forgetFailedMs)
+    this.blockedPorts = new BlockedPorts(list, node)
+    this.joinFailure = new JoinFailure(list, data?.knownMembers() ?? [])
+    this.unreadiness = new Unreadiness(readiness, store)
+    list.on('event', (event) => {
+      if (event.type === 'warning') this.onWarning(event)
+    })
+    // The first call of `doctor` must already know how long a problem has lasted.
+    this.timer = setInterval(() => {
+      this.unreadiness.problems()
+      this.blockedPorts.problems()
+    }, SAMPLE_MS).unref()
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.timer)
+    this.blockedPorts[Symbol.dispose]()
+  }
+
+  /** The certain problems come first, so that the limit cuts off the others. */
+  report(): Problem[] {
+    const sources = [this.blockedPorts, this.joinFailure, this.warnings, this.absentMembers]
+    const all = [this.unreadiness, ...sources].flatMap((source) => source.problems())
+    return [...this.addressProblems(), ...all]
+      .sort((a, b) => Number(b.isCertain) - Number(a.isCertain))
+      .slice(0, maxProblems)
+      .map((problem) => ({ ...problem, text: problem.text.slice(0, maxProblemText) }))
+  }
+
+  private addressProblems(): Problem[] {
+    const text = this.list.addressProblem
+    return text === undefined ? [] : [{ code: 'address-unreachable', text, isCertain: true }]
+  }
+
+  private onWarning({ code, text, host, port }: MemberlistWarning): void {
+    const member = this.list.members.find(
+      (each) => each.host === host && (each.port === port || each.speaks?.links?.port === port),
+    )
+    if (member !== undefined) {
+      // The present state covers these: a wrong address of our own, and a link that is lost.
+      const isCovered = code === 'links-blocked' && this.blockedPorts.isLinkLost(member)
+      if (member.local || isCovered || isVisitor(member.name)) return
+      if (code === 'exchange-failed') this.blockedPorts.exchangeFailed(member)
+    }
+    this.warnings.add({ code, text, member: member?.name })
+  }
+}

@@ -1,0 +1,157 @@
+// Turns the problems that agents report about themselves into findings. A certain problem becomes
+// a verdict, which makes `doctor` exit with 1. A problem that may be intended, or may pass, becomes
+// a notice. A problem is left out only if a verdict already explains it, or if it is about a member
+// that is suspected or has failed.
+
+import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
+import { namesText } from '../../output/names-text.ts'
+import { steps } from './advice.ts'
+import type { Problem } from './report.ts'
+import { infoOf, observationOf, type Snapshot, verdict } from './snapshot.ts'
+
+interface Reported extends Problem {
+  readonly observer: string
+}
+
+type Words = Pick<VerdictJson, 'text' | 'why' | 'steps'>
+
+/** How many different texts of one kind of problem are shown. */
+const MAX_DETAILS = 3
+
+/** The verdicts that say why a member cannot be reached. */
+const unreachable = [
+  ...['address-unreachable', 'name-conflict', 'wrong-key', 'certificate'],
+  ...['failed', 'hangs', 'cut-off', 'split', 'one-way', 'stuck', 'overloaded'],
+]
+
+/**
+ * The codes or subjects of the verdicts that explain each problem. A cause is listed before its
+ * consequences. Any other problem is explained by a verdict with its own code.
+ */
+const causes: ReadonlyMap<string, readonly string[]> = new Map([
+  ['address-unreachable', ['name-conflict']],
+  ['join-failed', ['wrong-key', 'certificate', 'name-conflict']],
+  ['link-unreachable', unreachable],
+  ['tcp-blocked', unreachable],
+  ['links-blocked', [...unreachable, 'link-unreachable']],
+  ['exchange-failed', [...unreachable, 'tcp-blocked']],
+  ['cut-off', unreachable],
+  ['store-behind', ['address-unreachable', 'name-conflict', 'link-unreachable', 'stuck']],
+])
+
+/** @param known the verdicts that were derived from the rest of the snapshot */
+export function problemVerdicts(
+  snapshot: Snapshot,
+  known: readonly VerdictJson[],
+): { readonly verdicts: VerdictJson[]; readonly notices: VerdictJson[] } {
+  const all = [...snapshot.reports]
+    .flatMap(([observer, { problems = [] }]) => problems.map((each) => ({ ...each, observer })))
+    .filter((problem) => isCurrent(snapshot, problem))
+  const verdicts: VerdictJson[] = []
+  const notices: VerdictJson[] = []
+  for (const code of new Set([...causes.keys(), ...all.map((problem) => problem.code)])) {
+    const found = [...known, ...verdicts]
+    const open = all.filter((each) => each.code === code && !isExplained(each, found))
+    const certain = open.filter(({ isCertain }) => isCertain)
+    if (certain.length > 0) verdicts.push(verdictOf(snapshot, certain))
+    else if (open.length > 0) notices.push(verdictOf(snapshot, open))
+  }
+  return { verdicts, notices }
+}
+
+/** An absent member must still be unknown. Any other member must be alive in the observer's view. */
+function isCurrent({ members, reports }: Snapshot, { code, member, observer }: Reported): boolean {
+  const report = reports.get(observer)
+  if (member === undefined || report === undefined) return true
+  if (code === 'absent-member') return !members.has(member)
+  return observationOf(report, member).state === 'alive'
+}
+
+function isExplained({ code, member, observer }: Reported, found: readonly VerdictJson[]): boolean {
+  const codes = causes.get(code) ?? [code]
+  return found.some(
+    (each) =>
+      codes.includes(each.subject ?? each.code) &&
+      (member === undefined || each.members.includes(member) || each.members.includes(observer)),
+  )
+}
+
+/** Released command lines refuse new codes, so the problem's code becomes the subject. */
+function verdictOf(snapshot: Snapshot, group: readonly Reported[]): VerdictJson {
+  const [{ code }] = group
+  const observers = unique(group.map(({ observer }) => observer))
+  const others = unique(group.flatMap(({ member }) => member ?? []))
+  const words = wordsOf(snapshot, group, observers, others)
+  const members = isAboutOthers.has(code) ? others : observers
+  const ages = group.flatMap(({ sinceMs }) => sinceMs ?? [])
+  return verdict(
+    snapshot,
+    { code: 'degraded', subject: code, members, ...words },
+    {
+      ...(members === others ? { agree: observers.length } : { of: 1 }),
+      ...(ages.length > 0 && { sinceMs: Math.max(...ages) }),
+    },
+  )
+}
+
+const isAboutOthers: ReadonlySet<string> = new Set([
+  'link-unreachable',
+  'tcp-blocked',
+  'absent-member',
+])
+
+function wordsOf(
+  snapshot: Snapshot,
+  group: readonly Reported[],
+  observers: readonly string[],
+  others: readonly string[],
+): Words {
+  const [{ code, isUnready }] = group
+  const details = unique(group.map(({ text }) => text)).slice(0, MAX_DETAILS)
+  const why = details.join(' ')
+  const [other = ''] = others
+  const info = infoOf(snapshot, other)
+  const [names, isOne] = [namesText(observers), observers.length === 1]
+  switch (code) {
+    case 'link-unreachable':
+      return {
+        text: `The link port of ${namesText(others)} cannot be reached.`,
+        why: `${why} Gossip works, but keys and messages need links.`,
+        steps: steps.linkPort(other, info),
+      }
+    case 'tcp-blocked':
+      return {
+        text: `${namesText(others)} ${others.length === 1 ? 'answers' : 'answer'} over UDP, but not over TCP.`,
+        why: `${why} New members cannot join there.`,
+        steps: steps.oneWay(other, info),
+      }
+    case 'absent-member':
+      return {
+        text: `${namesText(others)} ${others.length === 1 ? 'has' : 'have'} not come back since ${names} restarted.`,
+        why: `${why} Keys that no other member has stored are missing meanwhile.`,
+        steps: steps.absent(other),
+      }
+    case 'address-unreachable':
+      return {
+        text: `The other members cannot reach ${names} at the advertised address.`,
+        why,
+        steps: steps.advertise(),
+      }
+    case 'join-failed':
+      return {
+        text: `${names} ${isOne ? 'has' : 'have'} reached none of the join addresses.`,
+        why,
+        steps: steps.joinFailed(),
+      }
+    default: {
+      const text = isUnready
+        ? `${names} ${isOne ? 'is' : 'are'} not ready: ${code}.`
+        : `${names} ${isOne ? 'warns' : 'warn'} of ${code}.`
+      return { text, why, steps: steps.readLog() }
+    }
+  }
+}
+
+function unique(texts: readonly string[]): string[] {
+  return [...new Set(texts)].sort()
+}

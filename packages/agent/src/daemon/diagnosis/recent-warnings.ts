@@ -1,0 +1,57 @@
+import type { KvWarning } from '@hearsay/kv'
+import type { WarningCode } from '@hearsay/memberlist'
+import { type Problem, warningLastsMs } from './report.ts'
+
+type Code = WarningCode | `kv-${KvWarning['code'] | 'wire'}` | 'data-copy'
+
+/** Every warning is reported, unless it is listed here. */
+const unreported: ReadonlySet<string> = new Set<Code>([
+  // These have verdicts of their own, which end as soon as the cause does.
+  ...(['undecryptable', 'no-key', 'plaintext'] as const),
+  ...(['label-mismatch', 'label-missing', 'label-unexpected'] as const),
+  ...(['name-conflict', 'name-taken', 'udp-blocked'] as const),
+  ...(['kv-clock', 'kv-storage', 'kv-wire', 'data-copy'] as const),
+  // These are about a moment that has passed, or about another program. The agent is unharmed.
+  ...(['stalled', 'unknown-type', 'metadata-record'] as const),
+])
+/** These warnings always mean that a member cannot take part. Others may be intended, or pass. */
+const certain: ReadonlySet<string> = new Set<Code>(['version'])
+
+const MAX_WARNINGS = 16
+
+export interface Warning {
+  readonly code: string
+  readonly text: string
+  /** The other member that the warning is about, if there is one. */
+  readonly member?: string | undefined
+}
+
+/** Keeps each warning for as long as it is repeated, because a repeated warning still holds. */
+export class RecentWarnings {
+  /** By code and member. Bound: `MAX_WARNINGS`. */
+  private readonly known = new Map<string, Warning & { since: number; lastAt: number }>()
+
+  add(warning: Warning): void {
+    if (unreported.has(warning.code)) return
+    const now = performance.now()
+    this.expire(now)
+    const key = `${warning.code} ${warning.member ?? ''}`
+    const since = this.known.get(key)?.since
+    if (since === undefined && this.known.size >= MAX_WARNINGS) return
+    this.known.set(key, { ...warning, since: since ?? now, lastAt: now })
+  }
+
+  problems(): Problem[] {
+    const now = performance.now()
+    this.expire(now)
+    return [...this.known.values()].map(({ code, text, member, since }) => {
+      return { code, text, member, sinceMs: now - since, isCertain: certain.has(code) }
+    })
+  }
+
+  private expire(now: number): void {
+    for (const [key, { lastAt }] of this.known) {
+      if (now - lastAt > warningLastsMs) this.known.delete(key)
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import type { KeyValueStore } from '@hearsay/kv'
+import type { Readiness } from '../lifecycle/readiness.ts'
+import type { Problem } from './report.ts'
+
+/** Every start and every stop passes through these states, and each has its own time limit. */
+const passingCodes: ReadonlySet<string> = new Set(['joining', 'leaving'])
+/** A store that is behind, and receives nothing for this long, is not going to catch up by itself. */
+const STALLED_MS = 15_000
+
+/** Turns the reasons of `/readyz` into problems, and measures how long each has lasted. */
+export class Unreadiness {
+  private readonly readiness: Pick<Readiness, 'reasons'>
+  private readonly store: Pick<KeyValueStore, 'stats'>
+  /** When each current reason was first seen, by code. */
+  private since = new Map<string, number>()
+  private progress = { bytesReceived: 0, at: 0 }
+
+  constructor(readiness: Pick<Readiness, 'reasons'>, store: Pick<KeyValueStore, 'stats'>) {
+    this.readiness = readiness
+    this.store = store
+  }
+
+  /** Must be called regularly, because the durations are measured between calls. */
+  problems(): Problem[] {
+    const now = performance.now()
+    const { reasons } = this.readiness
+    this.since = new Map(reasons.map(({ code }) => [code, this.since.get(code) ?? now]))
+    return reasons.map(({ code, text }) => {
+      const sinceMs = now - (this.since.get(code) ?? now)
+      const isCertain =
+        code === 'store-behind'
+          ? Math.min(sinceMs, this.idleMs(now)) >= STALLED_MS
+          : !passingCodes.has(code)
+      return { code, text, sinceMs, isCertain, isUnready: true }
+    })
+  }
+
+  /** How long the store has received nothing from other members. */
+  private idleMs(now: number): number {
+    const { bytesReceived } = this.store.stats()
+    if (bytesReceived !== this.progress.bytesReceived) this.progress = { bytesReceived, at: now }
+    return now - this.progress.at
+  }
+}

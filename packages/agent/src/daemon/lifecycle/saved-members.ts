@@ -1,0 +1,91 @@
+import type { DataDirectory } from '../disk/data-directory.ts'
+import type { Log } from '../logging/log.ts'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { hasRealPeer, onRealPeer } from './real-peers.ts'
+
+const SAVE_INTERVAL_MS = 1_000
+
+interface Parts {
+  readonly list: Pick<AgentMemberlist, 'members' | 'on'>
+  readonly data: DataDirectory | undefined
+  readonly log: Pick<Log, 'warn'>
+  /** Whether nothing shows that the store lacks keys. */
+  readonly hasAllKeys: () => boolean
+}
+
+/** Keeps `members.json` up to date, so that the agent finds its cluster again after a restart. */
+export class SavedMembers implements Disposable {
+  private readonly parts: Parts
+  private timer: NodeJS.Timeout | undefined
+  private hasUnsavedChanges = false
+  private isClosed = false
+
+  constructor(parts: Parts) {
+    const { data, list } = parts
+    this.parts = parts
+    onRealPeer(list, () => {
+      if (data !== undefined) data.copyOf = undefined
+    })
+  }
+
+  /** The agent whose data directory was copied to make ours. It is cleared by our first real peer. */
+  get copyOf(): string | undefined {
+    return this.parts.data?.copyOf
+  }
+
+  /** Also forgets the saved members, because the original may be down when this copy starts again. */
+  markAsCopyOf(original: string): void {
+    this.change((data) => {
+      if (!hasRealPeer(this.parts.list)) data.copyOf = original
+      data.forgetMembers()
+    })
+    this.save()
+  }
+
+  /**
+   * Writes at once, because a process may be killed as soon as it has joined. After that, it writes
+   * at most once a second, because a thousand members may join in one second.
+   */
+  save(): void {
+    this.hasUnsavedChanges = this.timer !== undefined
+    if (this.hasUnsavedChanges || this.isClosed) return
+    this.write()
+    this.timer = setTimeout(() => {
+      this.timer = undefined
+      if (this.hasUnsavedChanges) this.save()
+    }, SAVE_INTERVAL_MS).unref()
+  }
+
+  /** Removes a dismissed member, which would otherwise be reported again after the next restart. */
+  remove(name: string): void {
+    this.change((data) => data.forgetMember(name))
+  }
+
+  /**
+   * Writes for the last time, before the agent leaves.
+   * @param forget whether the next start must not rejoin this cluster by itself
+   */
+  close(forget: boolean): void {
+    this.write()
+    if (forget) this.change((data) => data.forgetMembers())
+    this[Symbol.dispose]()
+  }
+
+  [Symbol.dispose](): void {
+    this.isClosed = true
+    clearTimeout(this.timer)
+  }
+
+  private write(): void {
+    this.change((data) => data.saveMembers(this.parts.list.members, this.parts.hasAllKeys()))
+  }
+
+  private change(write: (data: DataDirectory) => void): void {
+    const { data, log } = this.parts
+    try {
+      if (data !== undefined) write(data)
+    } catch (error) {
+      log.warn({ error: String(error) }, 'The known members could not be kept.')
+    }
+  }
+}

@@ -1,0 +1,200 @@
+import { utimesSync } from 'node:fs'
+import { MemberlistError } from '@hearsay/memberlist'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
+import { DataDirectory } from '../../src/daemon/disk/data-directory.ts'
+import { apiOf } from '../fakes/api.ts'
+import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
+
+const links = { port: 8_946, lowest: 1, highest: 1, isStuck: false }
+const bob = memberOf('bob', { host: '10.0.0.2', speaks: { map: true, links } })
+
+/** An agent in fake time. `found` lists its findings, with ✗ for a verdict and ! for a notice. */
+function start({ members = [], saved, savedAgoMs = 0 } = {}) {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance', 'Date'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const data = saved && new DataDirectory(temporaryDirectory())
+  data?.saveMembers(saved)
+  if (data) utimesSync(data.membersPath, new Date(), new Date(Date.now() - savedAgoMs))
+  const api = apiOf({ list: new FakeMemberlist(members), data })
+  const found = async () => {
+    api.agent.diagnosis.outdate()
+    const { verdicts, notices } = await api.agent.diagnosis.view()
+    const line = ({ code, subject = code, members }) => `${subject} ${members.join()}`
+    return [
+      ...verdicts.map((each) => `✗ ${line(each)}`),
+      ...notices.map((each) => `! ${line(each)}`),
+    ]
+  }
+  /** Makes bob an agent that answers each request with `answer`. */
+  const bobAnswers = (answer) =>
+    Object.assign(api.cluster.peers, { names: ['bob'], ask: async () => answer })
+  const setStats = (changes) => {
+    const stats = { ...api.store.stats(), ...changes }
+    vi.spyOn(api.store, 'stats').mockReturnValue(stats)
+  }
+  return { ...api, data, found, bobAnswers, setStats }
+}
+
+const reportWith = (more) => ({ now: Date.now(), sees: [], ...more })
+
+describe('an unready agent', () => {
+  test('gets a notice while it joins and while it leaves', async () => {
+    const { agent, found } = start()
+    agent.readiness.isJoining = true
+    expect(await found()).toEqual(['! joining self'])
+    Object.assign(agent.readiness, { isJoining: false, isAboutToLeave: true })
+    expect(await found()).toEqual(['! leaving self'])
+  })
+
+  test('gets a notice while its copy makes progress, and a verdict once the copy stalls', async () => {
+    const { found, setStats } = start({ members: [bob] })
+    for (let bytesReceived = 1; bytesReceived <= 5; bytesReceived++) {
+      setStats({ peers: 1, peersAhead: 1, bytesReceived })
+      vi.advanceTimersByTime(10_000)
+    }
+    expect(await found()).toEqual(['! store-behind self'])
+    vi.advanceTimersByTime(10_000)
+    expect(await found()).toEqual(['✗ store-behind self'])
+    setStats({ peersAhead: 0 })
+    expect(await found()).toEqual([])
+  })
+
+  test('gets no second verdict for a reason that has a verdict of its own', async () => {
+    const { agent, list, found } = start()
+    agent.readiness.isDataGone = true
+    list.nameTakenBy = { host: '10.0.0.9', port: 7_946 }
+    expect(await found()).toEqual(['✗ name-conflict self', '✗ data-gone self'])
+  })
+
+  test('of a later release gets a verdict for a reason that this release does not know', async () => {
+    const { agent, bobAnswers, found } = start({ members: [bob] })
+    const problem = { code: 'new-cause', text: 'Do this.', isCertain: true, isUnready: true }
+    bobAnswers(reportWith({ problems: [problem] }))
+    expect(await found()).toEqual(['✗ new-cause bob'])
+    expect(await agent.metrics.text()).toContain(
+      'hearsay_verdict{code="degraded",member="bob",subject="new-cause"} 1',
+    )
+  })
+})
+
+describe('a lost link', () => {
+  test('gets a verdict after ten seconds, which replaces store-behind and ends with the repair', async () => {
+    const { cluster, found, setStats } = start({ members: [bob] })
+    cluster.lostLinks.add('bob')
+    setStats({ peers: 1, peersAhead: 1 })
+    vi.advanceTimersByTime(9_000)
+    expect(await found()).toEqual(['! store-behind self'])
+    vi.advanceTimersByTime(20_000)
+    expect(await found()).toEqual(['✗ link-unreachable bob'])
+    cluster.lostLinks.clear()
+    setStats({ peersAhead: 0 })
+    expect(await found()).toEqual([])
+  })
+
+  test.each([
+    ['is suspected', { state: 'suspect', port: 1, host: '127.0.0.1' }, []],
+    ['is stuck', { speaks: { map: true, links: { ...links, isStuck: true } } }, ['✗ stuck bob']],
+  ])('gets no verdict of its own if the member %s', async (_, changes, expected) => {
+    const { cluster, found } = start({ members: [{ ...bob, ...changes }] })
+    cluster.lostLinks.add('bob')
+    vi.advanceTimersByTime(20_000)
+    expect(await found()).toEqual(expected)
+  })
+})
+
+describe('a warning', () => {
+  const warn = (list, code) => list.tell({ type: 'warning', code, text: 'Do this.' })
+
+  test('is a notice for as long as it is repeated', async () => {
+    const { list, found } = start()
+    for (let round = 0; round < 5; round++) {
+      warn(list, 'checksum')
+      vi.advanceTimersByTime(30_000)
+      expect(await found()).toEqual(['! checksum self'])
+    }
+    vi.advanceTimersByTime(60_000)
+    expect(await found()).toEqual([])
+  })
+
+  test.each([
+    ['version', ['✗ version self']],
+    ['stalled', []],
+    ['unknown-type', []],
+  ])('with the code %s gives the findings %j', async (code, expected) => {
+    const { list, found } = start()
+    warn(list, code)
+    expect(await found()).toEqual(expected)
+  })
+})
+
+describe('a join that reaches no address', () => {
+  const fail = (list, host, reason) => {
+    const error = new MemberlistError('ERR_PROTOCOL', 'It failed.', { data: { reason } })
+    const outcomes = [{ address: host, resolved: { host, port: 7_946 }, error }]
+    list.tell({ type: 'joined', result: { joined: 0, outcomes, errors: outcomes } })
+  }
+
+  test.each([
+    ['a notice if the seed is down', '127.0.0.2', 'ECONNREFUSED', '!'],
+    ['a verdict if another program answers', '127.0.0.2', 'unknown-type', '✗'],
+    ['a verdict if the agent listens on loopback and the seed does not', '10.0.0.2', 'EINVAL', '✗'],
+  ])('gets %s', async (_, host, reason, mark) => {
+    const { list, found } = start()
+    fail(list, host, reason)
+    expect(await found()).toEqual([`${mark} join-failed self`])
+  })
+
+  test('is not reported once the agent has had a peer', async () => {
+    const { list, found } = start()
+    list.tell({ type: 'join', member: bob })
+    fail(list, '127.0.0.2', 'ECONNREFUSED')
+    expect(await found()).toEqual([])
+  })
+})
+
+describe('a saved member that has not come back', () => {
+  const cat = memberOf('cat', { host: '10.0.0.3' })
+
+  test('gets a notice, unless it was a visitor', async () => {
+    const visitor = memberOf('visitor-0badcafe', { port: 40_000 })
+    expect(await start({ saved: [cat, visitor] }).found()).toEqual(['! absent-member cat'])
+  })
+
+  test.each([
+    ['returns at another address', { host: '10.0.0.9' }],
+    ['is replaced by another name at its address', { name: 'kitten' }],
+  ])('is no longer reported once it %s', async (_, changes) => {
+    const { list, found } = start({ saved: [cat] })
+    list.tell({ type: 'join', member: { ...cat, ...changes } })
+    expect(await found()).toEqual([])
+  })
+
+  test.each([
+    ['is reported if the peers have restarted too', { uptimeMs: 1_000 }, ['! absent-member cat']],
+    [
+      'counts as having left if a peer that kept running does not miss it',
+      { uptimeMs: 90_000 },
+      [],
+    ],
+  ])('%s', async (_, more, expected) => {
+    const { bobAnswers, found } = start({ members: [bob], saved: [bob, cat], savedAgoMs: 60_000 })
+    bobAnswers(reportWith(more))
+    expect(await found()).toEqual(expected)
+  })
+
+  test('is removed from the report and from members.json by forget', async () => {
+    const { call, data, found } = start({ saved: [bob, cat] })
+    expect((await call('DELETE', '/v1/members/cat')).status).toBe(200)
+    expect(await found()).toEqual(['! absent-member bob'])
+    expect(data.knownMembers()).toEqual(['bob/10.0.0.2:7946'])
+    expect((await call('DELETE', '/v1/members/cat')).status).toBe(404)
+  })
+
+  test('can be dismissed through an agent that never knew it', async () => {
+    const { agent, bobAnswers } = start({ members: [bob] })
+    bobAnswers(true)
+    expect(await agent.dismiss('cat')).toEqual({ name: 'cat', told: ['bob'], notTold: [] })
+    expect(await agent.dismiss('bob')).toBeUndefined()
+  })
+})

@@ -1,0 +1,48 @@
+// `doctor` during a rolling upgrade: either release's command line against either agent.
+import { expect, it } from 'vitest'
+import { hearsayOf, Process, startAgent, until } from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
+import { buildRelease, LAST_RELEASE, RELEASES } from './release.ts'
+
+async function doctor(hearsay, agent) {
+  const command = new Process([...hearsay, 'doctor', '--http', agent.http, '--output', 'table'])
+  return [await command.ended, command.lines[0]]
+}
+
+async function viewOf(agent) {
+  return await (await agent.fetch('/v1/view')).json()
+}
+
+it.for(variants(LAST_RELEASE, '0.6', '0.3'))(
+  'doctor works across the release %s',
+  async (release) => {
+    const [older, current] = [hearsayOf(await buildRelease(RELEASES[release])), hearsayOf()]
+    const [old, withNotice, withVerdict] = await Promise.all([
+      startAgent(['--name', 'old'], { hearsay: older }),
+      startAgent(['--name', 'new', '--join', '127.0.0.1:1']),
+      startAgent(['--name', 'mistyped']),
+    ])
+    const body = JSON.stringify({ addresses: [old.http] })
+    const headers = { 'content-type': 'application/json' }
+    await withVerdict.fetch('/v1/join', { method: 'POST', headers, body })
+    await until('a verdict', async () => (await viewOf(withVerdict)).verdicts.length === 1)
+    await until('a notice', async () => (await viewOf(withNotice)).notices.length === 1)
+    expect(await Promise.all([doctor(older, withVerdict), doctor(older, withNotice)])).toEqual([
+      [1, expect.stringContaining('mistyped has reached none of the join addresses')],
+      [0, expect.stringContaining('alone')],
+    ])
+
+    await new Process([...current, 'join', old.gossip, '--http', withNotice.http]).ended
+    for (const agent of [old, withNotice]) {
+      await until('both agents report, and are ready', async () => {
+        const { sees, notices = [] } = await viewOf(agent)
+        return Object.keys(sees).length === 2 && notices.length === 0
+      })
+    }
+    const healthy = [0, 'All 2 members are heard.']
+    expect(await Promise.all([doctor(current, old), doctor(older, withNotice)])).toEqual([
+      healthy,
+      healthy,
+    ])
+  },
+)
