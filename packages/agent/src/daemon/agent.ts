@@ -43,19 +43,31 @@ export interface AgentParts {
   readonly node: AgentNode | undefined
   readonly inspector?: Inspector | undefined
   readonly peers: Peers
-  /** It has just joined, so it learns of recent failures from the application's processes. */
+  /**
+   * Whether this agent runs for one command only. Such a visitor has only just joined, so it learns
+   * of recent failures from the application's processes.
+   */
   readonly isVisitor?: boolean
   readonly serf?: Serf | undefined
-  /** Only with `--serf`: an agent that is configured as for earlier releases keeps their output. */
+  /**
+   * Whether Serf's own messages are left out of the events. This is set only with `--serf`, so that
+   * an agent with the flags of an earlier release keeps that release's output.
+   */
   readonly hidesSerfMessages?: boolean
   readonly forgetFailedMs: number
-  /** Whether events go to the log, too: not where they are readable on the same terminal. */
+  /**
+   * Whether events are also written to the log. This is false if they already appear on the same
+   * terminal in readable form.
+   */
   readonly narratesEvents: boolean
-  /** Called when a client asked the member to leave: the process ends then. */
+  /** Called when a client has asked the agent to leave. The process then ends. */
   readonly onLeaveAsked: () => void
 }
 
-/** A member with what an operator needs around it: events, keys, who sees whom, metrics. */
+/**
+ * A cluster member together with the services that operators use: events, gossip keys, diagnosis
+ * and metrics.
+ */
 export class Agent implements AgentServices, Disposable {
   readonly list: AgentMemberlist
   readonly store: KeyValueStore
@@ -81,17 +93,20 @@ export class Agent implements AgentServices, Disposable {
   private readonly successors: SuccessorSearch
   readonly leaveAsked: () => void
   private readonly left = new AbortController()
-  /** Where its HTTP API is, HOST:PORT, once it is ready. */
+  /** The address of the HTTP API, as HOST:PORT. It is undefined until the agent is ready. */
   http: string | undefined
   private hasLeft = false
-  /** Events from before `ready`, which must be the first line of the output. */
+  /**
+   * Events that occurred before `ready`. They are delayed, because `ready` must be the first line
+   * of the output.
+   */
   private held: (() => void)[] | undefined = []
   private readonly dataWatch: NodeJS.Timeout
   private unreachedAddresses: readonly string[] = []
 
   constructor(parts: AgentParts) {
     this.leaving = this.left.signal
-    // One listener for each request that a client waits for.
+    // Each waiting HTTP request adds one listener to this signal.
     setMaxListeners(0, this.leaving)
     this.parts = parts
     this.list = parts.list
@@ -121,10 +136,10 @@ export class Agent implements AgentServices, Disposable {
     this.followSerf()
     this.warnOfCopy()
     this.list.on('event', (event) => {
-      // `left` is the last event, but others may still send something.
+      // `left` must be the last event, although other members may still send messages.
       if (this.hasLeft) return
       if (event.type === 'message' && this.isInternal(event.bytes)) return
-      // The protocol forgets it; it is still shown.
+      // The protocol has forgotten this failed member, but the agent still shows it.
       if (event.type === 'forget' && this.failures.isRemembered(event.member.name)) return
       if (!isVisible(event)) return
       this.afterReady(() => {
@@ -205,7 +220,10 @@ export class Agent implements AgentServices, Disposable {
     else this.held.push(tell)
   }
 
-  /** Messages of the store and of Serf's layer are no events. Some of Serf's contain gossip keys. */
+  /**
+   * Whether a message belongs to the store or to Serf, and so must not become an event. Some of
+   * Serf's messages contain gossip keys.
+   */
   private isInternal(message: Uint8Array): boolean {
     if (this.parts.hidesSerfMessages) return isSerfMessage(message)
     return this.store.wire === 'go-example' && isGoExampleMessage(message)
@@ -270,7 +288,10 @@ export class Agent implements AgentServices, Disposable {
     })
   }
 
-  /** The member's own counters, but with the lost ones that the protocol has forgotten. */
+  /**
+   * Returns the member's statistics. The count of failed members includes those that the protocol
+   * has forgotten.
+   */
   stats(): ReturnType<AgentMemberlist['stats']> {
     const stats = this.list.stats()
     return { ...stats, members: { ...stats.members, failed: this.failures.failed.length } }
@@ -286,14 +307,18 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Joins and emits the outcome as an event. It does not throw when nobody was reached: see
-   * `reached`. The member then goes on in the background, and that outcome is an event, too.
+   * Joins and emits the outcome as an event. If no member is reached, this resolves with `reached`
+   * set to 0 instead of throwing. The agent then retries in the background, and emits those
+   * outcomes as events too.
    */
   async join(addresses: readonly string[], options: JoinOptions): Promise<JoinedJson> {
     return joinedJson(await this.joinOnce(addresses, options))
   }
 
-  /** The join at the start. It lasts for as long as the cluster turns this agent away. */
+  /**
+   * Performs the join at startup. It stays pending for as long as the cluster refuses this agent's
+   * key or label.
+   */
   joinCluster(addresses: readonly string[], timeoutMs: number | undefined): Promise<void> {
     return this.readiness.joinRefusal.follow(
       async () => (await this.joinOnce(addresses, { timeoutMs, retry: true })).outcomes,
@@ -349,7 +374,10 @@ export class Agent implements AgentServices, Disposable {
     return this.readiness.isLeaving
   }
 
-  /** Finding only ourselves at these addresses counts as an answer, and so does a taken name. */
+  /**
+   * Records the outcome of a join. The agent stops seeking if the addresses led only to itself, or
+   * if its name is taken.
+   */
   private joined(result: Omit<JoinResult, 'errors'>): void {
     const { reached, errors } = joinedJson(result)
     this.problems.joinFailure.record(result.outcomes)
@@ -358,7 +386,10 @@ export class Agent implements AgentServices, Disposable {
     this.readiness.isSeeking = reached === 0 && errors.length > 0 && !isRefused
   }
 
-  /** Says goodbye and ends. Clients can ask for this, and signals do it. */
+  /**
+   * Hands over the agent's keys and claims, and leaves the cluster. It is called on a signal, or at
+   * a client's request.
+   */
   async leave(timeoutMs: number, forget: boolean): Promise<void> {
     if (this.isLeaving) return
     this.saved.close(forget)
@@ -368,7 +399,8 @@ export class Agent implements AgentServices, Disposable {
     this.readiness.firstCopy[Symbol.dispose]()
     try {
       const isFirstCopy = await this.successors.run()
-      // It hands over the claims that it keeps for others while they still see it as a member.
+      // The agent hands over the claims that it stores for other processes while they still see it
+      // as a member.
       await this.parts.node?.drain(handOverMs)
       await handOverKeys(this.store, handOverKeysMs)
       await this.warnOfLastCopy()
@@ -406,9 +438,15 @@ const dataWatchMs = 5_000
 const dismissal = 'hearsay:dismiss'
 const dismissalMs = 3_000
 const handOverMs = 1_000
-/** With the other steps of leaving, this fits into the 30 s that supervisors usually allow. */
+/**
+ * The time limit for handing over the keys. With the other steps of leaving, it fits into the 30 s
+ * that supervisors usually allow.
+ */
 const handOverKeysMs = 24_000
-/** A successor that was only just found needs every key, not only the last few writes. */
+/**
+ * The time limit for leaving if a successor has only just been found. That successor needs every
+ * key, not only the last few writes.
+ */
 const firstCopyLeaveMs = 40_000
 
 async function attempt(
@@ -422,7 +460,8 @@ async function attempt(
     const isOutcome = error instanceof MemberlistError && outcomeCodes.has(error.code)
     if (!isOutcome) throw error
     const outcomes = error.data['outcomes'] as JoinResult['outcomes']
-    // The ones that answered report no error: they know another process by our name.
+    // An address that answered has no error of its own. The join failed there because another
+    // process has our name.
     const all = outcomes.map((outcome) => ({ ...outcome, error: outcome.error ?? error }))
     return { joined: 0, outcomes: all }
   }

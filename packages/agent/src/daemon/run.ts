@@ -17,7 +17,10 @@ interface RunOptions extends Pick<StartOptions, 'configuration' | 'report'> {
   readonly surroundings: Surroundings
 }
 
-/** How many events may wait while nobody reads stdout. Further ones are dropped, with a warning. */
+/**
+ * How many bytes of events may be buffered while stdout is not being read. Further events are
+ * dropped, with a warning.
+ */
 const maxWaitingBytes = 4_194_304
 
 const leaveTimeoutMs = 5_000
@@ -32,7 +35,8 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
   const stopWriting = writeEvents(events, log, output, stdout)
   const asked = new AbortController()
   const onLeaveAsked = () => asked.abort()
-  // Otherwise the events are readable on the same terminal.
+  // Events go to the log too, unless they are already printed in readable form on the same
+  // terminal.
   const narratesEvents = output.format !== 'table' || stderr.isTTY !== true
   const parts = {
     ...{ configuration, report, log, events },
@@ -58,7 +62,7 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
       agent.readiness.isAboutToLeave = true
       await server.serveDuringDelay(configuration.shutdownDelay, aborted(asked.signal))
     }
-    // A client may have asked for it during the delay.
+    // A client may have made the agent leave during the delay.
     await (agent.isLeaving ? aborted(asked.signal) : agent.leave(leaveTimeoutMs, false))
   }).finally(stopWriting)
 }
@@ -69,7 +73,8 @@ export async function joinFirst(
   { coordinator, joinTimeout: timeoutMs, requireJoin }: StartOptions['configuration'],
 ): Promise<void> {
   const giveUp = (text: string, hint: string): CommandFailure => {
-    // The HTTP server still answers while it closes, and one 200 lets a rolling restart go on.
+    // The HTTP server still answers while it closes, and a single 200 from `/readyz` would let a
+    // rolling restart continue.
     agent.readiness.isAboutToLeave = true
     return new CommandFailure(exitCodes.unreachable, 'ERR_JOIN', text, hint)
   }
@@ -91,7 +96,9 @@ export async function joinFirst(
   }
 }
 
-/** Writes every event to stdout. A reader that is gone or stuck does not stop the member. */
+/**
+ * Writes every event to stdout. The agent keeps running if the reader of stdout is gone or stuck.
+ */
 function writeEvents(events: EventLog, log: Log, output: Output, stdout: Sink): () => void {
   let dropped = 0
   let isGone = false

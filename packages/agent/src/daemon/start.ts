@@ -20,21 +20,28 @@ import { noPeers } from './network/no-links.ts'
 import { place } from './network/ports.ts'
 
 const defaultHttpPort = 4_001
-/** The survivors of a cluster look for its seed twice a second. */
+/**
+ * How long a starting agent waits for other members to contact it. The members of a running cluster
+ * try a lost seed twice a second.
+ */
 const seedGraceMs = 900
 
 export interface StartOptions
   extends Pick<AgentParts, 'events' | 'log' | 'narratesEvents' | 'onLeaveAsked'> {
   readonly configuration: AgentConfiguration
   readonly report: Pick<ConfigJson, 'values' | 'settings'>
-  /** Ends the start between any two steps: nobody knows the member yet. */
+  /**
+   * Aborts the startup between two steps. That needs no goodbye, because no other member knows this
+   * agent yet.
+   */
   readonly interrupted: AbortSignal
 }
 
 /**
- * Opens everything that an agent has, and closes it in reverse order when it has run, or when
- * something cannot be opened.
- * @param run gets the agent, the addresses to join (from `--join` and the last run), and the server
+ * Opens the agent's resources and calls `run`. Closes them in reverse order when `run` ends, or
+ * when one of them cannot be opened.
+ * @param run receives the agent, the addresses to join (from `--join` and the last run), and the
+ * server
  */
 export async function withAgent(
   { configuration, report: given, interrupted, ...parts }: StartOptions,
@@ -97,7 +104,8 @@ export async function withAgent(
     if (store.stats().keys === 0 && !configuration.requireJoin) {
       agent.readiness.joinRefusal.begin([...configuration.join, ...listed], seedGraceMs)
     }
-    // That join is not retried, so the member would not look for a restarted seed by itself.
+    // With `--require-join` the join is not retried, so the addresses are added as seeds here.
+    // Otherwise the member would not look for a restarted seed.
     if (configuration.requireJoin && toJoin.length > 0) {
       list.resolve(toJoin).then(
         (found) => list.addSeeds(found, Number.POSITIVE_INFINITY),
@@ -126,8 +134,8 @@ export async function withAgent(
 }
 
 /**
- * The configured key/value store, on disk if there is a data directory. For `none` the store stays
- * empty: it is never attached to the member, and the HTTP API refuses all calls to it.
+ * Opens the configured key/value store, on disk if there is a data directory. With `--kv none` the
+ * store stays empty: it is never attached to the member, and the HTTP API refuses all calls to it.
  */
 async function openStore(
   { kv: wire, kvMaxBytes: maxBytes }: AgentConfiguration,

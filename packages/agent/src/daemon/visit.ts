@@ -32,13 +32,16 @@ import { createLog } from './logging/log.ts'
 import { Keys } from './network/keys.ts'
 import { peersOf } from './network/links.ts'
 
-/** An agent that lives for one command. */
+/** A temporary agent that runs for the duration of one command. */
 export interface Visitor {
   readonly name: string
   /** The name of the cluster, and the address of one of its members. */
   readonly label: string
   readonly contact: string
-  /** The base URL of its API, on loopback, and the token that only this process knows. */
+  /**
+   * The base URL of the visitor's HTTP API on loopback, and its token, which only this process
+   * knows.
+   */
   readonly http: string
   readonly token: string
   /** Resolves when the links to all members that answer are open, by default within two seconds. */
@@ -47,14 +50,21 @@ export interface Visitor {
 
 const connectMs = 2_000
 const leaveMs = 2_000
-/** In a larger cluster, the others learn of the visitor by gossip. */
+/**
+ * The maximum number of members that the visitor contacts directly. The others learn of it by
+ * gossip.
+ */
 const maxGreeted = 64
-/** There is no agent to dismiss a failed process at, so `doctor` reports only the recent ones. */
+/**
+ * How long a visitor reports a failed process. Without an agent a failure cannot be dismissed, so
+ * `doctor` reports only recent ones.
+ */
 const recentFailuresMs = 600_000
 
 /**
- * Joins the application's cluster by the application's own variables, runs the task, and leaves. Like
- * any agent, the visitor is given no keys or work and does not vote. It copies neither maps nor presence.
+ * Joins the application's cluster with the application's environment variables, runs the task, and
+ * leaves. Like any agent, the visitor is given no keys or work and does not vote. It copies neither
+ * maps nor presence.
  * @throws CommandFailure with exit code 3 if it finds no process
  */
 export async function visit<Result>(
@@ -107,7 +117,7 @@ export async function visit<Result>(
       contact,
       http: `http://127.0.0.1:${server.bound.port}`,
       token,
-      // Any request opens a link, also one that nobody handles.
+      // Any request opens a link, even a request that has no handler.
       connected: (waitMs = connectMs) =>
         Promise.all(peers.names.map((name) => peers.ask(name, 'hearsay:hello', null, waitMs))),
     }
@@ -123,7 +133,10 @@ export async function visit<Result>(
   }
 }
 
-/** The name and the ports in the variables are those of the process beside it, so it has its own. */
+/**
+ * Creates the visitor's member with a name and port of its own. The name and ports in the
+ * environment belong to the application's process.
+ */
 async function openMember(settings: ClusterSettings): Promise<Memberlist> {
   const { advertise, app, hosts, keys } = settings
   let failure: unknown
@@ -144,7 +157,10 @@ async function openMember(settings: ClusterSettings): Promise<Memberlist> {
   throw failure
 }
 
-/** Resolves as soon as one address answers, because a listed address may be dead. */
+/**
+ * Joins the cluster. Resolves as soon as one address answers, because other listed addresses may be
+ * dead.
+ */
 async function join(
   list: Memberlist,
   settings: ClusterSettings,
@@ -174,7 +190,8 @@ async function join(
   )
   closes.push(() => Promise.allSettled(sources.map(async (source) => await source.withdraw?.())))
   const problems = await Promise.race([met, Promise.all(rounds)])
-  // The other members come with the same answer as the first.
+  // The reply that brought the first member has the other members too, so wait until it has been
+  // merged.
   await new Promise((resolve) => setImmediate(resolve))
   if (list.members.length > 1) return true
   const why = (problems ?? []).flat().slice(0, 2)
@@ -188,7 +205,8 @@ async function lookUp(
   appPort: number | undefined,
   signal: AbortSignal,
 ): Promise<string[]> {
-  // A registry writes down the port that it is given. Other sources take it for that of all processes.
+  // A registry records the port as the caller's own. Other sources use it as the port of every
+  // process.
   const port = source.withdraw === undefined ? (appPort ?? DEFAULT_PORT) : ownPort
   const addresses = await source.lookup({ name, host, port, signal })
   await source.withdraw?.()
@@ -200,8 +218,9 @@ async function lookUp(
 }
 
 /**
- * A member accepts a link only from one that it knows, and gossip would take a moment to tell it.
- * @returns the addresses of those that it greets
+ * Joins each member directly. A member accepts links only from members that it knows, and gossip
+ * would take a moment to announce the visitor.
+ * @returns the addresses of the members that were contacted
  */
 function greet(list: Memberlist): string[] {
   const others = list.members.filter(({ name }) => !isVisitor(name)).slice(0, maxGreeted)

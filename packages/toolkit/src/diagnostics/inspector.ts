@@ -12,7 +12,10 @@ import { Statistics } from './statistics.ts'
 import { TopicTraffic } from './topic-traffic.ts'
 import { reportVisibility } from './visibility.ts'
 
-/** Puts the diagnostics together. They send an operator's requests, and answer those of others. */
+/**
+ * Constructs the diagnostic services. Each sends an operator's requests to other members, and
+ * answers the same requests from them.
+ */
 export class Inspector {
   readonly jobs: JobRuns
   readonly overviews: Pick<Overviews, 'read'>

@@ -15,20 +15,23 @@ export type JobOutcome = 'running' | 'done' | 'failed' | 'undecided' | 'lost'
 export interface JobRun {
   /** When the run was due, in ISO 8601. */
   readonly scheduledAt: string
-  /** The process that ran it. For an undecided run, one of those that tried. */
+  /**
+   * The process that ran the job. For an undecided run, this is one of the processes that tried to
+   * claim it.
+   */
   readonly member: string
-  /** For a running job, the time so far. Undefined if the run is undecided or lost. */
+  /** How long the run took, or has taken so far. Undefined if the run is undecided or lost. */
   readonly durationMs: number | undefined
   readonly outcome: JobOutcome
 }
 
 export interface JobOverview {
   readonly name: string
-  /** The last ten, the newest first. */
+  /** The job's last ten runs, newest first. */
   readonly runs: readonly JobRun[]
 }
 
-/** One run of a job, on which all processes agree. */
+/** Identifies one run of a job, in the same way in every process. */
 export interface DueRun {
   readonly job: string
   readonly scheduledAt: number
@@ -36,7 +39,7 @@ export interface DueRun {
 
 export type EndRun = (outcome: 'done' | 'failed' | 'lost') => void
 
-/** A value of the map. Its fields are part of the wire. */
+/** The record of a run in the replicated map. Its field names are part of the wire format. */
 interface Stored extends DueRun {
   readonly member: string
   readonly instanceId: string
@@ -48,22 +51,27 @@ interface Stored extends DueRun {
 export const jobOutcomes = ['running', 'done', 'failed', 'undecided', 'lost'] as const
 export const jobLimits = {
   runs: 10,
-  /** Over all jobs. Beyond it, a new run replaces the oldest. */
+  /** The maximum number of runs of all jobs together. Beyond it, a new run replaces the oldest. */
   records: 10_000,
   retentionMs: 100 * 86_400_000,
   nameLength: 256,
 } as const
-/** How long a job waits until another process knows of its start, in case it crashes this one. */
+/**
+ * How long a job waits for another process to confirm the record of its start. The record then
+ * survives if the job crashes this process.
+ */
 const CONFIRM_MS = 250
-/** One scan of a full history finds this many runs to drop. */
+/** How many of the oldest runs one scan of a full history selects for dropping. */
 const DROPS_PER_SCAN = 1_000
 
 /**
- * The last runs of the adapters' jobs, in a map of hearsay's own, so that they outlive each process.
+ * Records the last runs of the adapters' jobs. They are kept in an internal replicated map, so that
+ * they outlive each process.
  *
- * Each run has a key to itself, because runs at different processes overlap. A job reuses ten keys,
- * so it leaves no deleted ones behind. Undecided runs have ten more: a process that is cut off notes
- * those later than the others note the same runs as done, and the later write to a key wins.
+ * Each run has its own key, because runs in different processes overlap. A job reuses ten keys, so
+ * it leaves no deleted keys behind. Undecided runs have ten separate keys: a process that is cut
+ * off records a run as undecided after the others have recorded it as done, and the later write to
+ * a shared key would win.
  */
 export class JobRuns {
   private readonly node: ClusterNode
@@ -78,7 +86,9 @@ export class JobRuns {
     this.maps = maps
   }
 
-  /** Makes the claim of `key`, and records the run as undecided if there is no decision. */
+  /**
+   * Calls `claim`, and records the run as undecided if the claim of `key` ends without a decision.
+   */
   async claim(run: DueRun, key: string, claim: () => Promise<boolean>): Promise<boolean> {
     const stop = this.claims.undecided.add((undecided) => {
       if (undecided === key) void this.write(this.recordOf(run, 'undecided'))
@@ -155,7 +165,10 @@ export class JobRuns {
     return { ...run, durationMs, outcome: 'running' }
   }
 
-  /** A job runs even if it cannot be recorded, because the maps are full or this process has left. */
+  /**
+   * Writes a record and ignores failures. A job must run even if the maps are full or this process
+   * has left.
+   */
   private async write(record: Stored, acks = 0): Promise<void> {
     const { map } = this
     const key = this.keyFor(record)
@@ -165,7 +178,10 @@ export class JobRuns {
     await Promise.allSettled([map.set(key, record, options), isFull && this.dropOldest()])
   }
 
-  /** The key that the run has, or else that of the job's oldest run. None if all are newer. */
+  /**
+   * Returns the key that already holds this run, or else the key of the job's oldest run. Returns
+   * undefined if all stored runs are newer.
+   */
   private keyFor({ job, scheduledAt, outcome }: Stored): string | undefined {
     const { map } = this
     const prefix = `${digest(job)}:${outcome === 'undecided' ? 'u' : ''}`
@@ -204,7 +220,7 @@ function timeOf(record: unknown): number {
   return isStored(record) ? record.scheduledAt : Number.NEGATIVE_INFINITY
 }
 
-/** An agent can write anything to any key. */
+/** Checks the shape of a record, because an agent's client can write any value to any key. */
 function isStored(value: unknown): value is Stored {
   const { job, scheduledAt, member, startedAt, durationMs = 0, outcome } = Object(value) as Stored
   return (

@@ -5,15 +5,18 @@ import type { Limiters } from '../limiter/limiters.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { askEveryone } from './survey.ts'
 
-/** How one key stands with one limiter. */
+/** The state of one key in one rate limiter. */
 export interface LimitState {
-  /** Whether the next request would pass. Undefined if the host computes a limit for each request. */
+  /**
+   * Whether the next request would be allowed. Undefined if the application computes a limit for
+   * each request.
+   */
   readonly allowed: boolean | undefined
   readonly used: number
   readonly limit: number | undefined
   readonly remaining: number | undefined
   readonly retryAfterMs: number
-  /** 0 if the key has no open window. */
+  /** The time until the key's window ends, or 0 if it has no open window. */
   readonly resetAfterMs: number
 }
 
@@ -21,14 +24,17 @@ export interface LimitState {
 export interface LimitSource {
   readonly name: string
   read(key: string): LimitState | Promise<LimitState>
-  /** Every process that has the source is asked to do this. */
+  /** Clears the key's count. Every process that has this limiter is asked to do so. */
   reset(key: string): unknown
 }
 
 export interface LimitAnswer {
-  /** After a reset, how the key stood before. Undefined if no process has used such a limiter. */
+  /**
+   * The key's state, from before the reset if there was one. Undefined if no process has used a
+   * limiter of that name.
+   */
   readonly state: LimitState | undefined
-  /** In that case, some of the names that they have used. */
+  /** Some of the limiter names that the processes have used, as a hint if `state` is undefined. */
   readonly known: readonly string[]
   readonly silent: readonly string[]
 }
@@ -53,7 +59,10 @@ const isState = fields<LimitState>({
 })
 const isAnswer = fields({ state: optional(isState), known: list(text) })
 
-/** Lets an operator read and reset a key. Only the processes that use a limiter know its rule. */
+/**
+ * Lets an operator read and reset a rate limiter's key. All processes are asked, because only those
+ * that use a limiter know its rule.
+ */
 export class LimitAccess {
   private readonly node: ClusterNode
   private readonly limiters: Limiters
@@ -69,7 +78,9 @@ export class LimitAccess {
     return this.sources.has(id)
   }
 
-  /** Adds or replaces the source with this id. If there are too many, the first one goes. */
+  /**
+   * Adds or replaces the source with this id. If there are too many sources, the oldest is removed.
+   */
   add(id: string, source: LimitSource): void {
     const { sources } = this
     if (sources.set(id, source).size <= MAX_SOURCES) return
@@ -116,7 +127,10 @@ export class LimitAccess {
   }
 }
 
-/** The state of a key whose window ends after `resetAfterMs`, and is refused until then if full. */
+/**
+ * Returns the state of a key whose window ends after `resetAfterMs`. A key that has used up its
+ * limit is refused until then.
+ */
 export function windowState(
   used: number,
   limit: number | undefined,
@@ -133,7 +147,10 @@ export function windowState(
   }
 }
 
-/** Several limits may apply to one client. The one that refuses it for longest tells why. */
+/**
+ * Returns the state that refuses the client for longest. Several limits may apply to one client,
+ * and that one explains the refusal.
+ */
 export function strictest(states: readonly LimitState[]): LimitState | undefined {
   return states.toSorted(
     (one, other) => other.retryAfterMs - one.retryAfterMs || other.used - one.used,

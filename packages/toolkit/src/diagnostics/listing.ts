@@ -4,13 +4,18 @@ import type { ClusterNode } from '../node/node.ts'
 import type { Asking } from '../node/requests/requests.ts'
 import type { Clock } from '../runtime/runtime.ts'
 
-/** Reading the clock costs as much as visiting an item, so it is done after this many. */
+/**
+ * How many items are visited between two checks of the clock. Reading the clock costs as much as
+ * visiting an item.
+ */
 const STEP = 16
-/** So many items are sorted in about a millisecond. */
+/**
+ * How many items are collected before they are sorted. Sorting this many takes about a millisecond.
+ */
 const SORTED_AT_ONCE = 1_000
 const MAX_WAITING = 64
 
-/** Visits every item in the node's slices, in turn with the application's own work. */
+/** Visits every item in short time slices, so that the application's own work runs in between. */
 export function eachInSlices<Item>(
   { slices }: Pick<ClusterNode, 'slices'>,
   items: Iterable<Item>,
@@ -38,7 +43,10 @@ export function eachInSlices<Item>(
   })
 }
 
-/** Answers expensive requests one after the other, so that many of them stall no more than one. */
+/**
+ * Runs expensive requests one after the other, so that many requests delay the event loop no more
+ * than a single one does.
+ */
 export class OneAtATime {
   private readonly clock: Clock
   private last: Promise<unknown> = Promise.resolve()
@@ -48,7 +56,10 @@ export class OneAtATime {
     this.clock = clock
   }
 
-  /** Skips the work if its caller has given up by then. @throws HearsayError ERR_OVERLOAD */
+  /**
+   * Queues the work, and skips it if the requester has given up by its turn.
+   * @throws HearsayError ERR_OVERLOAD
+   */
   run<Result>(asking: Asking, work: () => Promise<Result>): Promise<Result | undefined> {
     if (this.waiting >= MAX_WAITING) {
       throw new HearsayError('ERR_OVERLOAD', `${MAX_WAITING} such requests wait already.`)
@@ -64,7 +75,7 @@ export class OneAtATime {
   }
 }
 
-/** Keeps the first `limit` items of an order, without holding or sorting all at once. */
+/** Keeps the first `limit` items in a sort order, without holding or sorting all items at once. */
 export class FirstItems<Item> {
   private readonly kept: Item[] = []
   private readonly limit: number

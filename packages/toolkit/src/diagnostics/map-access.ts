@@ -8,11 +8,11 @@ import type { ClusterNode } from '../node/node.ts'
 import { compareText, eachInSlices, FirstItems, OneAtATime } from './listing.ts'
 import { askEveryone } from './survey.ts'
 
-/** The fields are part of the wire. */
+/** An operator's request to read or change a map. Its field names are part of the wire format. */
 export interface MapRequest {
   readonly action: 'list' | 'get' | 'set' | 'delete'
   readonly map: string
-  /** For `list`, the beginning of the keys. */
+  /** The key to act on. For `list`, it is a prefix of the keys. */
   readonly key: string
   readonly value?: unknown
   readonly ttlMs?: number | undefined
@@ -20,14 +20,20 @@ export interface MapRequest {
 }
 
 export interface MapAnswer {
-  /** Sorted by key. For a write, what the key had before. */
+  /** The entries, sorted by key. For a write, this is the key's previous entry. */
   readonly entries: readonly { readonly key: string; readonly value: unknown }[]
   readonly isTruncated: boolean
-  /** If the map had no keys, its name may be misspelt. These are some of the maps that have keys. */
+  /**
+   * Some of the maps that have keys. It is set if the requested map had none, because its name may
+   * be misspelt.
+   */
   readonly otherMaps?: readonly string[]
 }
 
-/** Whether a member has the maps, and whether its application uses the one that was named. */
+/**
+ * Whether a member has its copy of the maps, and whether its application uses the map that the
+ * request names.
+ */
 interface Standing {
   readonly hasMaps: boolean
   readonly isOpen: boolean
@@ -37,7 +43,7 @@ const MAP = 'hearsay:map-access'
 const STANDING = 'hearsay:map-standing'
 const MAX_ENTRIES = 5_000
 const MAX_OTHER_MAPS = 20
-/** A list ends with the value that brings it over this size. */
+/** The size limit of a listing. The value that exceeds it is the last one included. */
 const MAX_LIST_BYTES = 1_048_576
 const isRequest = fields<MapRequest>({
   action: oneOf('list', 'get', 'set', 'delete'),
@@ -73,8 +79,8 @@ export class MapAccess {
   }
 
   /**
-   * Has the first process that answers carry the request out.
-   * @throws HearsayError ERR_NAME; ERR_NO_HANDLER if none does; what `ask` throws
+   * Sends the request to the first process that reports having the maps.
+   * @throws HearsayError ERR_NAME; ERR_NO_HANDLER if no process does; any error of `requests.ask`
    */
   async ask(request: MapRequest, timeoutMs: number): Promise<MapAnswer> {
     checkName(request.map)
@@ -89,7 +95,9 @@ export class MapAccess {
     return (await asking.catch(rethrowCause)) as MapAnswer
   }
 
-  /** Without processes of an application, the store has no maps. */
+  /**
+   * Whether the cluster has an application's processes. Without them, the store contains no maps.
+   */
   get hasProcesses(): boolean {
     return this.node.view.joined.length > 0
   }
@@ -156,7 +164,10 @@ export class MapAccess {
   }
 }
 
-/** What the map has refused is the caller's mistake, and no failure of the handler. */
+/**
+ * Rethrows the map's own error, such as an invalid key. That is the caller's mistake, and not a
+ * failure of the handler.
+ */
 function rethrowCause(error: HearsayError): never {
   const { code, message = '' } = Object(error.cause) as Partial<HearsayError>
   const isRefusal = error.code === 'ERR_HANDLER' && code !== undefined && errorCodes.includes(code)

@@ -14,21 +14,26 @@ import { compareText } from './listing.ts'
 
 export interface LockOverview {
   readonly name: string
-  /** Undefined if calls wait and no process that answered holds it. */
+  /**
+   * The process that holds the lock. Undefined if calls are waiting, but no process that answered
+   * holds it.
+   */
   readonly holder: string | undefined
   readonly heldMs: number
   /** The holder's fencing token. */
   readonly token: bigint | undefined
-  /** The calls that wait for it, in all processes. */
+  /** The number of calls that are waiting for the lock, in all processes. */
   readonly waiting: number
 }
 
 export interface SingletonOverview {
   readonly name: string
-  /** Undefined if no process is known to run it. */
+  /** The process that runs the singleton. Undefined if none is known to. */
   readonly holder: string | undefined
   readonly heldMs: number
-  /** How many starts in a row have thrown at its holder. 0 again once a start has lasted. */
+  /**
+   * How many starts in a row have thrown in the holder. It returns to 0 once a start has lasted.
+   */
   readonly failedStarts: number
 }
 
@@ -39,55 +44,71 @@ export interface ObjectOverview {
   readonly type: string
   readonly id: string
   readonly member: string
-  /** The calls that wait for their turn. */
+  /** The number of calls that are waiting for the object. */
   readonly queued: number
-  /** For how long its oldest call, `open` or `close` has been running. 0 if it is idle. */
+  /**
+   * How long the object's oldest call, `open` or `close` has been running. 0 if the object is idle.
+   */
   readonly runningMs: number
-  /** Whether that has outlasted `timeoutMs`. */
+  /** Whether that call, `open` or `close` has been running for longer than `timeoutMs`. */
   readonly stuck: boolean
 }
 
 export const listNames = ['locks', 'singletons', 'objects', 'jobs'] as const
 export type ListName = (typeof listNames)[number]
 
-/** What the processes hold. The longest held or running come first, and jobs are sorted by name. */
+/**
+ * The locks, singletons, objects and jobs of all processes. The longest held or running come first,
+ * and jobs are sorted by name.
+ */
 export interface Overview {
   readonly locks: readonly LockOverview[]
   readonly singletons: readonly SingletonOverview[]
   readonly objects: readonly ObjectOverview[]
   readonly jobs: readonly JobOverview[]
-  /** The members that did not answer, or are too old to. What they hold is missing. */
+  /**
+   * The members that did not answer, or run a release without this request. Their rows are missing.
+   */
   readonly silent: readonly string[]
   /** The lists that had more rows than `limit`. */
   readonly truncated: readonly ListName[]
 }
 
-/** What to list. The fields are part of the wire. */
+/** Selects the rows of an overview. Its field names are part of the wire format. */
 export interface Query extends Readonly<Record<ListName, boolean>> {
   readonly prefix: string
-  /** Only rows that contain this text, in upper or lower case. */
+  /** Selects only the rows whose name contains this text, ignoring case. */
   readonly search: string
   readonly limit: number
-  /** Only long-held locks, failing singletons, stuck objects, and jobs whose last run went wrong. */
+  /**
+   * Selects only long-held locks, failing singletons, stuck objects, and jobs whose last run went
+   * wrong.
+   */
   readonly troubled: boolean
 }
 
-/** The token is in digits, because one bigint makes a whole answer several times slower to encode. */
+/**
+ * A lock as it is sent to other members. The token is a string of digits, because one bigint makes
+ * a whole answer several times slower to encode.
+ */
 export interface HeldLock extends Held {
   readonly token: string | undefined
 }
 
-/** Release 0.4 does not count failed starts. */
+/** A singleton as it is sent to other members. Release 0.4 does not send `failedStarts`. */
 export interface HeldSingleton extends Held {
   readonly failedStarts?: number | undefined
 }
 
-/** One process's answer. Its locks are those that it holds, and `waiting` has its own waiters. */
+/**
+ * One process's answer to a query. `locks` has the locks that it holds, and `waiting` counts its
+ * own waiting calls.
+ */
 export interface Report extends Omit<Overview, 'locks' | 'singletons' | 'silent'> {
   readonly locks: readonly HeldLock[]
   readonly singletons: readonly HeldSingleton[]
   readonly waiting: readonly Pick<LockOverview, 'name' | 'waiting'>[]
-  /** Whether it has joined, and so has the runs of all jobs. */
+  /** Whether the process has joined, and so has its copy of the runs of all jobs. */
   readonly knowsJobs: boolean
 }
 

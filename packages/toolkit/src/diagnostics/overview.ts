@@ -21,15 +21,18 @@ import { ownReport, type ReportSources } from './own-report.ts'
 import { askEveryone, askOne } from './survey.ts'
 
 export interface OverviewOptions {
-  /** Only names that begin with this text. An object's name is its type, a slash, and its id. */
+  /**
+   * Lists only the names that begin with this text. An object's name is its type, a slash, and its
+   * id.
+   */
   readonly prefix?: string | undefined
-  /** The most rows in each list. Default 1,000; at most 5,000. */
+  /** The maximum number of rows in each list. Default 1,000; at most 5,000. */
   readonly limit?: number | undefined
   /** How long to wait for a member that does not answer. Default 2,000. */
   readonly timeoutMs?: number | undefined
 }
 
-/** What the agent can ask for beyond the options. */
+/** Further filters, which only the agent uses. */
 export interface OverviewFilter extends Partial<Pick<Query, 'search' | 'troubled'>> {
   readonly lists?: readonly ListName[]
 }
@@ -38,7 +41,10 @@ export const overviewLimits = { rows: 1_000, mostRows: 5_000, timeoutMs: 2_000 }
 
 const OVERVIEW = 'hearsay:overview'
 
-/** Asks each process what it holds, which works the same with every store. */
+/**
+ * Asks each process which locks, singletons and objects it holds. That works the same way with
+ * every lease store.
+ */
 export class Overviews {
   private readonly node: ClusterNode
 
@@ -64,7 +70,8 @@ export class Overviews {
       isAnswer: isReport,
       take: (_member: string, report: Report) => merged.add(report),
     }
-    // Every process has the runs of all jobs, so they are read from the first that answers.
+    // Every joined process has the runs of all jobs, so they are read only from the first process
+    // that answers.
     const jobsQuery = { ...query, locks: false, singletons: false, objects: false }
     let jobs = Promise.resolve(!query.jobs)
     const withoutJobs: string[] = []
@@ -89,7 +96,7 @@ export class Overviews {
   }
 }
 
-/** The reports of all processes as one. */
+/** Merges the reports of all processes into one overview. */
 class Merged {
   private readonly query: Query
   private readonly locks: FirstItems<HeldLock>
@@ -112,7 +119,7 @@ class Merged {
       this.waiting.set(name, (this.waiting.get(name) ?? 0) + waiting)
     }
     for (const { name, holder, heldMs, failedStarts = 0 } of report.singletons) {
-      // Release 0.4 lists all its singletons, also when it is asked for the troubled ones.
+      // Release 0.4 lists all its singletons, even when it is asked only for the troubled ones.
       if (this.query.troubled && failedStarts === 0) continue
       const known = this.singletons.get(name)
       const isBetter = known?.holder === undefined || heldMs > known.heldMs
@@ -124,7 +131,8 @@ class Merged {
 
   async lists(node: ClusterNode): Promise<Omit<Overview, 'silent'>> {
     const { locks, objects, query, truncated, waiting } = this
-    // In a list that is cut, a lock without a row may well have a holder.
+    // Add the locks that have waiters but no holder. Skip that if the list is truncated or
+    // filtered, because the holder's row may just be missing.
     if (!truncated.has('locks') && !locks.isTruncated && !query.troubled) {
       const held = new Set(locks.items.map(({ name }) => name))
       await eachInSlices(node, waiting.keys(), (name) => {

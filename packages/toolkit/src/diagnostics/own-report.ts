@@ -18,7 +18,7 @@ import {
   type SingletonOverview,
 } from './overview-rows.ts'
 
-/** `doctor` names a lock that others wait for once it has been held for this long. */
+/** `doctor` reports a lock with waiting calls once it has been held for this long. */
 const LONG_HELD_MS = 60_000
 
 export interface ReportSources {
@@ -27,7 +27,7 @@ export interface ReportSources {
   readonly jobs: JobRuns
 }
 
-/** Lists what this process holds. */
+/** Lists the locks, singletons, objects and job runs of this process that match the query. */
 export async function ownReport(
   node: ClusterNode,
   { leasing, objects, jobs }: ReportSources,
@@ -59,7 +59,10 @@ function matches({ prefix, search }: Query, name: string): boolean {
   return search === '' || name.toLowerCase().includes(search.toLowerCase())
 }
 
-/** Visits the leases of one kind that this process still holds, each with the application's name. */
+/**
+ * Visits the leases of one kind that this process still holds. Each is passed with the name that
+ * the application gave it.
+ */
 function eachHeld(
   node: ClusterNode,
   { leases }: Leasing,
@@ -87,7 +90,10 @@ function addLocks(
   })
 }
 
-/** All names are reported, because only the holders know which of them will be listed. */
+/**
+ * Counts this process's waiting calls for each lock. No limit applies, because only the holders
+ * know which locks will be listed.
+ */
 async function countWaiters(
   node: ClusterNode,
   { locks }: Leasing,
@@ -100,7 +106,10 @@ async function countWaiters(
   return Array.from(counts, ([name, waiting]) => ({ name, waiting }))
 }
 
-/** Those that run elsewhere are listed too, in case their holder is silent or there is none. */
+/**
+ * Adds this process's singletons. Those that run elsewhere are listed too, in case their holder
+ * does not answer or there is none.
+ */
 async function addSingletons(
   node: ClusterNode,
   leasing: Leasing,

@@ -18,15 +18,18 @@ import type { TopicTraffic } from './topic-traffic.ts'
 
 export type { LinkState }
 
-/** What this process does in the cluster. Counters start when it joins, and only grow. */
+/**
+ * Statistics of this process's activity in the cluster. Counters start when it joins, and only
+ * grow.
+ */
 export interface ClusterStats extends RequestStats {
   /** The number of present members, this one included. */
   readonly members: number
-  /** How long the main thread is blocked, or was last. */
+  /** How long the main thread has been blocked, or how long its last block lasted. */
   readonly lagMs: number
   /** The open connections with other processes. */
   readonly links: readonly LinkState[]
-  /** The topics that it published on or subscribed to. */
+  /** The topics that this process has published on or subscribed to. */
   readonly topics: readonly TopicStats[]
   readonly messages: MessageStats
   readonly memory: MemoryStats

@@ -8,13 +8,16 @@ export interface Survey<Answer> {
   readonly request: unknown
   readonly timeoutMs: number
   readonly isAnswer: Check<Answer>
-  /** Gets each answer as it arrives, so that merging them is spread over turns of the event loop. */
+  /**
+   * Receives each answer as it arrives, so that merging the answers is spread over turns of the
+   * event loop.
+   */
   take(member: string, answer: Answer): void
 }
 
 /**
- * Asks all members at once, this one included. Resolves with the names of those that did not answer
- * in time, or are too old to. It never rejects.
+ * Sends a request to all members at once, this one included. Resolves with the names of the members
+ * that did not answer in time, or run a release without the request. It never rejects.
  */
 export async function askEveryone<Answer>(
   node: ClusterNode,
@@ -30,7 +33,10 @@ export async function askEveryone<Answer>(
   return names.filter((name, index) => !answered[index] && !left.has(name)).sort()
 }
 
-/** Resolves with whether the member has answered, or is known to have nothing to tell. */
+/**
+ * Sends the request to one member. Resolves with true if it has answered, or is an agent without
+ * that handler and so has nothing to report.
+ */
 export async function askOne<Answer>(
   node: ClusterNode,
   member: string,

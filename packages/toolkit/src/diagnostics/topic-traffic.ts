@@ -11,32 +11,37 @@ const TOPIC_RATES = 'hearsay:topic-rates'
 const RATE_SAMPLE_MS = 1_000
 const MAX_RATES = 1_000
 
-/** One topic in the whole cluster. */
+/** The traffic of one topic in the whole cluster. */
 export interface TopicRate {
   readonly name: string
-  /** The messages that are published on it each second. */
+  /** The number of messages that are published on the topic each second. */
   readonly perSecond: number
-  /** The messages that the present members have published since they joined. */
+  /**
+   * The number of messages that the present members have published on the topic since they joined.
+   */
   readonly published: number
-  /** The number of members that subscribe to it. */
+  /** The number of members that subscribe to the topic. */
   readonly subscribers: number
 }
 
 export interface TopicRates {
-  /** The busiest first. */
+  /** The topics, busiest first. */
   readonly topics: readonly TopicRate[]
   readonly isTruncated: boolean
   readonly silent: readonly string[]
 }
 
-/** One member's share of each figure. */
+/** One member's answer, with its own share of each topic's figures. */
 type Measured = Omit<TopicRates, 'silent'>
 const isMeasured = fields<Measured>({
   topics: list(fields({ name: text, perSecond: amount, published: amount, subscribers: amount })),
   isTruncated: flag,
 })
 
-/** The counters at an earlier moment. A topic that is let go takes its entry with it. */
+/**
+ * Each topic's counters at an earlier moment. An entry disappears when its topic is garbage
+ * collected.
+ */
 type Sample = WeakMap<object, Pick<TopicStats, 'published' | 'received'>>
 
 interface Change {
@@ -45,12 +50,15 @@ interface Change {
   readonly received: number
 }
 
-/** Finds the busiest topics by comparing their counters at two moments, so publishing pays nothing. */
+/**
+ * Finds the busiest topics by comparing their counters at two moments, which adds no cost to
+ * publishing.
+ */
 export class TopicTraffic {
   private readonly node: ClusterNode
   private readonly topics: Topics
   private readonly lastAsked: Sample = new WeakMap()
-  /** Those who ask at the same time share one pass. */
+  /** The ranking in progress. Concurrent callers share it. */
   private ranking: Promise<TopicStats[]> | undefined
   private measuring: Promise<unknown> | undefined
 
@@ -63,7 +71,7 @@ export class TopicTraffic {
     })
   }
 
-  /** The topics with the most messages since the previous call. */
+  /** Returns the topics with the most messages since the previous call. */
   busiest(limit: number): Promise<TopicStats[]> {
     this.ranking ??= this.changes(this.lastAsked, limit)
       .then(({ items }) => items.map(({ stats }) => stats))
@@ -71,7 +79,10 @@ export class TopicTraffic {
     return this.ranking
   }
 
-  /** Has every member watch its topics for a second, and waits `timeoutMs` beyond that. */
+  /**
+   * Asks every member to measure its topics for a second, and waits up to `timeoutMs` beyond that
+   * for the answers.
+   */
   async rates(timeoutMs: number): Promise<TopicRates> {
     const sums = new Map<string, TopicRate>()
     let isTruncated = false

@@ -2,18 +2,21 @@ import { anything } from '../common/shapes.ts'
 import { isVisitor } from '../common/visitors.ts'
 import type { ClusterNode } from '../node/node.ts'
 
-/** Agents send this request to every member, to find out who sees whom. */
+/** Agents send this request to every member, to find out how each member sees the others. */
 const SEES = 'hearsay:sees'
-/** The number of lost members to report. Beyond it, the one that failed first is forgotten. */
+/** The maximum number of failed members to report. Beyond it, the oldest failure is forgotten. */
 const MAX_LOST = 1_000
-/** Up to this number of members are listed by name, as agents do. */
+/** The report lists the known members by name only up to this number, as an agent's report does. */
 const MAX_KNOWN = 256
 
-/** Tells agents which members this process hears, which it lost, and its health, for `hearsay doctor`. */
+/**
+ * Answers the agents' requests for `hearsay doctor` with this process's known members, failed
+ * members and health.
+ */
 export function reportVisibility(node: ClusterNode): void {
   const { clock, membership, requests } = node
   const startedAt = clock.now()
-  /** When each lost member failed, and where it was. */
+  /** The time of each member's failure, and its address. */
   const lost = new Map<string, { readonly since: number; readonly at: object }>()
   membership.on('fail', ({ member }) => {
     if (isVisitor(member.name)) return

@@ -7,12 +7,12 @@ import type { MemberInfo } from './snapshot.ts'
 type Step = VerdictJson['steps'][number]
 type Place = Pick<MemberInfo, 'host' | 'launch'>
 
-/** A last argument that the command must not take for an option. */
+/** Quotes the last argument of a command, and keeps the command from reading it as an option. */
 function operand(text: string): string {
   return `${text.startsWith('-') ? '-- ' : ''}${shellQuote(text)}`
 }
 
-/** Runs the command on the member's machine. */
+/** Returns a command line that runs `command` on the member's machine. */
 function onMachine({ host }: Place, command: string): string {
   if (isLoopback(host)) return command
   // The shell at the other end parses the command again.
@@ -23,20 +23,26 @@ function kubectl({ launch }: Place): string {
   return launch?.namespace === undefined ? 'kubectl' : `kubectl -n ${launch.namespace}`
 }
 
-/** Runs the command in the member's container, or on its machine. */
+/** Returns a command line that runs `command` in the member's container, or else on its machine. */
 function besideProcess(place: Place, command: string): string {
   const { by, name } = place.launch ?? {}
   if (by === 'kubernetes') return `${kubectl(place)} exec ${name} -- ${command}`
   return by === 'container' ? `docker exec ${name} ${command}` : onMachine(place, command)
 }
 
-/** The agent's image has no `top`. */
+/**
+ * Returns a command line that runs `top`. There is none for a container, because the agent's image
+ * has no `top`.
+ */
 function top(place: Place, flags: string): string | undefined {
   const isInImage = place.launch?.by === 'kubernetes' || place.launch?.by === 'container'
   return isInImage ? undefined : onMachine(place, `top ${flags} | head -20`)
 }
 
-/** A process of the application has no HTTP address. On this machine, `doctor` would ask us again. */
+/**
+ * Returns a command line that runs `doctor` at another member. An application's process has no HTTP
+ * address, and on this machine a plain `doctor` would only ask this agent again.
+ */
 function doctorAt(info: MemberInfo): string | undefined {
   if (info.http) return besideProcess(info, `hearsay doctor --http ${shellQuote(info.http)}`)
   return isLoopback(info.host) ? undefined : besideProcess(info, 'hearsay doctor')
@@ -44,7 +50,10 @@ function doctorAt(info: MemberInfo): string | undefined {
 
 type Task = 'logs' | 'look' | 'resume' | 'restart'
 
-/** The command for a task depends on how the process was started. Some have none. */
+/**
+ * Returns the command for a task, which depends on how the process was started. Some combinations
+ * have no command.
+ */
 function commandFor(task: Task, place: Place): string | undefined {
   if (place.launch === undefined) return undefined
   const { by, name, pid } = place.launch
@@ -74,7 +83,7 @@ function commandFor(task: Task, place: Place): string | undefined {
 }
 
 function step(text: string, command?: string): Step {
-  // A shell cuts an argument off at a null byte, which would give it another name.
+  // A shell cuts an argument off at a null byte, so the command would act on a different name.
   return command === undefined || command.includes('\\x00') ? { text } : { text, command }
 }
 

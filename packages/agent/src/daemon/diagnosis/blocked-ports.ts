@@ -6,12 +6,16 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { PortProbe } from './port-probe.ts'
 import type { Problem } from './report.ts'
 
-/** A member that has crashed loses its links too, but gossip suspects it well within this time. */
+/**
+ * How long a link must be lost before it is reported. A crashed member loses its links too, but
+ * gossip suspects it well within this time.
+ */
 const LOST_LINK_MS = 10_000
 
 /**
  * Finds the members that are alive in gossip, although this agent cannot connect to one of their
- * TCP ports. The warnings about that do not say when it has ended, so this checks the present state.
+ * TCP ports. A warning about a port does not say when the fault has ended, so this class checks the
+ * current state instead.
  */
 export class BlockedPorts implements Disposable {
   private readonly list: Pick<AgentMemberlist, 'member' | 'members'>

@@ -3,16 +3,25 @@ import { z } from 'zod'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import type { Report } from './report.ts'
 
-/** The log covers one hour and takes at most about 100 kB. */
+/** How long changes are kept. With `maxChanges`, the log takes at most about 100 kB. */
 const keptMs = 3_600_000
 const maxChanges = 1_000
-/** A member flaps if it is suspected or fails this often within this time. */
+/**
+ * A member flaps if it is suspected `flappingSuspicions` times, or fails `flappingFailures` times,
+ * within this period.
+ */
 const flappingMs = 600_000
 const flappingSuspicions = 5
 const flappingFailures = 2
-/** A shorter failure is a stale accusation from a member that was itself cut off. */
+/**
+ * A failure must last this long to count. A shorter one comes from an outdated accusation by a
+ * member that was itself cut off.
+ */
 const awayMs = 3_000
-/** Failures this close together point at the network, not at one member. */
+/**
+ * Members that fail within this time of each other suggest a network fault, and do not count as
+ * flapping.
+ */
 const togetherMs = 30_000
 
 const reportedChangeSchema = z.object({
@@ -23,7 +32,7 @@ const reportedChangeSchema = z.object({
 })
 export const reportedChangesSchema = reportedChangeSchema.array().max(maxChanges)
 
-/** `at`: milliseconds since the epoch. */
+/** One change of a member's state. `at` is in milliseconds since the epoch. */
 type Change = Omit<z.infer<typeof reportedChangeSchema>, 'ageMs'> & { readonly at: number }
 
 const byEvent = {
@@ -34,6 +43,7 @@ const byEvent = {
   leave: 'left',
 } as const
 
+/** Records the state changes of the other members during the last hour. */
 export class MemberChangeLog {
   private readonly log: Change[] = []
 
@@ -48,7 +58,7 @@ export class MemberChangeLog {
     })
   }
 
-  /** Oldest first. */
+  /** The changes that have not expired, oldest first. */
   get kept(): readonly Change[] {
     const first = Date.now() - keptMs
     while ((this.log[0]?.at ?? first) < first) this.log.shift()
@@ -60,7 +70,7 @@ export class MemberChangeLog {
     return this.kept.map(({ at, ...change }) => ({ ageMs: Math.max(0, now - at), ...change }))
   }
 
-  /** Members that are repeatedly suspected or declared failed, and always recover. */
+  /** Returns the members that were repeatedly suspected or declared failed, and are alive again. */
   flapping(): Report['flapping'] {
     const now = Date.now()
     const recent = this.kept.filter(({ at }) => at > now - flappingMs)

@@ -13,7 +13,9 @@ import { viewJson } from './view-json.ts'
 
 const requests = { report: 'hearsay:sees', changes: 'hearsay:changes' } as const
 
-/** Members answer within a few ms, unless they are frozen. */
+/**
+ * How long to wait for a member's report. Members answer within a few ms, unless they are frozen.
+ */
 const answerMs = 1_000
 /** How long a failed member has to answer when its port is open. */
 const handshakeMs = 1_500
@@ -21,16 +23,25 @@ const handshakeMs = 1_500
 const freshMs = 1_000
 /** While probes fail, the agent checks this often whether it is itself cut off. */
 const isolationCheckMs = 1_000
-/** If no member answers this many checks in a row, they all hang, or this member is cut off. */
+/**
+ * If no member answers this many isolation checks in a row, either they all hang or this agent is
+ * cut off.
+ */
 const maxSilentChecks = 5
-/** How many members one check asks. A single answer is enough. */
+/** How many members one isolation check asks. A single answer is enough. */
 const maxAskedAtOnce = 8
-/** For metrics, each agent asks ten others a second on average, however many there are. */
+/**
+ * How long the verdicts for metrics are cached, per member. Each agent thus sends about ten
+ * requests a second, whatever the cluster's size.
+ */
 const perMemberMs = 100
 const maxObservers = 64
 
 const versions = { min: 0, max: 0, current: 0 }
-/** Of a failed member, a process of the application reports only the name and the address. */
+/**
+ * Default fields for a failed member that an application's process reports. Such a report has only
+ * the name and the address.
+ */
 const unknownMember: Omit<MemberJson, 'name' | 'host' | 'port'> = {
   state: 'failed',
   incarnation: 0,
@@ -43,9 +54,12 @@ const unknownMember: Omit<MemberJson, 'name' | 'host' | 'port'> = {
 export interface DiagnosisParts extends ReporterParts {
   readonly peers: Peers
   readonly overviews?: Inspector['overviews'] | undefined
-  /** Whether to take over the failures that the application's processes report. */
+  /**
+   * Whether this agent runs for one command only. It then adopts the failures that the
+   * application's processes report.
+   */
   readonly isVisitor?: boolean
-  /** Receives whether this member is probably cut off from all others. */
+  /** Called with whether this agent is probably cut off from all other members. */
   readonly onCutOff?: (isCutOff: boolean) => void
 }
 
@@ -59,13 +73,19 @@ interface CachedView {
   readonly view: Promise<ViewJson>
 }
 
-/** Collects a report from every member, probes the ports of the silent ones, and derives verdicts. */
+/**
+ * Collects a report from every member, probes the ports of members that do not answer, and derives
+ * verdicts.
+ */
 export class Diagnosis implements Disposable {
   private readonly parts: DiagnosisParts
   private readonly reporter: Reporter
   private readonly portProbe: PortProbe
   private readonly startedAt = new Date()
-  /** From each member's last report, for when it no longer answers. Bound: the members. */
+  /**
+   * Each member's HTTP address and launch details from its last report, kept for when it stops
+   * answering. Bound: the members.
+   */
   private readonly processes = new Map<string, Pick<MemberInfo, 'http' | 'launch'>>()
   private readonly timer: NodeJS.Timeout
   private isCutOff = false
@@ -84,9 +104,10 @@ export class Diagnosis implements Disposable {
     parts.peers.answer(requests.changes, anything, () => this.reporter.changes.report())
     parts.list.on('event', (event) => {
       if (parts.list.members.length > maxObservers) return
-      // Older agents know of failures from before this one started.
+      // Refresh the view, because agents that started earlier know of failures that this agent has
+      // missed.
       if (event.type === 'joined' || event.type === 'fail') void this.view()
-      // Once a member hangs, it is too late to ask how it was started.
+      // Ask a new member at once how it was started, because it cannot answer once it hangs.
       if (event.type === 'join' && !isVisitor(event.member.name))
         void this.learnFrom(event.member.name)
     })
@@ -103,7 +124,7 @@ export class Diagnosis implements Disposable {
     this.reporter[Symbol.dispose]()
   }
 
-  /** All callers within a second get the same view. */
+  /** Returns the current view of the cluster. All callers within a second share one view. */
   view(): Promise<ViewJson> {
     const now = performance.now()
     if (this.cached !== undefined && now - this.cached.at < freshMs) return this.cached.view
@@ -113,12 +134,15 @@ export class Diagnosis implements Disposable {
     return view
   }
 
-  /** Makes the next view a fresh one, because an operator has just changed something. */
+  /** Discards the cached view, for example because a member has just been dismissed. */
   outdate(): void {
     this.cached = undefined
   }
 
-  /** For callers that poll, such as Prometheus. The larger the cluster, the longer they are cached. */
+  /**
+   * Returns the verdicts for callers that poll, such as Prometheus. The larger the cluster, the
+   * longer they are cached.
+   */
   async verdicts(): Promise<ViewJson['verdicts']> {
     const freshMs = this.parts.list.members.length * perMemberMs
     const { cached } = this
@@ -148,7 +172,8 @@ export class Diagnosis implements Disposable {
   /** Finds out whether probes fail because of their targets or because of our own network. */
   private async checkIsolation(): Promise<void> {
     const isAnswered = await this.isAnyPeerAnswering()
-    // The loss of an only peer leaves a member ready, so a silence can begin only with two peers.
+    // An agent that loses its only peer stays ready. So the count of silent checks starts only if
+    // there are at least two peers.
     const hasPeers = this.parts.peers.names.length > (this.silentChecks > 0 ? 0 : 1)
     const isSilent = !isAnswered && hasPeers && this.parts.failures.hearsNobody
     this.silentChecks = isSilent ? this.silentChecks + 1 : 0
@@ -196,7 +221,8 @@ export class Diagnosis implements Disposable {
     const members = knownMembers(list, failures, now)
     const known = new Set(members.map(({ name }) => name))
     for (const name of this.processes.keys()) if (!known.has(name)) this.processes.delete(name)
-    // If no peer answers, all of them are suspect, not only the one that missed a probe.
+    // If no peer answers, probe the ports of all of them, not only of those that gossip already
+    // suspects.
     const isSilence = names.length > 1 && received.size === 0
     const targets = members.filter(
       ({ isSuspectOrFailed, name }) =>
@@ -210,7 +236,7 @@ export class Diagnosis implements Disposable {
     ])
     const report = this.reporter.report()
     const suspects = isSilence ? silentMembers(report, reach) : []
-    // A visitor has just started, which delays its timers.
+    // A visitor has only just started, which delays its timers. That must not count as overload.
     const overloadMs = this.parts.isVisitor === true ? undefined : report.overloadMs
     const own: ReceivedReport = {
       report: { ...report, overloadMs, sees: [...report.sees, ...suspects] },
@@ -236,7 +262,7 @@ export class Diagnosis implements Disposable {
 
   private async troubledWork(): Promise<Overview | undefined> {
     const filter = { lists: ['locks', 'singletons', 'objects', 'jobs'], troubled: true } as const
-    // It rejects only while this agent leaves.
+    // Reading the overview rejects only while this agent is leaving.
     return await this.parts.overviews?.read({ timeoutMs: answerMs }, filter).catch(() => undefined)
   }
 
@@ -255,7 +281,10 @@ export class Diagnosis implements Disposable {
     if (received !== undefined) this.learn(name, received.report)
   }
 
-  /** Another agent may know of failures that this one missed, or have seen a failed member later. */
+  /**
+   * Learns from a peer's report. The peer may know of failures that this agent has missed, or may
+   * have seen a failed member more recently.
+   */
   private learn(name: string, report: Report): void {
     const { http, lost, runs, sees } = report
     this.parts.problems?.absentMembers.learnFrom(report)
@@ -269,7 +298,8 @@ export class Diagnosis implements Disposable {
         heardMs === undefined ? undefined : { by: member.lastSeenBy ?? name, at: now - heardMs }
       this.parts.failures.adopt(member, now - sinceMs, lastSeen)
     }
-    // Processes never forget a failure, so a lasting agent would show those that were dismissed.
+    // Only a visitor adopts failures from the application's processes. They never forget a failure,
+    // so a long-running agent would show dismissed members again.
     if (this.parts.isVisitor !== true) return
     for (const { name: failed, at, sinceMs } of sees) {
       if (at === undefined) continue
@@ -282,7 +312,7 @@ export class Diagnosis implements Disposable {
   }
 }
 
-/** Members that the protocol does not suspect yet, although not even their hosts answer. */
+/** Returns the members whose hosts do not answer, but which the protocol does not suspect yet. */
 function silentMembers({ sees }: Report, reach: ReadonlyMap<string, Reachability>): Report['sees'] {
   const reported = new Set(sees.map(({ name }) => name))
   return [...reach].flatMap(([name, result]) =>

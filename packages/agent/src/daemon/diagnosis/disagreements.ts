@@ -3,7 +3,10 @@ import { namesText } from '../../output/names-text.ts'
 import { steps } from './advice.ts'
 import { infoOf, observationOf, type Snapshot, verdict } from './snapshot.ts'
 
-/** Gossip converges within seconds, so only a lasting difference is a disagreement. */
+/**
+ * How long two members' views must differ to count as a disagreement. Gossip normally converges
+ * within seconds.
+ */
 const lastsMs = 15_000
 
 interface Disagreement {
@@ -24,7 +27,7 @@ export function disagreements(snapshot: Snapshot): VerdictJson[] {
 }
 
 function findDisagreements({ members, reports, self }: Snapshot): Disagreement[] {
-  // The news that a member is back may not have reached everyone yet.
+  // Skip a member that has only just returned, because gossip may not have told every member yet.
   const isSettled = (name: string) => name === self || (members.get(name)?.sinceMs ?? 0) >= lastsMs
   const found: Disagreement[] = []
   for (const [observer, report] of reports) {

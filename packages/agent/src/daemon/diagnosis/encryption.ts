@@ -5,7 +5,10 @@ import { steps } from './advice.ts'
 import type { MissingMember } from './missing-members.ts'
 import { type Snapshot, verdict } from './snapshot.ts'
 
-/** Members that have a key, but have `gossipVerifyIncoming` or `gossipVerifyOutgoing` turned off. */
+/**
+ * Returns a verdict on the members that have a key, but have `gossipVerifyIncoming` or
+ * `gossipVerifyOutgoing` turned off.
+ */
 export function unencrypted(snapshot: Snapshot): VerdictJson[] {
   const members = [...snapshot.reports]
     .flatMap(([name, { allowsPlaintext }]) => (allowsPlaintext && !isVisitor(name) ? name : []))
@@ -22,7 +25,10 @@ export function unencrypted(snapshot: Snapshot): VerdictJson[] {
   return [verdict(snapshot, about, { agree: members.length })]
 }
 
-/** Members that report their own certificate as expired, or have shown us an expired one. */
+/**
+ * Returns a verdict for each member that reports its own certificate as expired, or has presented
+ * an expired one to us.
+ */
 export function expiredCertificates(
   snapshot: Snapshot,
   missing: readonly MissingMember[],

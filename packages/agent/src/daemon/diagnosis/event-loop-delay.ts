@@ -1,7 +1,10 @@
 const everyMs = 250
-/** Ten seconds. */
+/** The number of timer ticks that are kept, which covers ten seconds. */
 const maxTicks = 40
-/** A fifth of the probe timeout. */
+/**
+ * The timer delay at which a process counts as overloaded. It is a fifth of the default probe
+ * timeout.
+ */
 const overloadedMs = 100
 
 /**
@@ -25,10 +28,14 @@ export class EventLoopDelay implements Disposable {
     clearInterval(this.timer)
   }
 
-  /** The median of the last ten seconds, so that a single long pause does not count. Undefined if it is low. */
+  /**
+   * The median timer delay of the last ten seconds, or undefined if it is low. The median ignores a
+   * single long pause.
+   */
   get overloadMs(): number | undefined {
     const sorted = this.ticks.toSorted((a, b) => a - b)
-    // Counted from the top, so that the ticks that a new process lacks count as punctual.
+    // The median is counted from the top, so that the missing ticks of a new process count as
+    // punctual.
     const median = sorted.at(-maxTicks / 2) ?? 0
     return median >= overloadedMs ? Math.round(median) : undefined
   }

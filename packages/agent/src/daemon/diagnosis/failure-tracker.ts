@@ -15,7 +15,7 @@ export interface LastSeen {
 
 interface Failure {
   readonly member: MemberJson
-  /** It was known to have a replica of the key/value store. */
+  /** Whether the member was known to have a replica of the key/value store. */
   readonly keepsMap: boolean
   readonly since: number
   seen: LastSeen | undefined
@@ -27,27 +27,34 @@ export interface FailureTrackerOptions {
     'allMembers' | 'keyring' | 'local' | 'member' | 'members' | 'on'
   >
   readonly forgetAfterMs: number
-  /** Called when a failed member is dismissed, expires, or loses its address to another. */
+  /** Called when a failed member is dismissed, expires, or loses its address to another member. */
   readonly onForgotten: (member: MemberJson) => void
   readonly now?: () => number
 }
 
 /**
  * Remembers failed members until they return or are dismissed. The protocol forgets them after a
- * minute, but an operator who looks an hour later must still see what is missing.
+ * minute, but an operator who looks an hour later must still see which members are missing.
  *
- * Without a key names can be forged, so a member that never answered a probe is not remembered.
+ * Without a gossip key, member names can be forged. In that case, a member that never answered a
+ * probe is forgotten when the protocol forgets it.
  */
 export class FailureTracker implements Disposable {
   private readonly options: FailureTrackerOptions
   private readonly now: () => number
-  /** By name, in the order in which they failed. Bound: `maxFailures`. */
+  /** The failed members by name, in the order in which they failed. Bound: `maxFailures`. */
   private readonly failures = new Map<string, Failure>()
-  /** When each was dismissed, so that reports of others do not bring it back. Bound: `maxFailures`. */
+  /**
+   * When each member was dismissed, so that other agents' reports do not bring it back. Bound:
+   * `maxFailures`.
+   */
   private readonly dismissed = new Map<string, number>()
   /** When each member last answered a probe of ours. Bound: the members that the protocol knows. */
   private readonly heard = new Map<string, number>()
-  /** Members that we have suspected since the last ack from anyone. Bound: as above. */
+  /**
+   * The members that we have suspected since we last received any ack. Bound: the members that the
+   * protocol knows.
+   */
   private readonly silent = new Set<string>()
 
   constructor(options: FailureTrackerOptions) {
@@ -68,12 +75,12 @@ export class FailureTracker implements Disposable {
     return this.heard.get(name)
   }
 
-  /** A probe failed and none has succeeded since, so our own network may be down. */
+  /** True if a probe has failed and none has succeeded since, so our own network may be down. */
   get hearsNobody(): boolean {
     return this.silent.size > 0
   }
 
-  /** The protocol's members, and the failed ones that it has forgotten. */
+  /** All members that the protocol knows, plus the failed members that it has forgotten. */
   get members(): MemberJson[] {
     const others = this.options.list.allMembers.filter(({ state }) => state !== 'failed')
     return [...others.map((member) => memberJson(member)), ...this.failed]
@@ -85,7 +92,10 @@ export class FailureTracker implements Disposable {
     return [...this.failures.values()].map(failureJson)
   }
 
-  /** The failed replicas of the store. They lack all writes since their failure. */
+  /**
+   * The names of the failed members that have a replica of the store. They lack all writes since
+   * their failure.
+   */
   get replicas(): readonly string[] {
     return [...this.failures].flatMap(([name, { keepsMap }]) => (keepsMap ? [name] : []))
   }
@@ -153,7 +163,10 @@ export class FailureTracker implements Disposable {
     }
   }
 
-  /** With a key no name is forged, and a member may crash before it answers its first probe. */
+  /**
+   * Whether a failed member really existed. With a gossip key no name is forged, so a member counts
+   * even if it crashed before it answered a probe.
+   */
   private isReal(name: string): boolean {
     return this.options.list.keyring !== undefined || this.failures.get(name)?.seen !== undefined
   }
@@ -176,7 +189,10 @@ export class FailureTracker implements Disposable {
     return true
   }
 
-  /** Another member has its address, which usually means that it restarted under a new name. */
+  /**
+   * Whether another member now has this member's address, which usually means a restart under a new
+   * name.
+   */
   private isReplaced({ name, host, port }: MemberJson): boolean {
     return this.options.list.members.some(
       (other) => other.name !== name && other.host === host && other.port === port,

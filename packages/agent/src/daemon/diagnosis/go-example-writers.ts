@@ -5,7 +5,10 @@ import { maxGoExampleWriters } from './report.ts'
 
 type List = Pick<AgentMemberlist, 'local' | 'members' | 'on'>
 
-/** Members that write keys on the Go example's wire, which this agent's native store ignores. */
+/**
+ * Tracks the members that write keys with the Go example's protocol. This agent's native store
+ * ignores those writes.
+ */
 export class GoExampleWriters {
   private readonly list: List
   private readonly onFound: (name: string) => void
@@ -26,7 +29,8 @@ export class GoExampleWriters {
     if (event.type !== 'message' || !isGoExampleMessage(event.bytes)) return
     const hasNativeStore = this.list.local.speaks?.map === true
     if (!hasNativeStore || this.known.size >= maxGoExampleWriters) return
-    // The Go program advertises its machine's address, but reaches a local agent from loopback.
+    // The Go program advertises its machine's address, but reaches a local agent from loopback. So
+    // the port alone may have to identify it.
     const writer = event.from ?? this.list.members.find(({ port }) => port === event.port)
     if (writer === undefined || writer.speaks?.map === true || this.known.has(writer.name)) return
     this.known.add(writer.name)

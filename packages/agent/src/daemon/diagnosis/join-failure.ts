@@ -23,7 +23,7 @@ export class JoinFailure {
     })
   }
 
-  /** Takes the outcomes of the latest attempt to join. */
+  /** Records the outcomes of the latest attempt to join. */
   record(outcomes: readonly JoinOutcome[]): void {
     this.failed = outcomes.filter(
       ({ address, error }) => error !== undefined && !this.savedAddresses.includes(address),

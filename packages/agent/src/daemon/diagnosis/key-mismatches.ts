@@ -19,16 +19,19 @@ interface Mismatch extends Omit<Report['strangers'][number], 'sinceMs'> {
   readonly lastAt: number
 }
 
-/** Tracks hosts that send to this member with another key or label. */
+/** Tracks the hosts that send to this member with a different gossip key or label. */
 export class KeyMismatches {
-  /** By kind and host. Bound: `maxMismatches`. */
+  /** The mismatches, by kind and host. Bound: `maxMismatches`. */
   private readonly known = new Map<string, Mismatch>()
 
   constructor(list: Pick<AgentMemberlist, 'on'>) {
     list.on('event', (event) => this.onEvent(event))
   }
 
-  /** Leaves out the hosts that have answered a probe since, because their key was corrected. */
+  /**
+   * Returns the current mismatches. A host that has since answered a probe is left out, because its
+   * key or label was corrected.
+   */
   report(heardAt: (mismatch: Mismatch) => number): Report['strangers'] {
     const now = Date.now()
     for (const [key, mismatch] of this.known) {

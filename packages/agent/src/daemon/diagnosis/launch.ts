@@ -3,8 +3,9 @@ import { hostname } from 'node:os'
 import { z } from 'zod'
 
 /**
- * How an agent was started, so that advice names a command that works there. The name is that of the
- * unit, pod or container. People copy it into commands, so it is a plain word and never an option.
+ * How an agent was started, so that advice can name a command that works there. `name` is the name
+ * of the unit, pod or container. People copy it into commands, so it must be a plain word and never
+ * an option.
  */
 export const launchSchema = z.object({
   by: z.enum(['systemd', 'kubernetes', 'container', 'hand']),
@@ -17,7 +18,7 @@ export const launchSchema = z.object({
 })
 export type Launch = z.infer<typeof launchSchema>
 
-/** Programs that containers run as their first process, to start the real one. */
+/** Init programs that containers run as their first process, and that start the real program. */
 const containerInit = /^(docker-init|tini|dumb-init|catatonit)/
 
 export function detectLaunch({ env, pid, ppid } = process, read = readIfThere): Launch {
@@ -38,7 +39,9 @@ function podNamespace(read: typeof readIfThere): string | undefined {
   return mounted || /^search\s+([a-z\d-]+)\.svc\./m.exec(read('/etc/resolv.conf'))?.[1]
 }
 
-/** Only Linux has these files. */
+/**
+ * Returns an empty string if the file cannot be read. Only Linux has the files that are read here.
+ */
 function readIfThere(path: string): string {
   try {
     return readFileSync(path, 'utf8')

@@ -1,7 +1,10 @@
 import type { Reachability } from './port-probe.ts'
 import { observationOf, type Snapshot } from './snapshot.ts'
 
-/** Failures this close together have one cause. Suspicions take this long to time out. */
+/**
+ * Failures within this time of each other are assumed to have one cause. A suspicion can take this
+ * long to time out.
+ */
 const togetherMs = 30_000
 
 /** A member that most of its observers suspect or consider failed. */
@@ -11,13 +14,13 @@ export interface MissingMember {
   readonly agree: number
   readonly of: number
   readonly reach: Reachability
-  /** No majority has declared it failed yet. */
+  /** True if a majority of the observers has not declared the member failed yet. */
   readonly isSuspect: boolean
 }
 
 /**
- * Most suspicions are refuted, so a suspect member does not count as missing, unless the hosts of
- * several members are silent at once.
+ * Returns the missing members. Most suspicions are refuted, so a suspected member does not count,
+ * unless the hosts of several members are silent at once.
  */
 export function missingMembers(snapshot: Snapshot): MissingMember[] {
   const missing = unheardMembers(snapshot)

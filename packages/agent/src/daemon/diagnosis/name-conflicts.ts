@@ -16,7 +16,7 @@ export class NameConflicts implements Disposable {
   private readonly list: Pick<AgentMemberlist, 'member' | 'on'>
   private readonly portProbe: Pick<PortProbe, 'probe' | typeof Symbol.dispose>
   private readonly now: () => number
-  /** By name. Bound: `maxConflicts`. */
+  /** The conflicts, by member name. Bound: `maxConflicts`. */
   private readonly known = new Map<string, Conflict>()
 
   constructor(
@@ -47,7 +47,8 @@ export class NameConflicts implements Disposable {
     const now = this.now()
     for (const [name, { host, lastAt, port }] of this.known) {
       const member = this.list.member(name)
-      // The member that had the name is gone, and this one has taken its place.
+      // The conflict is over if the original member is gone and the second process has taken its
+      // place.
       const isMember = member?.host === host && member.port === port
       if (isMember || now - lastAt > warningLastsMs) this.known.delete(name)
     }

@@ -3,12 +3,12 @@ import { namesText } from '../../output/names-text.ts'
 import { steps } from './advice.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'
 
-/** Members that lack CPU time. Their reports about others may be wrong. */
+/** Returns the members that lack CPU time. Their reports about other members may be wrong. */
 export function overloadedMembers({ reports }: Snapshot): ReadonlySet<string> {
   return new Set([...reports].flatMap(([name, { overloadMs }]) => (overloadMs ? [name] : [])))
 }
 
-/** One verdict for all of them: they are often on the same machine. */
+/** Returns one verdict for all overloaded members, because they often share a machine. */
 export function overload(snapshot: Snapshot): VerdictJson[] {
   const names = [...overloadedMembers(snapshot)].sort()
   const [first] = names

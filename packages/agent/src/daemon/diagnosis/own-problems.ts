@@ -46,7 +46,8 @@ export class OwnProblems implements Disposable {
     list.on('event', (event) => {
       if (event.type === 'warning') this.onWarning(event)
     })
-    // The first call of `doctor` must already know how long a problem has lasted.
+    // Sample regularly, so that even the first call of `doctor` knows how long a problem has
+    // lasted.
     this.timer = setInterval(() => {
       this.unreadiness.problems()
       this.blockedPorts.problems()
@@ -58,7 +59,10 @@ export class OwnProblems implements Disposable {
     this.blockedPorts[Symbol.dispose]()
   }
 
-  /** The certain problems come first, so that the limit cuts off the others. */
+  /**
+   * Returns the current problems. The certain ones come first, so that the size limit drops the
+   * others.
+   */
   report(): Problem[] {
     const sources = [this.blockedPorts, this.joinFailure, this.warnings, this.absentMembers]
     const all = [this.unreadiness, ...sources].flatMap((source) => source.problems())
@@ -78,7 +82,8 @@ export class OwnProblems implements Disposable {
       (each) => each.host === host && (each.port === port || each.speaks?.links?.port === port),
     )
     if (member !== undefined) {
-      // The present state covers these: a wrong address of our own, and a link that is lost.
+      // Our own unreachable address and a lost link are reported from the current state, so their
+      // warnings are skipped.
       const isCovered = code === 'links-blocked' && this.blockedPorts.isLinkLost(member)
       if (member.local || isCovered || isVisitor(member.name)) return
       if (code === 'exchange-failed') this.blockedPorts.exchangeFailed(member)

@@ -27,18 +27,20 @@ const againMs = 10_000
 /** Resolves with true if a member answers on the open port. A rejection counts as false. */
 export type Handshake = (target: Target) => Promise<boolean>
 
-/** Concurrent connection attempts. Further members wait for the next probe. */
+/**
+ * The maximum number of concurrent connection attempts. Further members wait for the next probe.
+ */
 const maxAttempts = 64
 const keepAliveMs = 5_000
 
 /**
- * Connects to failed members, and keeps each connection that opens. A frozen process accepts none,
- * so repeated attempts would fill its backlog until the port looked dead. The kernel closes the kept
- * connection when the process or its host goes away.
+ * Connects to the gossip ports of failed members, and keeps each connection that opens. A frozen
+ * process accepts no connections, so repeated attempts would fill its backlog until the port looked
+ * dead. The kernel closes the kept connection when the process or its host goes away.
  */
 export class PortProbe implements Disposable {
   private readonly handshake: Handshake
-  /** Bound: the targets of the latest probe. */
+  /** The latest result for each target. Bound: the targets of the latest probe. */
   private readonly known = new Map<string, Known>()
   private readonly kept = new Map<string, Socket>()
   private readonly trying = new Map<string, Promise<void>>()
@@ -47,7 +49,10 @@ export class PortProbe implements Disposable {
     this.handshake = handshake
   }
 
-  /** Waits for new targets, and gives the latest result for the others. */
+  /**
+   * Waits for the results of new targets, and returns the latest known result for the other
+   * targets.
+   */
   async probe(targets: readonly Target[]): Promise<ReadonlyMap<string, Reachability>> {
     const wanted = new Map(targets.map((target) => [targetKey(target), target]))
     for (const key of this.known.keys()) if (!wanted.has(key)) this.forget(key)
@@ -95,7 +100,8 @@ export class PortProbe implements Disposable {
       }
       const socket = connect({ host, port })
       const timer = setTimeout(() => {
-        // If this process is overloaded, the answer may be waiting, so poll the socket first.
+        // If this process is overloaded, the connection may have opened unnoticed, so let the event
+        // loop poll the socket first.
         setImmediate(() => {
           if (!socket.connecting) return
           socket.destroy()
@@ -115,7 +121,8 @@ export class PortProbe implements Disposable {
           (error: unknown) => {
             const isExpired =
               error instanceof MemberlistError && error.data['reason'] === 'CERT_HAS_EXPIRED'
-            // A kept connection would stop the probes that notice a renewal.
+            // Close the connection, because a kept one would stop the probes that notice a renewed
+            // certificate.
             if (isExpired) this.disconnect(key)
             found(isExpired ? 'expired' : 'open')
           },
@@ -133,7 +140,10 @@ export class PortProbe implements Disposable {
   }
 }
 
-/** The same name may come back at another address. */
+/**
+ * The key includes the address, because a member may come back under the same name at another
+ * address.
+ */
 function targetKey({ name, host, port }: Target): string {
   return `${name} ${host} ${port}`
 }

@@ -59,7 +59,10 @@ export function problemVerdicts(
   return { verdicts, notices }
 }
 
-/** An absent member must still be unknown. Any other member must be alive in the observer's view. */
+/**
+ * Whether a problem still applies. An absent member must still be unknown, and any other member
+ * must be alive in the observer's view.
+ */
 function isCurrent({ members, reports }: Snapshot, { code, member, observer }: Reported): boolean {
   const report = reports.get(observer)
   if (member === undefined || report === undefined) return true
@@ -76,7 +79,10 @@ function isExplained({ code, member, observer }: Reported, found: readonly Verdi
   )
 }
 
-/** Released command lines refuse new codes, so the problem's code becomes the subject. */
+/**
+ * Builds one finding from problems with the same code. Released command lines refuse new verdict
+ * codes, so the problem's code becomes the subject.
+ */
 function verdictOf(snapshot: Snapshot, group: readonly Reported[]): VerdictJson {
   const [{ code }] = group
   const observers = unique(group.map(({ observer }) => observer))

@@ -6,15 +6,19 @@ type Code = WarningCode | `kv-${KvWarning['code'] | 'wire'}` | 'data-copy'
 
 /** Every warning is reported, unless it is listed here. */
 const unreported: ReadonlySet<string> = new Set<Code>([
-  // These have verdicts of their own, which end as soon as the cause does.
+  // These warnings have verdicts of their own.
   ...(['undecryptable', 'no-key', 'plaintext'] as const),
   ...(['label-mismatch', 'label-missing', 'label-unexpected'] as const),
   ...(['name-conflict', 'name-taken', 'udp-blocked'] as const),
   ...(['kv-clock', 'kv-storage', 'kv-wire', 'data-copy'] as const),
-  // These are about a moment that has passed, or about another program. The agent is unharmed.
+  // These warnings are about a moment that has passed, or about another program. The agent is
+  // unharmed.
   ...(['stalled', 'unknown-type', 'metadata-record'] as const),
 ])
-/** These warnings always mean that a member cannot take part. Others may be intended, or pass. */
+/**
+ * These warnings always mean that a member cannot take part. Other warnings may be intended or
+ * temporary.
+ */
 const certain: ReadonlySet<string> = new Set<Code>(['version'])
 
 const MAX_WARNINGS = 16
@@ -28,7 +32,7 @@ export interface Warning {
 
 /** Keeps each warning for as long as it is repeated, because a repeated warning still holds. */
 export class RecentWarnings {
-  /** By code and member. Bound: `MAX_WARNINGS`. */
+  /** The warnings, by code and member. Bound: `MAX_WARNINGS`. */
   private readonly known = new Map<string, Warning & { since: number; lastAt: number }>()
 
   add(warning: Warning): void {

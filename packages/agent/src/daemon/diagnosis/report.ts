@@ -2,16 +2,25 @@ import { z } from 'zod'
 import { memberSchema } from '../../contract/schemas.ts'
 import { launchSchema } from './launch.ts'
 
-/** Larger clusters report no round trips, because the dashboard's table cannot show them. */
+/**
+ * Clusters with more members than this report no round trips, because the dashboard's table cannot
+ * show them.
+ */
 export const maxRoundTrips = 64
-/** Larger clusters do not report which members each observer knows. */
+/**
+ * In a cluster with more members than this, a report does not list the members that its sender
+ * knows.
+ */
 export const maxKnown = 256
 export const maxReportedFailures = 64
 export const maxGoExampleWriters = 64
 export const maxProblems = 64
 export const maxProblemText = 1_024
 
-/** How long a warning counts. memberlist repeats it every 30 s while its cause lasts. */
+/**
+ * How long a warning is assumed to hold. memberlist repeats a warning every 30 s while its cause
+ * lasts.
+ */
 export const warningLastsMs = 75_000
 
 const name = z.string().max(1_024)
@@ -32,9 +41,10 @@ const problemSchema = z.object({
 export type Problem = z.infer<typeof problemSchema>
 
 /**
- * One member's report on itself and the others. Times are ages, because clocks may differ. It comes
- * from the network, so every list has a bound, and earlier releases fix the names of the fields.
- * Application processes fill in only some of them.
+ * One member's report on itself and the other members. Times are sent as ages, because clocks may
+ * differ. The report comes from the network, so every list has a maximum length. The field names
+ * must stay as they are, because earlier releases use them. An application's process fills in only
+ * some fields.
  */
 export const reportSchema = z.object({
   now: z.number(),
@@ -50,7 +60,7 @@ export const reportSchema = z.object({
         sinceMs: age,
         by: z.array(name).max(64).optional(),
         heardMs: age.optional(),
-        /** Where a failed member was, if a process of the application reports it. */
+        /** The address of a failed member. Only an application's process sends it. */
         at: z.object({ host: z.string().max(256), port: z.int().min(0).max(65_535) }).optional(),
       }),
     )
@@ -60,25 +70,28 @@ export const reportSchema = z.object({
     .array(z.tuple([name, z.number()]))
     .max(maxRoundTrips)
     .default([]),
-  /** The failed members that it remembers, for agents that started later. */
+  /** The failed members that the sender remembers, for the benefit of agents that started later. */
   lost: z.array(memberSchema.loose()).max(maxReportedFailures).default([]),
   flapping: z
     .array(z.object({ name, times: z.number(), sinceMs: age }))
     .max(64)
     .default([]),
-  /** Members that answer it over TCP alone. */
+  /** The members that answer the sender over TCP, but not over UDP. */
   tcpOnly: z
     .array(z.object({ name, sinceMs: age }))
     .max(64)
     .default([]),
   nameTakenBy: z.string().max(256).optional(),
-  /** Its event loop delay, if it is overloaded. */
+  /** The sender's event loop delay, if the sender is overloaded. */
   overloadMs: age.optional(),
-  /** Somebody deleted its data directory. */
+  /** Whether the sender's data directory has been deleted. */
   isDataGone: z.boolean().optional(),
-  /** The agent whose data directory it has a copy of, if it has been alone since. */
+  /**
+   * The agent whose data directory the sender runs on a copy of, if the sender has been alone
+   * since.
+   */
   copyOf: z.string().max(2_048).optional(),
-  /** Why its store takes no writes: its disk refuses them, or it is full. */
+  /** Why the sender's store refuses writes: its disk refuses them, or the store is full. */
   store: z
     .object({
       isFull: z.boolean(),
@@ -86,7 +99,7 @@ export const reportSchema = z.object({
       path: z.string().max(1_024).optional(),
     })
     .optional(),
-  /** What `health()` says in a process of the application. */
+  /** The result of `health()`, if the sender is an application's process. */
   health: z
     .object({
       status: z.string(),
@@ -96,25 +109,27 @@ export const reportSchema = z.object({
     })
     .optional()
     .catch(undefined),
-  /** It has a key, but sends or accepts unencrypted traffic. */
+  /** Whether the sender has a gossip key, but sends or accepts unencrypted traffic. */
   allowsPlaintext: z.boolean().optional(),
   isCertificateExpired: z.boolean().optional(),
-  /** Members whose map it cannot read. */
+  /** The members whose store the sender cannot read, because they run the first release. */
   unreadable: z.array(name).max(64).optional(),
-  /** Members that write keys on the Go example's wire, which it ignores. */
+  /** The members that write keys with the Go example's protocol, which the sender ignores. */
   goExampleWriters: z.array(name).max(maxGoExampleWriters).optional(),
-  /** Processes that use the name of a member. */
+  /** Processes that use the name of an existing member. */
   namesakes: z
     .array(z.object({ name, at: z.string().max(256), sinceMs: age }))
     .max(64)
     .default([]),
-  /** Hosts that send to it with another key or label. */
+  /** The hosts that contact the sender with a different gossip key or label. */
   strangers: z
     .array(
       z.object({
         kind: z.enum(['key', 'label']),
         host: z.string().max(256),
-        /** The source ports: its gossip port, and those of its streams. */
+        /**
+         * The source ports that were seen: the host's gossip port, and the ports of its streams.
+         */
         ports: z.array(z.number()).max(16),
         text: z.string().max(1_024),
         sinceMs: age,

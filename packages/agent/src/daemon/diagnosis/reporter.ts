@@ -16,7 +16,7 @@ export interface ReporterParts {
   readonly list: AgentMemberlist
   readonly failures: FailureTracker
   readonly store: KeyValueStore
-  /** A visitor has none, because it ends with its command. */
+  /** The agent's own problems. A visitor reports none, because it ends with its command. */
   readonly problems?: OwnProblems | undefined
   readonly dataDir?: string | undefined
   readonly isDataGone: () => boolean
@@ -120,7 +120,8 @@ export class Reporter implements Disposable {
       copyOf: this.parts.copyOf?.(),
       namesakes: this.nameConflicts.report(),
       strangers: this.keyMismatches.report(({ host, lastAt, ports }) => {
-        // A stream has a random source port, so any member that has joined from that host since counts.
+        // A stream has a random source port, so the port may not identify the member. Any member
+        // that has joined from that host since the warning counts too.
         const there = others.filter(
           (other) => other.host === host && (ports.includes(other.port) || other.since > lastAt),
         )

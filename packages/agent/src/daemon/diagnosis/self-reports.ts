@@ -5,9 +5,10 @@ import { steps } from './advice.ts'
 import type { Report } from './report.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'
 
-/** A smaller clock offset is harmless. */
+/** The clock offset above which a member gets a verdict. A smaller offset is harmless. */
 const clockMs = 5_000
 
+/** Returns the verdicts that follow from what members report about their own state. */
 export function selfReports(snapshot: Snapshot): VerdictJson[] {
   return [
     ...nameConflicts(snapshot),
@@ -23,7 +24,10 @@ export function selfReports(snapshot: Snapshot): VerdictJson[] {
   ]
 }
 
-/** One verdict for each name, whether the refused process reports it or the others do. */
+/**
+ * Returns one verdict for each duplicate name, whether the refused process or the other members
+ * report it.
+ */
 function nameConflicts(snapshot: Snapshot): VerdictJson[] {
   const taken = [...snapshot.reports].flatMap(([name, { nameTakenBy }]) => {
     const why = `The members know only the one at ${nameTakenBy}. The other one is not in the cluster until that one is gone.`
@@ -60,7 +64,10 @@ function membersAt({ members }: Snapshot, { host, ports }: Mismatch): string[] {
   )
 }
 
-/** Members with another key or label. They answer no probe, but they do not hang. */
+/**
+ * Returns the members with a different key or label. They answer no probe, but must not be reported
+ * as hanging.
+ */
 export function unreadableMembers(snapshot: Snapshot): ReadonlySet<string> {
   const reported = [...snapshot.reports.values()].flatMap(({ strangers }) => strangers)
   return new Set(reported.flatMap((mismatch) => membersAt(snapshot, mismatch)))
@@ -150,7 +157,7 @@ function clocks(snapshot: Snapshot): VerdictJson[] {
     return Math.abs(byMs) > clockMs + errorMs ? [{ name, byMs }] : []
   })
   if (off.length === 0) return []
-  // With two clocks nobody can tell which one is wrong.
+  // With only two clocks, there is no way to tell which one is wrong.
   const isKnown = all.length > 2
   const members = isKnown ? off.map(({ name }) => name) : [...snapshot.clocks.keys()]
   const [{ byMs } = { byMs: 0 }] = off
@@ -246,7 +253,7 @@ function copies(snapshot: Snapshot): VerdictJson[] {
   )
 }
 
-/** Flapping members, as reported by observers that are not overloaded. */
+/** Returns a verdict for each flapping member. Reports from overloaded observers are ignored. */
 export function flapping(snapshot: Snapshot): VerdictJson[] {
   const reports = [...snapshot.reports].filter(([, { overloadMs }]) => overloadMs === undefined)
   const names = new Set(reports.flatMap(([, each]) => each.flapping.map(({ name }) => name)))

@@ -16,11 +16,11 @@ export interface MemberInfo {
   readonly tags?: readonly string[] | undefined
   readonly http?: string | undefined
   readonly launch?: Launch | undefined
-  /** How long this agent has seen it in its current state. */
+  /** How long this agent has seen the member in its current state. */
   readonly sinceMs: number
-  /** It has links, so it can be asked for a report. */
+  /** Whether the member accepts links, and so can be asked for a report. */
   readonly hasLinks: boolean
-  /** Its gossip thread answers, but the application's main thread does not. */
+  /** True if the member's gossip thread answers, but the application's main thread does not. */
   readonly isStuck: boolean
 }
 
@@ -34,11 +34,13 @@ const unknownMember: MemberInfo = {
 
 /** All reports and port probes at one moment. Verdicts are pure functions of a snapshot. */
 export interface Snapshot {
-  /** Milliseconds since the epoch. */
+  /** When the snapshot was taken, in milliseconds since the epoch. */
   readonly now: number
   readonly self: string
   readonly members: ReadonlyMap<string, MemberInfo>
-  /** By observer, including this agent. */
+  /**
+   * The report of each observer, by name. An observer is a member that has answered, or this agent.
+   */
   readonly reports: ReadonlyMap<string, Report>
   /** The results of probing the ports of suspect and failed members. */
   readonly reach: ReadonlyMap<string, Reachability>
@@ -53,7 +55,7 @@ export type Observation =
   | { readonly state: 'never' }
   | Report['sees'][number]
 
-/** How one observer sees one member. */
+/** Returns the state of a member in one observer's report. */
 export function observationOf(report: Report, name: string): Observation {
   const seen = report.sees.find((each) => each.name === name)
   if (seen !== undefined) return seen
@@ -80,11 +82,14 @@ export function verdict(
 
 export interface NamedMemberInfo extends MemberInfo {
   readonly name: string
-  /** This agent considers it suspect or failed. */
+  /** Whether this agent suspects the member or considers it failed. */
   readonly isSuspectOrFailed: boolean
 }
 
-/** All members that this agent knows, including the failed ones, but no other visitor. */
+/**
+ * Returns all members that this agent knows, including failed ones. Visitors other than this agent
+ * are left out.
+ */
 export function knownMembers(
   list: Pick<AgentMemberlist, 'members'>,
   failures: Pick<FailureTracker, 'failed'>,

@@ -2,15 +2,18 @@ import { isVisitor } from 'hearsay/internal'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { type Report, warningLastsMs } from './report.ts'
 
-/** A round of probes takes about one second for each member. This allows for two rounds. */
+/**
+ * How long a warning holds in a large cluster, per member. A round of probes takes about one second
+ * per member, and this allows for two rounds.
+ */
 const perMemberMs = 2_000
 const maxReported = 64
 
-/** Members that answer this one over TCP alone, since UDP does not get through. */
+/** Tracks the members that answer this agent only over TCP, because UDP does not get through. */
 export class TcpOnly {
   private readonly list: Pick<AgentMemberlist, 'members' | 'on'>
   private readonly now: () => number
-  /** By address. Bound: the members. */
+  /** When each address was first and last warned about. Bound: the members. */
   private readonly known = new Map<string, { readonly since: number; readonly lastAt: number }>()
 
   constructor(list: Pick<AgentMemberlist, 'members' | 'on'>, now: () => number = Date.now) {

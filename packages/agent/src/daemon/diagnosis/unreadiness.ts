@@ -2,7 +2,7 @@ import type { KeyValueStore } from '@hearsay/kv'
 import type { Readiness } from '../lifecycle/readiness.ts'
 import type { Problem } from './report.ts'
 
-/** Every start and every stop passes through these states, and each has its own time limit. */
+/** Every start and every stop passes through these states, so they are never a certain problem. */
 const passingCodes: ReadonlySet<string> = new Set(['joining', 'leaving'])
 /** A store that is behind, and receives nothing for this long, is not going to catch up by itself. */
 const STALLED_MS = 15_000

@@ -13,7 +13,7 @@ import { workVerdicts } from './work.ts'
 
 export type Findings = Required<Pick<ViewJson, 'verdicts' | 'notices'>>
 
-/** All verdicts, worst first, and the notices. */
+/** Returns all verdicts, worst first, and the notices. */
 export function findingsOf(snapshot: Snapshot): Findings {
   const known = verdictsOf(snapshot)
   const { verdicts, notices } = problemVerdicts(snapshot, known)
@@ -22,7 +22,10 @@ export function findingsOf(snapshot: Snapshot): Findings {
   return { verdicts: [...new Set([...causes, ...known, ...verdicts])], notices }
 }
 
-/** What is wrong, worst first. A suspect member gets no verdict: most suspicions are refuted. */
+/**
+ * Returns the verdicts on the members, worst first. A suspected member gets no verdict, because
+ * most suspicions are refuted.
+ */
 export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
   const unreadable = unreadableMembers(snapshot)
   const missing = missingMembers(snapshot).filter(({ name }) => !unreadable.has(name))
@@ -33,13 +36,14 @@ export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
       name !== snapshot.self &&
       (snapshot.reports.has(name) || !(hasLinks || missing.some((one) => one.name === name))),
   )
-  // With only one other member, nobody can tell which of the two is cut off.
+  // With only one other member, there is no way to tell which of the two is cut off.
   const isAlone = present.length === 0 && latest.length > 1
   const apart = isAlone ? unreachable.slice(1) : unreachable
   const overloaded = overloadedMembers(snapshot)
-  // Overload makes acks late, which explains these verdicts.
+  // Overload makes acks late, so it explains disagreements and flapping that involve an overloaded
+  // member.
   const isExplained = ({ members }: VerdictJson) => members.some((name) => overloaded.has(name))
-  // If this agent is overloaded, its other verdicts are unreliable, so that comes first.
+  // If this agent is overloaded, its other verdicts are unreliable, so the overload is shown first.
   const isFirst = overloaded.has(snapshot.self)
   // No member answers an agent whose certificate has expired, so silence does not show a hang.
   const isRefused = snapshot.reports.get(snapshot.self)?.isCertificateExpired === true

@@ -3,7 +3,10 @@ import type { ViewJson } from '../../contract/diagnosis-schemas.ts'
 import { type MemberInfo, type Observation, observationOf, type Snapshot } from './snapshot.ts'
 import type { Findings } from './verdicts.ts'
 
-/** The body of `GET /v1/view`. Names come from the network, so they are never assigned as keys. */
+/**
+ * Builds the body of `GET /v1/view`. Member names come from the network and may be `__proto__`, so
+ * objects are built with `Object.fromEntries`, not by assignment.
+ */
 export function viewJson(snapshot: Snapshot, findings: Findings): ViewJson {
   const { members, reports } = snapshot
   const names = [...members.keys()].sort()

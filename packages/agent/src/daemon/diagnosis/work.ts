@@ -5,20 +5,29 @@ import { namesText } from '../../output/names-text.ts'
 import { steps } from './advice.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'
 
-/** A job that was removed from the application never runs again, so its last failure has to lapse. */
+/**
+ * How long a failed run is reported. A job that was removed from the application never runs again,
+ * so its last failure has to expire.
+ */
 const failureCountsMs = 7 * 86_400_000
-/** One or two failed starts may be a dependency that is starting too. The third comes after 3 s. */
+/**
+ * A singleton gets a verdict after this many failed starts. One or two may be caused by a
+ * dependency that is starting too. The third start comes after 3 s.
+ */
 const minFailedStarts = 3
-/** How many of a kind get a verdict. The commands list them all. */
+/** The maximum number of verdicts of one kind. Commands such as `hearsay locks` list all cases. */
 const maxOfKind = 5
 
-/** The reasons of `health()` that have a verdict here. */
+/** The reason codes of `health()` that get a verdict of their own in this file. */
 export const ownReasons: ReadonlySet<string | undefined> = new Set([
   'object-stuck',
   'memory-pressure',
 ])
 
-/** What is wrong with the application's own work, the longest-standing of each kind first. */
+/**
+ * Returns the verdicts on the application's memory, locks, singletons, objects and jobs. Within a
+ * kind, they keep the overview's order.
+ */
 export function workVerdicts(snapshot: Snapshot): VerdictJson[] {
   const { locks = [], singletons = [], objects = [], jobs = [] } = snapshot.work ?? {}
   const kinds = [

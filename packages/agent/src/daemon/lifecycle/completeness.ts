@@ -6,19 +6,26 @@ import type { FirstCopy } from './first-copy.ts'
 import type { Lack } from './lack.ts'
 
 const CHECK_MS = 5_000
-/** Long enough for a comparison to find a write that was refused before. They pause for up to 30 s. */
+/**
+ * The time within which a comparison finds a write that was refused earlier. Comparisons are up to
+ * 30 s apart.
+ */
 const COMPARED_MS = 45_000
 const POLL_MS = 20
 
 /**
- * Keys that the store is known to have lost. A loss lasts even if all members go away.
- * - `damaged`, `full`: it ends when the store has caught up with a member.
- * - `full-source-gone`: a member went away while the state was `full`. Those that remain may have
- *   had no room for the same keys, so it returns to `full` only when the store has room again.
+ * Why the store is known to have lost keys. A loss lasts even if all other members go away.
+ * - `damaged`, `full`: the loss ends when the store has caught up with a member.
+ * - `full-source-gone`: a member went away while the state was `full`. The remaining members may
+ *   have had no room for the same keys, so the state returns to `full` only when the store has room
+ *   again.
  */
 type Loss = 'none' | 'damaged' | 'full' | 'full-source-gone'
 
-/** Knows why this agent may lack keys, so that its export does not replace a whole backup. */
+/**
+ * Tracks why this agent may lack keys, so that an incomplete export does not replace a complete
+ * backup.
+ */
 export class Completeness implements Disposable {
   private readonly store: KeyValueStore
   private readonly copy: FirstCopy
@@ -27,10 +34,10 @@ export class Completeness implements Disposable {
   private loss: Loss = 'none'
   /** How many of the peers' writes the store had refused at the last check. */
   private refusals = 0
-  /** From then on, a comparison would have found the last refused write. */
+  /** The time by which a comparison would have found the last refused write. */
   private comparedAt = 0
 
-  /** @param wasLast whether it was the last member and had all keys, before its restart */
+  /** @param wasLast whether this agent was the last member and had all keys, before its restart */
   constructor(
     list: Pick<AgentMemberlist, 'on'>,
     store: KeyValueStore,
@@ -40,15 +47,16 @@ export class Completeness implements Disposable {
     this.store = store
     this.copy = copy
     this.wasLast = wasLast && store.stats().keys > 0
-    // That store loads only the keys that fit.
+    // The Go example's store loads only the keys that fit into its size limit.
     if (store.wire === 'go-example' && store.stats().full) this.lose('full')
-    // The store reports a lost source only if a comparison has shown that it was ahead.
+    // Every departure counts here, because the store itself reports a lost source only if a
+    // comparison has shown that member to be ahead.
     list.on('event', ({ type }) => {
       if (type === 'leave' || type === 'fail') this.sourceLost()
     })
   }
 
-  /** Undefined if nothing shows that keys are missing. */
+  /** Why keys may be missing, or undefined if there is no sign of that. */
   get reason(): Lack | undefined {
     const { copy, loss, store } = this
     const { peers, refused } = store.stats()
@@ -60,7 +68,10 @@ export class Completeness implements Disposable {
     return peers === 0 ? 'alone' : 'behind'
   }
 
-  /** A healthy store is also behind for a moment, whenever a member joins. So this waits for it. */
+  /**
+   * Like `reason`, but first waits for the store to catch up. Even a healthy store is behind for a
+   * moment whenever a member joins.
+   */
   async reasonAfterWaiting(signal: AbortSignal): Promise<Lack | undefined> {
     const until = performance.now() + httpLimits.exportWaitMs
     const { replicated } = this.store.stats()
@@ -87,7 +98,10 @@ export class Completeness implements Disposable {
     if (this.loss !== 'full-source-gone') this.loss = loss
   }
 
-  /** While large values keep being written, some are always on their way. That is only lag. */
+  /**
+   * Whether the store is really behind. While large values keep being written, some are always in
+   * transit, and that lag does not count.
+   */
   private isBehind(replicatedBefore: number): boolean {
     const { full: isFull, peersAhead, replicated } = this.store.stats()
     const isLag = !isFull && replicated > replicatedBefore && hasCopiedPeers(this.store)

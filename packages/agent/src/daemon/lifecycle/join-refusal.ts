@@ -4,13 +4,17 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { hasRealPeer, onRealPeer } from './real-peers.ts'
 
 const RECHECK_MS = 1_000
-/** How many of the addresses that turned a join away are asked for the reason. */
+/**
+ * The maximum number of refusing addresses that are pinged to find out why they refused the join.
+ */
 const MAX_ASKED = 16
 
 /**
+ * The state of the agent's first join.
  * - `checking`: the first join has not ended, or the reason for its failure is not known yet.
- * - `refused`: a member at a join address has another key or label.
- * - `over`: this is final, so that a wrong newcomer cannot take a running agent out of service.
+ * - `refused`: a member at a join address has a different key or label.
+ * - `over`: this state is final, so that a misconfigured newcomer cannot take a running agent out
+ *   of service.
  */
 type State =
   | { readonly is: 'checking' | 'over' }
@@ -19,8 +23,8 @@ type State =
 type Outcomes = readonly JoinOutcome[]
 
 /**
- * Keeps an agent that has started without keys unready while its cluster turns it away. Otherwise a
- * rolling restart would go on to stop the members that have the keys.
+ * Keeps an agent unready if it has started with an empty store and its cluster refuses its key or
+ * label. Otherwise a rolling restart would go on to stop the members that have the data.
  */
 export class JoinRefusal {
   state: State = { is: 'over' }
@@ -34,8 +38,11 @@ export class JoinRefusal {
   }
 
   /**
-   * @param addresses the join addresses. A saved address may belong to another cluster by now.
-   * @param graceMs how long the others get to call, which shows their label
+   * Starts checking, unless the agent has a peer already or has no join addresses.
+   * @param addresses the join addresses, without saved ones, which may belong to another cluster by
+   * now
+   * @param graceMs how long to wait for other members to contact this agent, which reveals their
+   * label
    */
   begin(addresses: readonly string[], graceMs: number): void {
     this.addresses = addresses
@@ -43,10 +50,11 @@ export class JoinRefusal {
     if (!hasRealPeer(this.list) && addresses.length > 0) this.state = { is: 'checking' }
   }
 
-  /** Joins, and resolves when no member turns this one away any more. */
+  /** Joins, and resolves when no member refuses this agent any more. */
   async follow(join: () => Promise<Outcomes>, warn: (text: string) => void): Promise<void> {
     try {
-      // When one member stops refusing, it may accept us now, or another one may still refuse.
+      // Join again whenever a refusal ends. That member may accept us now, or another member may
+      // still refuse.
       do {
         const mismatch = await this.find(await join())
         if (mismatch === undefined || this.isOver()) return

@@ -4,12 +4,12 @@ import { namesText } from '../../output/names-text.ts'
 export type Lack = 'alone' | 'behind' | 'damaged' | 'full' | 'unreadable'
 
 export interface Whereabouts {
-  /** The members and join addresses that it has not reached. */
+  /** The saved members and the join addresses that this agent has not reached. */
   readonly missing: readonly string[]
   readonly membersPath: string | undefined
 }
 
-/** Each continues "This agent may lack keys, because". */
+/** Each text completes the sentence "This agent may lack keys, because". */
 const reasons: Record<Lack, string> = {
   alone: 'it is alone, and has not copied the keys of the other members',
   behind: 'it has not caught up with the other members',

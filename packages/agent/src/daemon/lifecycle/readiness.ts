@@ -12,8 +12,9 @@ export const dataGone =
   'Restart it while other members run, so that it can copy their keys.'
 
 /**
- * An agent of the first release looks like a Go program until it sends a message of its map. It
- * greets a new member three times in 1.5 s, and one whose restart it has missed only every 5 s.
+ * How long to wait for a greeting from an agent of the first release. Such an agent looks like a Go
+ * program until it sends a message of its store. It greets a new member three times in 1.5 s, but a
+ * member whose restart it has missed only every 5 s.
  */
 const greetingMs = { newName: 1_500, knownName: 6_000 }
 
@@ -40,32 +41,42 @@ const texts = {
 }
 
 /**
- * Whether this member does its part for clients, and if not, why not. One that is alone does, if it
- * is the first or its only peer crashed: nobody else could.
+ * Decides whether this agent is ready for clients, and gives the reasons if it is not. A lone agent
+ * is ready if it is the first member or its only peer has crashed, because no other agent could
+ * serve the clients.
  */
 export class Readiness {
   readonly firstCopy: FirstCopy
   readonly joinRefusal: JoinRefusal
   isLeaving = false
-  /** It will stop, but still serves: during `--shutdown-delay`, or after `--require-join` has failed. */
+  /**
+   * True while the agent is about to stop but still serves: during `--shutdown-delay`, or after
+   * `--require-join` has failed.
+   */
   isAboutToLeave = false
-  /** The first attempt to join is under way. */
+  /** True while the first attempt of a join is running. */
   isJoining = false
-  /** Somebody is to be joined, and nobody answered yet. */
+  /** True if the agent has addresses to join, and none of them has answered yet. */
   isSeeking = false
-  /** Somebody deleted its data directory. */
+  /** True once the data directory has been deleted. */
   isDataGone = false
-  /** The flag `--ready-when-cut-off`. */
+  /** The value of the flag `--ready-when-cut-off`. */
   readyWhenCutOff = false
-  /** Nothing answers it, although nobody counts as failed yet. */
+  /** True while no member answers this agent, even if none counts as failed yet. */
   private isUnheard = false
   private readonly list: AgentMemberlist
   private readonly store: KeyValueStore
-  /** Members that failed and did not come back. Those who are forgotten go, as long as others are here. */
+  /**
+   * The members that have failed and not come back. When the protocol forgets one, it is removed
+   * only if this agent still has other members.
+   */
   private readonly failed = new Set<string>()
-  /** With those that were there when it joined; from then on the store only ever lags a little. */
+  /**
+   * Whether the store has caught up with the members that were present when it joined. After that
+   * it only ever lags a little.
+   */
   private hasCaughtUp = false
-  /** When the first other member appeared during a join of this one. */
+  /** When the first other member appeared while this agent was joining. */
   private joinedAt: number | undefined
 
   constructor(list: AgentMemberlist, store: KeyValueStore) {
@@ -80,13 +91,16 @@ export class Readiness {
     this.failed.delete(name)
   }
 
-  /** Records whether no other member answers. That is known long before they count as failed. */
+  /**
+   * Records whether this agent gets no answer from any member. That is known long before the
+   * members count as failed.
+   */
   foundCutOff(isCutOff: boolean): void {
     this.isUnheard = isCutOff
     if (isCutOff) this.hasCaughtUp = false
   }
 
-  /** Empty when it is ready. */
+  /** The reasons why the agent is not ready. The list is empty when it is ready. */
   get reasons(): ReadinessReason[] {
     const reasons: ReadinessReason[] = []
     const add = (code: keyof typeof texts, count = 0) =>
@@ -115,7 +129,8 @@ export class Readiness {
     if (this.joinedAt === undefined || this.store.unreadableMembers === undefined) return false
     const waitedMs = performance.now() - this.joinedAt
     if (waitedMs >= greetingMs.knownName) return false
-    // A member refutes what the others remember of an earlier process with its name.
+    // If this agent has refuted nothing, the others remember no earlier process with its name, so
+    // the shorter wait is enough.
     if (waitedMs >= greetingMs.newName && this.list.stats().protocol.refutations === 0) return false
     return this.list.members.some(
       (member) => !member.local && member.speaks === undefined && !isSerf(member),
@@ -131,8 +146,9 @@ export class Readiness {
   }
 
   /**
-   * A survivor cannot tell that it is not the one that is cut off. It also stays ready when the others
-   * return, because they are not ready themselves until they have caught up with it.
+   * Whether `--ready-when-cut-off` keeps this agent ready. The last survivor cannot tell whether it
+   * is cut off itself. It also stays ready when the others return, because they are not ready until
+   * they have caught up with it.
    */
   private get keepsServing(): boolean {
     return this.readyWhenCutOff && this.firstCopy.isSettled && this.firstCopy.state === 'complete'
@@ -141,7 +157,8 @@ export class Readiness {
   private get membersAhead(): number {
     if (this.hasCaughtUp || this.keepsServing) return 0
     const { full, peersAhead } = this.store.stats()
-    // A full one cannot catch up, and says so otherwise.
+    // A full store cannot catch up, so it does not make the agent unready. It is reported
+    // separately.
     if (peersAhead > 0 && !full) return peersAhead
     this.hasCaughtUp = !this.isJoining && !this.isSeeking && !this.isCutOff
     return 0
@@ -149,7 +166,7 @@ export class Readiness {
 
   private happened(event: MemberlistEvent): void {
     if ((event.type === 'join' || event.type === 'update') && !this.firstCopy.isSettled) {
-      // Having been alone at the start is not having caught up.
+      // An agent that was alone at its start has not caught up with a member that appears now.
       this.hasCaughtUp = false
       this.firstCopy.update()
     }

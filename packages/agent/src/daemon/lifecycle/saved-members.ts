@@ -9,7 +9,7 @@ interface Parts {
   readonly list: Pick<AgentMemberlist, 'members' | 'on'>
   readonly data: DataDirectory | undefined
   readonly log: Pick<Log, 'warn'>
-  /** Whether nothing shows that the store lacks keys. */
+  /** Returns true if there is no sign that the store lacks keys. */
   readonly hasAllKeys: () => boolean
 }
 
@@ -28,12 +28,18 @@ export class SavedMembers implements Disposable {
     })
   }
 
-  /** The agent whose data directory was copied to make ours. It is cleared by our first real peer. */
+  /**
+   * The agent whose data directory was copied to make ours. It is cleared when the first real peer
+   * joins.
+   */
   get copyOf(): string | undefined {
     return this.parts.data?.copyOf
   }
 
-  /** Also forgets the saved members, because the original may be down when this copy starts again. */
+  /**
+   * Marks the data directory as a copy. This also forgets the saved members, because the original
+   * may be down when the copy starts again.
+   */
   markAsCopyOf(original: string): void {
     this.change((data) => {
       if (!hasRealPeer(this.parts.list)) data.copyOf = original
@@ -43,8 +49,9 @@ export class SavedMembers implements Disposable {
   }
 
   /**
-   * Writes at once, because a process may be killed as soon as it has joined. After that, it writes
-   * at most once a second, because a thousand members may join in one second.
+   * Saves the members. The first write is immediate, because a process may be killed as soon as it
+   * has joined. Later writes are at least a second apart, because a thousand members may join in
+   * one second.
    */
   save(): void {
     this.hasUnsavedChanges = this.timer !== undefined
@@ -62,7 +69,7 @@ export class SavedMembers implements Disposable {
   }
 
   /**
-   * Writes for the last time, before the agent leaves.
+   * Saves the members for the last time, before the agent leaves.
    * @param forget whether the next start must not rejoin this cluster by itself
    */
   close(forget: boolean): void {

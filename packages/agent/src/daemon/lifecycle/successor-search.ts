@@ -4,10 +4,13 @@ import { anything } from 'hearsay/internal'
 import type { Peers } from '../network/links.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 
-/** The processes of an application answer this request too. */
+/**
+ * The request that asks a member whether it will keep running with its keys. An application's
+ * processes answer it too.
+ */
 const STAYS = 'hearsay:map-stays'
 const STAYS_TIMEOUT_MS = 300
-/** How many members are asked. */
+/** The maximum number of members that are asked whether they stay. */
 const MAX_MEMBERS = 16
 
 interface Parts {
@@ -17,10 +20,13 @@ interface Parts {
   readonly isLeaving: () => boolean
 }
 
-/** Looks for a member that can take over the keys, before the last holder leaves. */
+/**
+ * Looks for a member that can take over the keys, before their last holder leaves. A holder is a
+ * member with a replica of the store.
+ */
 export class SuccessorSearch {
   private readonly parts: Parts
-  /** The holders that were asked and have not said that they leave. */
+  /** The holders that were asked, and have not answered that they are leaving. */
   private readonly mayStay = new Set<string>()
 
   constructor(parts: Parts) {
@@ -33,7 +39,10 @@ export class SuccessorSearch {
     )
   }
 
-  /** Resolves with whether it has joined a member that it did not know. It never rejects. */
+  /**
+   * Searches for a successor if no known holder stays. Resolves with whether a new holder has
+   * joined, and never rejects.
+   */
   async run(): Promise<boolean> {
     const { list, store } = this.parts
     const { bytes, peers } = store.stats()
@@ -45,7 +54,10 @@ export class SuccessorSearch {
     return store.stats().peers > peers
   }
 
-  /** Whether all other holders are gone or say that they leave. A silent one may just be busy. */
+  /**
+   * Whether all other holders are gone or answer that they are leaving. A holder that does not
+   * answer may just be busy.
+   */
   async isLast(): Promise<boolean> {
     const { peers, store } = this.parts
     if (store.stats().peers === 0) return true
