@@ -38,7 +38,7 @@ describe('hearsay doctor', () => {
     agent.readiness.isJoining = true
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
     expect(exitCode).toBe(0)
-    expect(stdout).toMatch(/^! self is not ready: joining\.[^]*\nThis member is alone\.\n$/)
+    expect(stdout).toMatch(/^! self is not ready: joining\..*\nThis member is alone\.\n$/s)
     const piped = await ask(['doctor', '-o', 'json'])
     expect([piped.stdout, piped.stderr]).toEqual(['[]\n', expect.stringContaining('not ready')])
   })

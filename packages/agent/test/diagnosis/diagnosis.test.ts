@@ -12,7 +12,9 @@ const links = { port: 8_946, lowest: 1, highest: 1, isStuck: false }
 const agentAt = (name: string, more: Partial<Member> = {}) =>
   memberOf(name, { speaks: { map: true, links }, since: Date.now() - 60_000, ...more })
 
-/** An agent that sees those members, and what the others answer when it asks them. */
+/**
+ * Creates a diagnosis for an agent with these members, which reply to its requests with `answers`.
+ */
 function diagnosisOf(
   members: readonly Member[],
   answers: Readonly<Record<string, unknown>> = {},
@@ -52,8 +54,8 @@ const report = (more: Partial<Report> = {}): Report => ({
   ...more,
 })
 
-describe('Who sees whom', () => {
-  test('is what all say; who says nothing is no observer', async () => {
+describe("The diagnosis's view", () => {
+  test("combines the members' reports, and leaves out a member that does not answer", async () => {
     const sees = [{ name: 'c', state: 'suspect' as const, sinceMs: 1_500, by: ['b'] }]
     const answers = { b: report({ knows: ['self', 'b', 'c'], sees }), c: undefined }
     const { diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], answers)
@@ -66,7 +68,7 @@ describe('Who sees whom', () => {
     expect(view.verdicts).toEqual([])
   })
 
-  test('is also what applications say, which is less', async () => {
+  test("includes the shorter report of an application's process", async () => {
     const sees = [{ name: 'c', state: 'failed', sinceMs: 900 }]
     const { diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
       b: { now: Date.now(), sees },
@@ -74,7 +76,7 @@ describe('Who sees whom', () => {
     expect((await diagnosis.view()).sees['b']).toEqual({ c: { state: 'failed', sinceMs: 900 } })
   })
 
-  test('tells who has never met whom', async () => {
+  test('marks a member that an observer has never met', async () => {
     const { diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
       b: report({ knows: ['b', 'self'] }),
     })
@@ -82,21 +84,21 @@ describe('Who sees whom', () => {
   })
 
   test.each([
-    ['nothing of ours', 'hello'],
-    ['more than it may say', report({ knows: Array.from({ length: 300 }, (_, at) => `m${at}`) })],
-    ['a name that is an insult to objects', JSON.parse('{"now":1,"sees":{"__proto__":1}}')],
-  ])('passes over %s', async (_, answer) => {
+    ['not a report', 'hello'],
+    ['over the size limit', report({ knows: Array.from({ length: 300 }, (_, at) => `m${at}`) })],
+    ['malformed and uses the name __proto__', JSON.parse('{"now":1,"sees":{"__proto__":1}}')],
+  ])('ignores an answer that is %s', async (_, answer) => {
     const { diagnosis } = diagnosisOf([agentAt('b')], { b: answer })
     expect(Object.keys((await diagnosis.view()).sees)).toEqual(['self'])
   })
 
-  test('is put together once for all that look at the same time', async () => {
+  test('is collected only once for callers that ask at the same time', async () => {
     const { asked, diagnosis } = diagnosisOf([agentAt('b')], { b: report() })
     expect(await diagnosis.view()).toBe(await diagnosis.view())
     expect(asked).toEqual(['b hearsay:sees'])
   })
 
-  test('is told to other agents when they ask', async () => {
+  test('is reported to other agents on request', async () => {
     const failed = agentAt('c', { state: 'failed' })
     const { own } = diagnosisOf([agentAt('b', { roundTripMs: 0.5 }), failed])
     expect(own.get('hearsay:sees')?.()).toMatchObject({
@@ -107,8 +109,8 @@ describe('Who sees whom', () => {
   })
 })
 
-describe('An agent that nobody answers', () => {
-  test('says that it is probably cut off, before any of them counts as failed', async () => {
+describe('An agent that gets no answer from any member', () => {
+  test('reports that it is probably cut off, before any member counts as failed', async () => {
     const others = ['b', 'c', 'd'].map((name) => agentAt(name, { host: `${name}.invalid` }))
     const found: boolean[] = []
     const { diagnosis } = diagnosisOf(others, {}, (isCutOff) => found.push(isCutOff))
@@ -119,8 +121,8 @@ describe('An agent that nobody answers', () => {
   })
 })
 
-describe('An agent that started later', () => {
-  test('learns from the others who is missing', async () => {
+describe('An agent that started after a member failed', () => {
+  test("learns of the failure from another agent's report", async () => {
     const gone = memberJson(memberOf('gone', { port: 9 }))
     const sees = [{ name: 'gone', state: 'failed' as const, sinceMs: 9_000, heardMs: 12_000 }]
     const { failures, diagnosis } = diagnosisOf([agentAt('b')], {
@@ -131,20 +133,20 @@ describe('An agent that started later', () => {
   })
 })
 
-describe('A process with another key', () => {
+describe('A process with a different gossip key', () => {
   const warned = (list: FakeMemberlist) =>
     list.tell({
       type: 'warning',
       code: 'undecryptable',
       text: 'Another key.',
       host: '10.0.0.3',
-      // That of the stream by which it tried to join.
+      // The source port of the stream with which the process tried to join.
       port: 32_906,
     })
   const codes = async (diagnosis: Diagnosis) =>
     (await diagnosis.view()).verdicts.map(({ code }) => code)
 
-  test('is told of until it is a member', async () => {
+  test('is reported until it has become a member', async () => {
     vi.useFakeTimers({ toFake: ['Date', 'performance'] })
     onTestFinished(() => void vi.useRealTimers())
     const { list, diagnosis } = diagnosisOf([])
@@ -158,8 +160,8 @@ describe('A process with another key', () => {
   })
 })
 
-describe('What became of whom', () => {
-  test('is gathered, too, in the order of time by the clock of who asks', async () => {
+describe('The history of state changes', () => {
+  test("merges the members' logs in time order, by the asking agent's clock", async () => {
     const reported = [{ ageMs: 5_000, member: 'c', state: 'suspect', by: 'b' }]
     const { list, diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
       b: reported,
@@ -174,7 +176,7 @@ describe('What became of whom', () => {
   })
 })
 
-test('Members whose map cannot be read get a verdict', async () => {
+test('Members whose store cannot be read get the verdict store-version', async () => {
   const { diagnosis } = diagnosisOf([agentAt('b'), memberOf('old')], {
     b: report({ unreadable: ['old'] }),
   })
@@ -186,7 +188,7 @@ test('Members whose map cannot be read get a verdict', async () => {
 test.each([
   [['b', 'c'], true],
   [['b'], false],
-])('When its peers %j all hang, an agent is cut off after 5 s: %s', async (names, expected) => {
+])('An agent whose peers %j all hang counts as cut off after 5 s: %s', async (names, expected) => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const answers = {}

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { EventLoopDelay } from '../../src/daemon/diagnosis/event-loop-delay.ts'
 
-/** @param lateMs how late each timer comes, one after the other */
+/** @param lateMs the delay of each timer tick, in order */
 function overloadAfter(lateMs: readonly number[]): number | undefined {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
   onTestFinished(() => void vi.useRealTimers())
@@ -14,23 +14,23 @@ function overloadAfter(lateMs: readonly number[]): number | undefined {
   return delay.overloadMs
 }
 
-test('A process whose timers always come late is overloaded', () => {
+test('A process whose timers always fire late counts as overloaded', () => {
   expect(overloadAfter(Array(40).fill(180))).toBe(180)
   expect(overloadAfter(Array(40).fill(20))).toBeUndefined()
 })
 
-test('A process that stood still once is not', () => {
+test('A process that was paused once does not count as overloaded', () => {
   expect(overloadAfter([30_000, ...Array<number>(39).fill(1)])).toBeUndefined()
 })
 
-test('A process that has run for a moment is not judged', () => {
+test('A process that has only just started does not count as overloaded', () => {
   expect(overloadAfter([400, 400, 400])).toBeUndefined()
 })
 
-test.each([20, 21, 22, 30])('A slow start is no overload after %i timers', (timers) => {
+test.each([20, 21, 22, 30])('A slow start does not count as overload after %i timer ticks', (timers) => {
   expect(overloadAfter([400, 227, ...Array(timers - 2).fill(1)])).toBeUndefined()
 })
 
-test('A process that is overloaded from its start says so after 20 timers', () => {
+test('A process that is overloaded from its start reports that after 20 timer ticks', () => {
   expect(overloadAfter(Array(20).fill(180))).toBe(180)
 })

@@ -26,7 +26,7 @@ function trackerOf(...names: readonly string[]) {
     if (type !== 'forget') list.allMembers.push(member)
     list.tell(type === 'fail' ? { type, member, from: 'c' } : { type, member })
   }
-  /** It answers a probe of ours. */
+  /** Makes that member answer one of our probes. */
   const answer = (to: string) => channels.probe.publish({ member: 'self', to, roundTripMs: 1 })
   const failed = () => failures.failed.map(({ name }) => name)
   return { answer, clock, failed, forgotten, list, failures, tell }
@@ -36,8 +36,8 @@ function at(name: string, index: number) {
   return memberOf(name, { port: 8_000 + index, roundTripMs: 2 })
 }
 
-describe('A member that failed', () => {
-  test('is shown after the protocol forgot it, with since when and who saw it last', () => {
+describe('A failed member', () => {
+  test('is still shown after the protocol has forgotten it, with its failure time and who saw it last', () => {
     const { answer, clock, failures, tell } = trackerOf('b', 'c')
     answer('b')
     clock.now += 5_000
@@ -53,14 +53,14 @@ describe('A member that failed', () => {
     expect(failures.members.map(({ name }) => name)).toEqual(['self', 'c', 'b'])
   })
 
-  test('does not show the round trip that it had', () => {
+  test('is shown without its last round-trip time', () => {
     const { failures, tell } = trackerOf('b')
     expect(failures.find('b')).toHaveProperty('roundTripMs', 2)
     tell('fail', 'b')
     expect(failures.find('b')).not.toHaveProperty('roundTripMs')
   })
 
-  test.each(['join', 'leave'] as const)('is lost no more after its %s', (type) => {
+  test.each(['join', 'leave'] as const)('no longer counts as failed after a %s event', (type) => {
     const { answer, failed, tell } = trackerOf('b')
     answer('b')
     tell('fail', 'b')
@@ -69,7 +69,7 @@ describe('A member that failed', () => {
     expect(failed()).toEqual([])
   })
 
-  test('is forgotten with the protocol if nobody ever had an answer from it', () => {
+  test('is forgotten when the protocol forgets it, if it never answered a probe', () => {
     const { failed, tell } = trackerOf('b')
     tell('fail', 'b')
     expect(failed()).toEqual(['b'])
@@ -77,7 +77,7 @@ describe('A member that failed', () => {
     expect(failed()).toEqual([])
   })
 
-  test('stays if there is a key, because then nobody can invent members', () => {
+  test('is remembered without any probe if there is a gossip key, which rules out forged names', () => {
     const { failed, list, failures, tell } = trackerOf('b')
     list.keyring = new Keyring([new Uint8Array(32)])
     tell('fail', 'b')
@@ -86,7 +86,7 @@ describe('A member that failed', () => {
     expect(failed()).toEqual(['b', 'c'])
   })
 
-  test('is forgotten after its time, and when another member has its address', () => {
+  test('is forgotten after seven days, or when another member takes its address', () => {
     const { answer, clock, failed, forgotten, tell } = trackerOf('b', 'c')
     answer('b')
     answer('c')
@@ -101,7 +101,7 @@ describe('A member that failed', () => {
 })
 
 describe('A dismissed member', () => {
-  test('is not shown, also while the protocol still knows it, until it comes back and fails anew', () => {
+  test('is hidden even while the protocol still knows it, until it returns and fails again', () => {
     const { answer, clock, failed, failures, tell } = trackerOf('b')
     answer('b')
     tell('fail', 'b')
@@ -115,7 +115,7 @@ describe('A dismissed member', () => {
     expect(failed()).toEqual(['b'])
   })
 
-  test('is not brought back by a member that still remembers it', () => {
+  test('is not brought back by the report of an agent that still remembers it', () => {
     const { failed, failures } = trackerOf()
     const seen = { by: 'c', at: dayMs - 9_000 }
     const member = memberJson(at('b', 1))
@@ -129,8 +129,8 @@ describe('A dismissed member', () => {
   })
 })
 
-describe('What another member remembers', () => {
-  test('counts only where this one does not know better', () => {
+describe('A failure that another agent reports', () => {
+  test("is adopted only if this agent's own knowledge does not contradict it", () => {
     const { answer, clock, failed, failures, tell } = trackerOf('b', 'c')
     const seen = { by: 'c', at: dayMs + 3_000 }
     failures.adopt(memberJson(at('b', 0)), dayMs, seen)
@@ -144,7 +144,7 @@ describe('What another member remembers', () => {
   })
 })
 
-test('Of more than a thousand lost members, the first to fail are forgotten', () => {
+test('With more than a thousand failed members, the oldest failures are forgotten', () => {
   const { failed, failures } = trackerOf()
   for (let index = 0; index < 1_005; index++) {
     failures.adopt(memberJson(at(`m${index}`, index)), dayMs, { by: 'c', at: dayMs })
@@ -153,8 +153,8 @@ test('Of more than a thousand lost members, the first to fail are forgotten', ()
   expect(failed()[0]).toBe('m5')
 })
 
-describe('A member that gets no answer', () => {
-  test('may itself be cut off from its first own doubt on, until anybody answers', () => {
+describe('The failure tracker', () => {
+  test('reports possible isolation from its own first suspicion until any member answers a probe', () => {
     const { answer, list, failures } = trackerOf('b', 'c', 'd')
     const doubt = (name: string, from: string) =>
       list.tell({ type: 'suspect', member: list.member(name) ?? list.local, from })

@@ -12,7 +12,7 @@ test.each([
   ],
   ['search domains', { '/etc/resolv.conf': `nameserver 10.96.0.10\n${search}` }, '-n shop '],
   ["node's DNS settings", { '/etc/resolv.conf': 'search example.com\n' }, ''],
-])('advice for a pod has the namespace, if any, from its %s', (_source, files, flag) => {
+])('the commands suggested for a pod use the namespace, if any, from its %s', (_source, files, flag) => {
   const main = { pid: 1, env: { KUBERNETES_SERVICE_HOST: '10.96.0.1' } }
   const detected = detectLaunch(main, (path) => files[path] ?? '')
   const launch = launchSchema.parse({ ...detected, name: 'web-1' })

@@ -22,7 +22,7 @@ function heardOfTwo() {
 
 const second = [{ name: 'b', at: '127.0.0.1:2', sinceMs: 500 }]
 
-test('A process with the name of a member is told of while it is there', async () => {
+test("A process that uses a member's name is reported while its port is open", async () => {
   const { conflicts, ports } = heardOfTwo()
   await conflicts.probe()
   expect(conflicts.report()).toEqual(second)
@@ -31,7 +31,7 @@ test('A process with the name of a member is told of while it is there', async (
   expect(conflicts.report()).toEqual([])
 })
 
-test('It is no namesake any more once it is the member', () => {
+test('A name conflict ends once the second process has become the member of that name', () => {
   const { list, conflicts } = heardOfTwo()
   expect(conflicts.report()).toEqual(second)
   list.allMembers = [memberOf('b', { port: 2 })]

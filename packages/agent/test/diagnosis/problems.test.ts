@@ -67,7 +67,7 @@ describe('an unready agent', () => {
     expect(await found()).toEqual(['✗ name-conflict self', '✗ data-gone self'])
   })
 
-  test('of a later release gets a verdict for a reason that this release does not know', async () => {
+  test('gets a verdict even if its reason is unknown to the asking agent', async () => {
     const { agent, bobAnswers, found } = start({ members: [bob] })
     const problem = { code: 'new-cause', text: 'Do this.', isCertain: true, isUnready: true }
     bobAnswers(reportWith({ problems: [problem] }))

@@ -9,9 +9,12 @@ const now = Date.UTC(2026, 0, 2, 6, 27, 40)
 const minute = 60_000
 
 interface Given {
-  /** Whom each observer does not hear, with for how long; the first observer is the one that looks. */
+  /**
+   * For each observer, the members that it considers failed and for how long. The first observer is
+   * the asking agent.
+   */
   readonly failed: Readonly<Record<string, Readonly<Record<string, number>>>>
-  /** Members that nobody speaks for. */
+  /** The members that send no report. */
   readonly silent?: readonly string[]
   readonly reach?: Readonly<Record<string, Reachability>>
   readonly says?: Readonly<Record<string, Partial<Report>>>
@@ -53,14 +56,14 @@ function snapshotOf({ failed, silent = [], reach = {}, says = {}, ahead = {}, in
 const verdicts = (given: Given) => verdictsOf(snapshotOf(given))
 const short = (given: Given) => verdicts(given).map(({ code, members }) => [code, ...members])
 
-describe('A member that nobody hears', () => {
+describe('A member that the observers consider failed', () => {
   const lost = { a: { d: 3 * minute }, b: { d: 3 * minute - 400 }, c: { d: 3 * minute } }
 
   test.each([
     ['refused', 'failed', 'd crashed.'],
     ['open', 'hangs', 'd hangs.'],
     ['silent', 'cut-off', 'd is cut off from the other 3.'],
-  ] as const)('has a port that is %s: %s', (reachability, code, text) => {
+  ] as const)('with a port that is %s gets the verdict %s', (reachability, code, text) => {
     const given = { failed: lost, silent: ['d'], reach: { d: reachability } }
     expect(verdicts(given)).toMatchObject([
       { code, text, members: ['d'], agree: 3, of: 3, since: '2026-01-02T06:24:40.000Z' },
@@ -72,24 +75,24 @@ describe('A member that nobody hears', () => {
     ['systemd', 'ssh 10.0.0.4 kill -CONT 71', 'ssh 10.0.0.4 systemctl restart it'],
     ['container', 'docker kill --signal CONT it', 'docker restart it'],
     ['kubernetes', undefined, 'kubectl delete pod it'],
-  ] as const)('is told with what helps where it runs by %s', (by, resume, restart) => {
+  ] as const)('gets the commands that suit a process started by %s', (by, resume, restart) => {
     const infos = { d: { launch: { by, name: 'it', pid: 71 } } }
     const given = { failed: lost, silent: ['d'], reach: { d: 'open' }, infos } as const
     const [{ steps } = { steps: [] }] = verdicts(given)
     expect(steps.map(({ command }) => command)).toEqual([expect.any(String), resume, restart])
   })
 
-  test('is told without a command where it never said how it runs', () => {
+  test('gets advice without commands if it never reported how it was started', () => {
     const [only] = verdicts({ failed: lost, silent: ['d'], reach: { d: 'open' } })
     expect(only?.steps.map(({ command }) => command)).toEqual([undefined, undefined, undefined])
   })
 
-  test('is none of our business while only one of three thinks so', () => {
+  test('gets no verdict while only one of three observers considers it failed', () => {
     const failed = { a: { d: 5_000 }, b: {}, c: {} }
     expect(short({ failed, silent: ['d'], reach: { d: 'silent' } })).toEqual([])
   })
 
-  test('is judged by those who know it', () => {
+  test('is judged only by the observers that know it', () => {
     const knows = ['a', 'b', 'c']
     const says = { b: { knows }, c: { knows } }
     const failed = { a: { d: minute }, b: {}, c: {} }
@@ -98,41 +101,41 @@ describe('A member that nobody hears', () => {
     expect(short({ ...given, says })).toEqual([['failed', 'd']])
   })
 
-  test('has left, if somebody heard it say so', () => {
+  test('gets no verdict if an observer saw it leave', () => {
     const left = { name: 'd', sinceMs: minute, state: 'left' as const }
     const given = { failed: lost, silent: ['d'], says: { c: { sees: [left] } } }
     expect(short(given)).toEqual([])
   })
 })
 
-describe('A member in doubt', () => {
-  test('is no verdict yet', () => {
+describe('A suspected member', () => {
+  test('gets no verdict yet', () => {
     const sees = [{ name: 'c', sinceMs: 2_000, state: 'suspect' as const, by: ['a'] }]
     expect(short({ failed: { a: {}, b: {} }, silent: ['c'], says: { a: { sees } } })).toEqual([])
   })
 })
 
-describe('Members in doubt', () => {
+describe('Several suspected members', () => {
   const doubt = (name: string) => ({ name, sinceMs: 3_000, state: 'suspect' as const })
   const says = { a: { sees: [doubt('b'), doubt('c')] } }
   const infos = { b: { hasLinks: true }, c: { hasLinks: true }, d: { hasLinks: true } }
   const given = { failed: { a: {} }, silent: ['b', 'c', 'd'], says, infos }
 
-  test('are no doubt any more when nothing answers at several, and nobody else does', () => {
+  test('show that the asking agent is cut off, if their hosts and all other members are silent', () => {
     const reach = { b: 'silent', c: 'silent' } as const
     expect(short({ ...given, reach })).toEqual([['cut-off', 'a']])
   })
 
-  test('stay in doubt while their ports are open', () => {
+  test('get no verdict while their ports are open', () => {
     expect(short({ ...given, reach: { b: 'open', c: 'open' } })).toEqual([])
     expect(short({ ...given, reach: { b: 'answers', c: 'answers' } })).toEqual([])
   })
 })
 
-describe('Who hears nobody', () => {
+describe('An agent that considers all other members failed', () => {
   const all = { b: minute, c: minute + 9_000, d: minute + 20_000 }
 
-  test('is probably the one that is cut off', () => {
+  test('is told that it is probably cut off itself', () => {
     const [first, ...others] = verdicts({ failed: { a: all }, silent: ['b', 'c', 'd'] })
     expect(others).toEqual([])
     expect(first).toMatchObject({
@@ -142,14 +145,14 @@ describe('Who hears nobody', () => {
     })
   })
 
-  test('is not, when the hosts of the others refuse connections: they crashed', () => {
+  test('reports crashes instead of being cut off if the other hosts refuse connections', () => {
     const reach = { b: 'refused', c: 'refused', d: 'refused' } as const
     expect(short({ failed: { a: all }, silent: ['b', 'c', 'd'], reach })).toEqual([
       ['failed', 'b', 'c', 'd'],
     ])
   })
 
-  test('is not, when the others were lost one by one', () => {
+  test('reports each member separately if they failed at different times', () => {
     const one = { b: minute, c: 100 * minute }
     const codes = short({ failed: { a: one }, silent: ['b', 'c'] })
     expect(codes).toEqual([
@@ -158,22 +161,22 @@ describe('Who hears nobody', () => {
     ])
   })
 
-  test('cannot tell who of two is cut off, and says so', () => {
+  test('says that either side may be cut off if there is only one other member', () => {
     const [only] = verdicts({ failed: { a: { b: minute } }, silent: ['b'] })
     expect(only).toMatchObject({ code: 'cut-off', members: ['b'], text: 'b is out of reach.' })
     expect(only?.why).toContain('it may be a')
   })
 })
 
-describe('Two halves', () => {
-  test('are members that went silent together', () => {
+describe('The verdict split', () => {
+  test('is given for members that stopped answering at the same time', () => {
     const failed = { a: { c: minute, d: minute }, b: { c: minute, d: minute + 5_000 } }
     expect(verdicts({ failed, silent: ['c', 'd'] })).toMatchObject([
       { code: 'split', members: ['c', 'd'], text: 'c and d are cut off from the other 2.' },
     ])
   })
 
-  test('are named by what the lost ones alone have in common, if they are many', () => {
+  test('names a large group by a tag that only its members have', () => {
     const names = ['w', 'x', 'y', 'z']
     const lost = Object.fromEntries(names.map((name) => [name, minute]))
     const tags = ['role=db', 'zone=c']
@@ -185,20 +188,20 @@ describe('Two halves', () => {
     expect(only?.text).toBe('All 4 members with zone=c are cut off from the other 2.')
   })
 
-  test('say which side is the smaller one', () => {
+  test('says if the asking agent is on the smaller side', () => {
     const lost = { c: minute, d: minute, e: minute }
     const [only] = verdicts({ failed: { a: lost, b: lost }, silent: ['c', 'd', 'e'] })
     expect(only?.why).toContain('This side is the smaller one, with 2 of 5')
   })
 
-  test('are seen by one that hears both', () => {
+  test('is given by an agent that still reaches both sides', () => {
     const failed = { a: {}, b: { c: minute }, c: { b: minute } }
     expect(short({ failed })).toEqual([['split', 'b', 'c']])
   })
 })
 
-describe('One that does not hear another one', () => {
-  test('is a disagreement when it lasts, and not when that one has just come back', () => {
+describe('The verdict one-way', () => {
+  test('is given when one member keeps considering another failed, unless that one has just returned', () => {
     expect(short({ failed: { a: {}, b: { c: 5_000 }, c: {} } })).toEqual([])
     const infos = { c: { sinceMs: 2_000 } }
     expect(short({ failed: { a: {}, b: { c: minute }, c: {} }, infos })).toEqual([])
@@ -206,15 +209,15 @@ describe('One that does not hear another one', () => {
   })
 })
 
-describe('What members say of themselves', () => {
+describe("The members' reports", () => {
   const failed = { a: {}, b: {}, c: {} }
 
-  test('is a name that another process has', () => {
+  test("give name-conflict if another process has a member's name", () => {
     const says = { a: { nameTakenBy: '10.0.0.9:7946' } }
     expect(short({ failed, says })).toEqual([['name-conflict', 'a']])
   })
 
-  test('is one verdict for a name, also if others hear both processes', () => {
+  test('give one verdict for a duplicate name, even if several members report it', () => {
     const namesakes = [{ name: 'a', at: '10.0.0.9:7946', sinceMs: minute }]
     const says = { a: { nameTakenBy: '10.0.0.9:7946' }, b: { namesakes }, c: { namesakes } }
     expect(verdicts({ failed, says })).toMatchObject([
@@ -222,7 +225,7 @@ describe('What members say of themselves', () => {
     ])
   })
 
-  test('is a store that takes no writes, because of its disk or its bound', () => {
+  test('give store if a disk refuses writes or a store is full', () => {
     const says = {
       a: { store: { isFull: false, text: 'The disk is full.' } },
       b: { store: { isFull: true, text: 'Full.' } },
@@ -233,12 +236,12 @@ describe('What members say of themselves', () => {
     ])
   })
 
-  test('is a data directory that was deleted', () => {
+  test('give data-gone if a data directory was deleted', () => {
     const says = { b: { isDataGone: true } }
     expect(short({ failed, says })).toEqual([['data-gone', 'b']])
   })
 
-  test('is a clock that is off, and not those of all others', () => {
+  test('give clock for the one member whose clock differs from the majority', () => {
     const [only] = verdicts({ failed, ahead: { b: 3_600_000, c: 200 } })
     expect(only).toMatchObject({ code: 'clock', members: ['b'] })
     expect(only?.text).toBe('The clock of b is 1 h ahead.')
@@ -248,11 +251,11 @@ describe('What members say of themselves', () => {
     expect(short({ failed, ahead: { b: 4_000 } })).toEqual([])
   })
 
-  test('is a main thread that does not answer', () => {
+  test("give stuck if a member's main thread does not answer", () => {
     expect(short({ failed, infos: { b: { isStuck: true } } })).toEqual([['stuck', 'b']])
   })
 
-  test('is too little processor time, which explains late answers', () => {
+  test('give overloaded for a member that lacks CPU time, and hide the verdicts that this explains', () => {
     const flapping = [{ name: 'c', times: 6, sinceMs: 9 * minute }]
     const late = { overloadMs: 240, flapping }
     const given = { failed: { a: { d: minute }, b: { c: minute, d: minute }, c: { d: minute } } }
@@ -263,7 +266,7 @@ describe('What members say of themselves', () => {
       ['failed', 'd'],
       ['overloaded', 'b'],
     ])
-    // What this agent says of others may be wrong, so it says this first.
+    // An overloaded agent's verdicts on other members may be wrong, so its overload comes first.
     expect(codes({ a: late })).toEqual([
       ['overloaded', 'a'],
       ['failed', 'd'],
@@ -271,7 +274,7 @@ describe('What members say of themselves', () => {
     ])
   })
 
-  test('is who answers over TCP alone, as one or several say', () => {
+  test('give udp-blocked for the members that answer only over TCP', () => {
     const says = {
       a: { tcpOnly: [{ name: 'b', sinceMs: 2 * minute }] },
       c: { tcpOnly: [{ name: 'b', sinceMs: minute }] },
@@ -284,7 +287,7 @@ describe('What members say of themselves', () => {
     expect(short({ failed, says: found })).toEqual([['udp-blocked', 'a', 'c']])
   })
 
-  test('is who comes and goes, and who alone says so', () => {
+  test('give flaps for a member that keeps failing, and name a lone observer', () => {
     const flapping = [{ name: 'c', times: 6, sinceMs: 9 * minute }]
     const [only] = verdicts({ failed, says: { a: { flapping } } })
     expect(only).toMatchObject({ code: 'flaps', members: ['c'] })
@@ -292,11 +295,11 @@ describe('What members say of themselves', () => {
   })
 })
 
-describe('Who has another key', () => {
+describe('A sender with a different gossip key', () => {
   const place = { host: '10.0.0.3', ports: [7_946] }
   const mismatch = { kind: 'key' as const, ...place, text: 'x', sinceMs: 1 }
 
-  test('is named once, however many hear it, and does not count as hanging', () => {
+  test('gets one verdict however many members report it, and does not count as hanging', () => {
     const says = { a: { strangers: [mismatch] }, b: { strangers: [mismatch] } }
     const sees = [{ name: 'c', sinceMs: minute, state: 'failed' as const }]
     const given = {
@@ -308,7 +311,7 @@ describe('Who has another key', () => {
     expect(verdicts(given)).toMatchObject([{ code: 'wrong-key', members: ['c'], agree: 2 }])
   })
 
-  test('is this member itself, if it is alone', () => {
+  test('is taken to be the asking agent itself if that agent is alone', () => {
     const strangers = [
       { ...mismatch, host: '10.0.0.7' },
       { ...mismatch, host: '10.0.0.8' },
@@ -330,7 +333,7 @@ describe('Who has another key', () => {
     expect(steps.at(-1).command).toBe(restart)
   })
 
-  test('may be no member at all', () => {
+  test('is named by its host if it is not a member', () => {
     const says = { a: { strangers: [{ ...mismatch, host: '10.9.9.9' }] } }
     expect(verdicts({ failed: { a: {}, b: {} }, says })).toMatchObject([
       { code: 'wrong-key', members: [], text: 'Somebody at 10.9.9.9 has another gossip key.' },
@@ -352,11 +355,11 @@ test('A member that presents an expired certificate does not count as hanging', 
   expect(short(given)).toEqual([['wrong-key', 'b']])
 })
 
-test('Where all hear each other there is no verdict', () => {
+test('There is no verdict if all members hear each other', () => {
   expect(verdicts({ failed: { a: {}, b: {}, c: {} }, silent: ['a-go-program'] })).toEqual([])
 })
 
-test('A member that one has just lost is in doubt, not heard', () => {
+test('The summary calls a member suspected if one observer has just declared it failed', () => {
   const sees = { a: { b: { state: 'failed' as const, sinceMs: 10 } }, c: {} }
   const view = { members: ['a', 'b', 'c'], sees, roundTrips: {}, http: {}, verdicts: [] }
   expect(noVerdictLine(view)).toMatch(/^Suspected: b\./)

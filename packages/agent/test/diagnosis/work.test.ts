@@ -43,7 +43,7 @@ test('a lock with waiters, a stuck object and a failed job each get a verdict wi
 })
 
 test.each(['a\nb', "it's\t\\n", '锁\u202e\u001bf', 'a b;c'])(
-  'a suggested command gives the shell the name %j, also through ssh',
+  'a suggested command passes the name %j to the shell unchanged, also through ssh',
   { tags: 'slow' },
   (name) => {
     needs('shell')
@@ -76,7 +76,7 @@ test('no command is suggested for a name that a shell would cut short', () => {
   })
 })
 
-test('a lock that nobody waits for, and the failure of a job that no longer runs, are no finding', () => {
+test('a lock without waiters, and a job that failed over a week ago, get no verdict', () => {
   const { locks, jobs } = new FakeInspector().overview
   expect(
     verdicts({ locks: [{ ...locks[0], waiting: 0 }], jobs }, [], dueAt + 8 * 86_400_000),
@@ -87,7 +87,7 @@ test.each([
   [['running', 'lost'], ['job-lost']],
   [['undecided', 'done'], ['job-lost']],
   [['running', 'done', 'failed'], []],
-])('a job with the runs %j gets %j', (outcomes, codes) => {
+])('a job whose runs ended as %j gets the verdicts %j', (outcomes, codes) => {
   const runs = outcomes.map((outcome) => ({
     scheduledAt: new Date(dueAt).toISOString(),
     member: 'web-1',
@@ -96,7 +96,7 @@ test.each([
   expect(verdicts({ jobs: [{ name: 'report', runs }] }).map(({ code }) => code)).toEqual(codes)
 })
 
-test('memory pressure has its own verdict, and other reasons keep theirs', () => {
+test('memory pressure gets its own verdict, and other health reasons get degraded', () => {
   const pressure = { code: 'memory-pressure', message: 'The maps take 90 %.' }
   expect(verdicts({}, [pressure])).toMatchObject([
     { code: 'memory-pressure', why: 'web-1: The maps take 90 %.' },
