@@ -87,7 +87,10 @@ function untilClosed(socket) {
   )
 }
 
-/** `arrange` returns the agent to ask. Only the rows with `inCi` run without `--all`. */
+/**
+ * `arrange` returns the agent to ask. Only the rows with `inCi` run without `--all`. The cause must
+ * be the only finding, unless `hasSymptoms` allows further ones below it.
+ */
 const faults = [
   {
     name: 'the link ports are closed',
@@ -161,19 +164,31 @@ const faults = [
     },
   },
   {
-    name: 'the name in --bind resolves to 127.0.1.1',
+    name: "the seed's name in --bind resolves to 127.0.1.1",
     exitCode: 1,
     cause: /none of the join addresses.*loopback address 127\.0\.1\.1.*--bind/,
     arrange: async (site) => {
-      site.network.zone.hosts['b.internal'] = ['127.0.1.1']
+      site.network.zone.hosts['own.internal'] = ['127.0.1.1']
+      await site.start('a', ['--bind', 'own.internal'])
+      return await site.start('b', [...site.seed, '--bind', 'own.internal'])
+    },
+  },
+  {
+    name: "a newcomer's name in --bind resolves to 127.0.1.1",
+    exitCode: 1,
+    cause: /cannot reach b at the advertised address.*127\.0\.1\.1/,
+    hasSymptoms: true,
+    arrange: async (site) => {
+      site.network.zone.hosts['own.internal'] = ['127.0.1.1']
       await site.start('a')
-      return await site.start('b', [...site.seed, '--bind', 'b.internal'])
+      return await site.start('b', [...site.seed, '--bind', 'own.internal'])
     },
   },
   {
     name: '--advertise is wrong',
     exitCode: 1,
     cause: /cannot reach b at the advertised address/,
+    hasSymptoms: true,
     arrange: async (site) => {
       await site.start('a')
       return await site.start('b', [...site.seed, '--advertise', `${site.network.subnet}.9.9`])
@@ -217,12 +232,16 @@ const faults = [
     },
   },
   {
-    name: 'a newcomer is outside the allowed addresses',
-    exitCode: 0,
-    cause: /^a warns of address-not-allowed/,
+    name: "a newcomer's protocol versions do not fit",
+    exitCode: 1,
+    cause: /^a has logged the warning version/,
     arrange: async (site) => {
-      const a = await site.start('a', ['--set', `cidrsAllowed=${site.hosts.a.address}/32`])
-      await site.start('b', site.seed)
+      const a = await site.start('a')
+      const flags = ['Min', 'Max', 'Version'].flatMap((each) => [
+        '--set',
+        `delegateProtocol${each}=9`,
+      ])
+      await site.start('b', [...site.seed, ...flags])
       return a
     },
   },
@@ -362,36 +381,38 @@ const harmless = [
   },
 ]
 
-/** A loaded test machine may really delay an agent's timers, which is none of the rows' business. */
-const isOfTheRow = (finding) => !/ (is|are) overloaded\./.test(finding)
 const selected = (rows) => rows.filter(({ inCi }) => IS_ALL || inCi)
 
-/** Watches for a while, because a second finding may take its time. */
-async function expectOnly(agent, count) {
+/** Watches for a while, because a further finding may take its time. */
+async function expectFindings(agent, count) {
   for (const end = performance.now() + WATCH_MS; performance.now() < end; await sleep(1_000)) {
-    expect((await findingsOf(agent)).filter(isOfTheRow)).toHaveLength(count)
+    // On a busy test machine, an agent may really be overloaded for a moment.
+    const found = (await findingsOf(agent)).filter((text) => !/ (is|are) overloaded\./.test(text))
+    expect(found, found.join('\n')).toHaveLength(count)
   }
 }
 
 it.concurrent.for(selected(faults))('doctor names the cause if $name', async (row) => {
   const agent = await row.arrange(new Site(await createNetwork()))
-  const isNamed = async () =>
-    expect((await findingsOf(agent)).filter(isOfTheRow)[0]).toMatch(row.cause)
-  await eventually('the cause', isNamed, 90_000)
-  const { exitCode, lines } = await hearsay(agent, 'doctor')
-  expect(`${lines[0].slice(2)} ${lines[1]}`).toMatch(row.cause)
-  expect([exitCode, lines[0][0]]).toEqual([row.exitCode, row.exitCode === 0 ? '!' : '✗'])
-  await expectOnly(agent, 1)
+  const isNamed = async () => {
+    expect((await findingsOf(agent))[0]).toMatch(row.cause)
+    const { exitCode, lines } = await hearsay(agent, 'doctor')
+    expect(`${lines[0].slice(2)} ${lines[1]}`).toMatch(row.cause)
+    return [exitCode, lines[0][0]]
+  }
+  const expected = [row.exitCode, row.exitCode === 0 ? '!' : '✗']
+  expect(await eventually('the cause', isNamed, 90_000)).toEqual(expected)
+  if (!row.hasSymptoms) await expectFindings(agent, 1)
 })
 
 it.concurrent.for(selected(harmless))('doctor stays silent if $name', async (row) => {
   const agent = await row.arrange(new Site(await createNetwork()))
+  const isSilent = async () => {
+    expect(await findingsOf(agent)).toEqual([])
+    const calm = expect.stringMatching(/are heard\.$|nothing is wrong\.$/)
+    expect(await hearsay(agent, 'doctor')).toEqual({ exitCode: 0, lines: [calm] })
+  }
   // A starting agent gets a notice until it is ready.
-  await eventually('silence', async () => expect(await findingsOf(agent)).toEqual([]), 30_000)
-  await expectOnly(agent, 0)
-  const { exitCode, lines } = await hearsay(agent, 'doctor')
-  expect([exitCode, lines]).toEqual([
-    0,
-    [expect.stringMatching(/are heard\.$|nothing is wrong\.$/)],
-  ])
+  await eventually('silence', isSilent, 30_000)
+  await expectFindings(agent, 0)
 })

@@ -27,9 +27,12 @@ test('A process that has only just started does not count as overloaded', () => 
   expect(overloadAfter([400, 400, 400])).toBeUndefined()
 })
 
-test.each([20, 21, 22, 30])('A slow start does not count as overload after %i timer ticks', (timers) => {
-  expect(overloadAfter([400, 227, ...Array(timers - 2).fill(1)])).toBeUndefined()
-})
+test.each([20, 21, 22, 30])(
+  'A slow start does not count as overload after %i timer ticks',
+  (timers) => {
+    expect(overloadAfter([400, 227, ...Array(timers - 2).fill(1)])).toBeUndefined()
+  },
+)
 
 test('A process that is overloaded from its start reports that after 20 timer ticks', () => {
   expect(overloadAfter(Array(20).fill(180))).toBe(180)

@@ -12,19 +12,22 @@ test.each([
   ],
   ['search domains', { '/etc/resolv.conf': `nameserver 10.96.0.10\n${search}` }, '-n shop '],
   ["node's DNS settings", { '/etc/resolv.conf': 'search example.com\n' }, ''],
-])('the commands suggested for a pod use the namespace, if any, from its %s', (_source, files, flag) => {
-  const main = { pid: 1, env: { KUBERNETES_SERVICE_HOST: '10.96.0.1' } }
-  const detected = detectLaunch(main, (path) => files[path] ?? '')
-  const launch = launchSchema.parse({ ...detected, name: 'web-1' })
-  const info = { host: '10.0.0.4', port: 7946, http: '10.0.0.4:4002', launch }
-  const first = (verdict: string) => steps[verdict]('web-1', info)[0].command
-  expect(['failed', 'clock', 'alone', 'stuck'].map(first)).toEqual([
-    `kubectl ${flag}logs web-1 --previous --tail 50`,
-    `kubectl ${flag}exec web-1 -- date -u; date -u`,
-    `kubectl ${flag}exec web-1 -- hearsay doctor --http 10.0.0.4:4002`,
-    undefined,
-  ])
-})
+])(
+  'the commands suggested for a pod use the namespace, if any, from its %s',
+  (_source, files, flag) => {
+    const main = { pid: 1, env: { KUBERNETES_SERVICE_HOST: '10.96.0.1' } }
+    const detected = detectLaunch(main, (path) => files[path] ?? '')
+    const launch = launchSchema.parse({ ...detected, name: 'web-1' })
+    const info = { host: '10.0.0.4', port: 7946, http: '10.0.0.4:4002', launch }
+    const first = (verdict: string) => steps[verdict]('web-1', info)[0].command
+    expect(['failed', 'clock', 'alone', 'stuck'].map(first)).toEqual([
+      `kubectl ${flag}logs web-1 --previous --tail 50`,
+      `kubectl ${flag}exec web-1 -- date -u; date -u`,
+      `kubectl ${flag}exec web-1 -- hearsay doctor --http 10.0.0.4:4002`,
+      undefined,
+    ])
+  },
+)
 
 test('a reported namespace must be a plain word, because it goes into commands', () => {
   const launch = { by: 'kubernetes', name: 'web-1', namespace: 'a; b', pid: 1 }

@@ -96,8 +96,10 @@ describe('a lost link', () => {
     ['is suspected', { state: 'suspect', port: 1, host: '127.0.0.1' }, []],
     ['is stuck', { speaks: { map: true, links: { ...links, isStuck: true } } }, ['✗ stuck bob']],
   ])('gets no verdict of its own if the member %s', async (_, changes, expected) => {
-    const { cluster, found } = start({ members: [{ ...bob, ...changes }] })
+    const member = { ...bob, ...changes }
+    const { cluster, list, found } = start({ members: [member] })
     cluster.lostLinks.add('bob')
+    list.tell({ type: 'warning', code: 'links-blocked', text: '', host: member.host, port: 8_946 })
     vi.advanceTimersByTime(20_000)
     expect(await found()).toEqual(expected)
   })
@@ -138,7 +140,7 @@ describe('a join that reaches no address', () => {
   test.each([
     ['a notice if the seed is down', '127.0.0.2', 'ECONNREFUSED', '!'],
     ['a verdict if another program answers', '127.0.0.2', 'unknown-type', '✗'],
-    ['a verdict if the agent listens on loopback and the seed does not', '10.0.0.2', 'EINVAL', '✗'],
+    ['a verdict if a loopback agent has a remote seed', '192.0.2.1', 'ECONNREFUSED', '✗'],
   ])('gets %s', async (_, host, reason, mark) => {
     const { list, found } = start()
     fail(list, host, reason)

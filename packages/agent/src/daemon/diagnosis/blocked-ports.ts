@@ -36,9 +36,8 @@ export class BlockedPorts implements Disposable {
     this.portProbe[Symbol.dispose]()
   }
 
-  isLinkLost({ name, state, speaks }: Member): boolean {
-    const isAnswering = state === 'alive' && speaks?.links?.isStuck === false
-    return isAnswering && this.node?.isLost(name) === true && !isVisitor(name)
+  isLinkLost(name: string): boolean {
+    return this.node?.isLost(name) === true
   }
 
   exchangeFailed({ name }: Member): void {
@@ -63,7 +62,10 @@ export class BlockedPorts implements Disposable {
   }
 
   private linkProblems(now: number): Problem[] {
-    const lost = this.list.members.filter((member) => this.isLinkLost(member))
+    const lost = this.list.members.filter(({ name, state, speaks }) => {
+      const isAnswering = state === 'alive' && speaks?.links?.isStuck === false
+      return isAnswering && this.isLinkLost(name) && !isVisitor(name)
+    })
     this.lostLinks = new Map(lost.map(({ name }) => [name, this.lostLinks.get(name) ?? now]))
     return lost.flatMap(({ name, host, speaks }) => {
       const sinceMs = now - (this.lostLinks.get(name) ?? now)

@@ -1,10 +1,11 @@
+import { networkInterfaces } from 'node:os'
 import type { JoinOutcome } from '@hearsay/memberlist'
 import { isLoopback } from '../../configuration/address.ts'
 import { onRealPeer } from '../lifecycle/real-peers.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import type { Problem } from './report.ts'
 
-type List = Pick<AgentMemberlist, 'bound' | 'members' | 'on'>
+type List = Pick<AgentMemberlist, 'local' | 'members' | 'on'>
 
 /** Remembers why no join address could be reached, until this agent has had its first real peer. */
 export class JoinFailure {
@@ -39,11 +40,24 @@ export class JoinFailure {
 
   /** A seed that is down may be intended. An address that can never work is certainly a mistake. */
   private judge({ error, resolved }: JoinOutcome): Pick<Problem, 'isCertain' | 'text'> {
-    const { host } = this.list.bound
-    if (isLoopback(host) && resolved !== undefined && !isLoopback(resolved.host)) {
-      const text = `It listens on the loopback address ${host}, so it cannot gossip with ${resolved.host}. Set --bind to an address on the network.`
-      return { text, isCertain: true }
+    const { host } = this.list.local
+    const text = error?.message ?? ''
+    if (isLoopback(host) && resolved !== undefined && !isOnThisMachine(resolved.host)) {
+      const hint = `Other machines cannot reach this agent at the loopback address ${host}, so set --bind to an address on the network.`
+      return { text: `${text} ${hint}`, isCertain: true }
     }
-    return { text: error?.message ?? '', isCertain: error?.data['reason'] === 'unknown-type' }
+    return { text, isCertain: error?.data['reason'] === 'unknown-type' }
+  }
+}
+
+function isOnThisMachine(host: string): boolean {
+  if (isLoopback(host)) return true
+  try {
+    return Object.values(networkInterfaces()).some((all) =>
+      all?.some((one) => one.address === host),
+    )
+  } catch {
+    // A sandbox may forbid listing the interfaces, and then nothing is certain.
+    return true
   }
 }

@@ -84,7 +84,7 @@ export class OwnProblems implements Disposable {
     if (member !== undefined) {
       // Our own unreachable address and a lost link are reported from the current state, so their
       // warnings are skipped.
-      const isCovered = code === 'links-blocked' && this.blockedPorts.isLinkLost(member)
+      const isCovered = code === 'links-blocked' && this.blockedPorts.isLinkLost(member.name)
       if (member.local || isCovered || isVisitor(member.name)) return
       if (code === 'exchange-failed') this.blockedPorts.exchangeFailed(member)
     }

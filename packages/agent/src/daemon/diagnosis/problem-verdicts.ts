@@ -18,9 +18,12 @@ type Words = Pick<VerdictJson, 'text' | 'why' | 'steps'>
 /** How many different texts of one kind of problem are shown. */
 const MAX_DETAILS = 3
 
+/** The findings for these problems name the other member, and not the agent that reports it. */
+const aboutOthers: readonly string[] = ['link-unreachable', 'tcp-blocked', 'absent-member']
+
 /** The verdicts that say why a member cannot be reached. */
 const unreachable = [
-  ...['address-unreachable', 'name-conflict', 'wrong-key', 'certificate'],
+  ...['address-unreachable', 'name-conflict', 'wrong-key'],
   ...['failed', 'hangs', 'cut-off', 'split', 'one-way', 'stuck', 'overloaded'],
 ]
 
@@ -30,7 +33,7 @@ const unreachable = [
  */
 const causes: ReadonlyMap<string, readonly string[]> = new Map([
   ['address-unreachable', ['name-conflict']],
-  ['join-failed', ['wrong-key', 'certificate', 'name-conflict']],
+  ['join-failed', ['wrong-key', 'name-conflict']],
   ['link-unreachable', unreachable],
   ['tcp-blocked', unreachable],
   ['links-blocked', [...unreachable, 'link-unreachable']],
@@ -74,7 +77,7 @@ function isExplained({ code, member, observer }: Reported, found: readonly Verdi
   const codes = causes.get(code) ?? [code]
   return found.some(
     (each) =>
-      codes.includes(each.subject ?? each.code) &&
+      codes.includes((each.code === 'degraded' && each.subject) || each.code) &&
       (member === undefined || each.members.includes(member) || each.members.includes(observer)),
   )
 }
@@ -88,7 +91,7 @@ function verdictOf(snapshot: Snapshot, group: readonly Reported[]): VerdictJson 
   const observers = unique(group.map(({ observer }) => observer))
   const others = unique(group.flatMap(({ member }) => member ?? []))
   const words = wordsOf(snapshot, group, observers, others)
-  const members = isAboutOthers.has(code) ? others : observers
+  const members = aboutOthers.includes(code) ? others : observers
   const ages = group.flatMap(({ sinceMs }) => sinceMs ?? [])
   return verdict(
     snapshot,
@@ -99,12 +102,6 @@ function verdictOf(snapshot: Snapshot, group: readonly Reported[]): VerdictJson 
     },
   )
 }
-
-const isAboutOthers: ReadonlySet<string> = new Set([
-  'link-unreachable',
-  'tcp-blocked',
-  'absent-member',
-])
 
 function wordsOf(
   snapshot: Snapshot,
@@ -152,7 +149,7 @@ function wordsOf(
     default: {
       const text = isUnready
         ? `${names} ${isOne ? 'is' : 'are'} not ready: ${code}.`
-        : `${names} ${isOne ? 'warns' : 'warn'} of ${code}.`
+        : `${names} ${isOne ? 'has' : 'have'} logged the warning ${code}.`
       return { text, why, steps: steps.readLog() }
     }
   }
