@@ -5,9 +5,11 @@ const POLL_MS = 20
 const LATE_POLL_MS = 250
 
 /**
- * - `awaited`: keys may be on their way, and requests wait for them.
- * - `stored`: no member has answered so far. Reads get the stored keys, but writes still wait.
+ * How far a starting agent is with copying the other members' keys.
+ * - `awaited`: keys may be arriving, and requests wait for them.
+ * - `stored`: no member has answered so far. Reads get the keys from disk, but writes still wait.
  * - `incomplete`: keys may be missing, but requests do not wait.
+ * - `complete`: there is no sign of missing keys.
  */
 type CopyState = 'awaited' | 'stored' | 'incomplete' | 'complete'
 type RequestKind = 'read' | 'write'
@@ -17,11 +19,16 @@ interface Search {
   readonly isSeeking: boolean
 }
 
-/** Follows whether a starting agent has copied the keys of the others, once in its life. */
+/**
+ * Tracks whether a starting agent has copied the keys of the other members, and makes requests wait
+ * for that. This happens only once after each start.
+ */
 export class FirstCopy implements Disposable {
-  /** A field, because every request for a key reads it. */
+  /**
+   * The current state. It is stored instead of computed, because every request for a key reads it.
+   */
   state: CopyState = 'complete'
-  /** The state is `complete`, and a member that appears does not change that any more. */
+  /** True once the state is final, so that a member that appears later no longer changes it. */
   isSettled = true
   hasLostSource = false
   private readonly store: Pick<KeyValueStore, 'stats'>
@@ -37,7 +44,10 @@ export class FirstCopy implements Disposable {
     this.search = search
   }
 
-  /** @param graceMs how long an agent that sees nobody holds reads, for a member to appear */
+  /**
+   * Starts waiting for the copy.
+   * @param graceMs how long a lone agent delays reads, in case another member appears
+   */
   begin(graceMs: number): void {
     const now = performance.now()
     this.isSettled = false
@@ -47,13 +57,13 @@ export class FirstCopy implements Disposable {
     this.update()
   }
 
-  /** Whether this may be a restarted seed, which the others are about to find. */
+  /** Whether this agent may be a restarted seed, which the other members are about to contact. */
   get expectsCallers(): boolean {
     if (this.isSettled || !this.beganEmpty) return false
     return performance.now() < this.graceUntil && this.store.stats().peers === 0
   }
 
-  /** A member went away before its keys were copied. */
+  /** Records that a member went away before its keys were copied. */
   sourceLost(): void {
     this.hasLostSource = true
     this.update()
@@ -63,7 +73,9 @@ export class FirstCopy implements Disposable {
     return this.state === 'awaited' || (this.state === 'stored' && kind === 'write')
   }
 
-  /** Resolves when such a request is no longer held. Rejects if the signal aborts first. */
+  /**
+   * Resolves when a request of this kind no longer has to wait. Rejects if the signal aborts first.
+   */
   wait(kind: RequestKind, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       signal.throwIfAborted()
@@ -89,7 +101,8 @@ export class FirstCopy implements Disposable {
     } else if (peers === 0 && (isSeeking || this.hasLostSource)) this.enter('incomplete')
     else {
       this.enter('complete')
-      // An agent that has been alone for that long is the first: newcomers must not hold it up.
+      // An agent that was alone for the whole wait is the first member, so newcomers must not delay
+      // its requests.
       this.isSettled = peers > 0 || isLate
     }
     if (this.isSettled) return
