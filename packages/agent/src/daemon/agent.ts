@@ -100,7 +100,7 @@ export class Agent implements AgentServices, Disposable {
    * Events that occurred before `ready`. They are delayed, because `ready` must be the first line
    * of the output.
    */
-  private held: (() => void)[] | undefined = []
+  private delayedEvents: (() => void)[] | undefined = []
   private readonly dataWatch: NodeJS.Timeout
   private unreachedAddresses: readonly string[] = []
 
@@ -132,7 +132,7 @@ export class Agent implements AgentServices, Disposable {
     this.successors = new SuccessorSearch({ ...parts, isLeaving: () => this.isLeaving })
     parts.peers.answer(dismissal, isText, (name) => this.dismissHere(name))
     this.narrator = new Narrator(parts.log, parts.narratesEvents)
-    this.tellOfStore()
+    this.followStore()
     this.followSerf()
     this.warnOfCopy()
     this.list.on('event', (event) => {
@@ -169,7 +169,7 @@ export class Agent implements AgentServices, Disposable {
     this.metrics = new Metrics(this, () => this.diagnosis.verdicts())
     this.history = new MetricHistory(this)
     this.census = new Census(parts.cluster, parts.node, parts.peers)
-    this.dataWatch = setInterval(() => this.lookAtData(), dataWatchMs).unref()
+    this.dataWatch = setInterval(() => this.checkDataDirectory(), dataWatchMs).unref()
   }
 
   [Symbol.dispose](): void {
@@ -216,8 +216,8 @@ export class Agent implements AgentServices, Disposable {
   }
 
   private afterReady(tell: () => void): void {
-    if (this.held === undefined) tell()
-    else this.held.push(tell)
+    if (this.delayedEvents === undefined) tell()
+    else this.delayedEvents.push(tell)
   }
 
   /**
@@ -249,7 +249,7 @@ export class Agent implements AgentServices, Disposable {
     )
   }
 
-  private tellOfStore(): void {
+  private followStore(): void {
     const tellFull = ({ full, bytes, maxBytes }: KvEventMap['full']): void =>
       this.afterReady(() => {
         if (full) this.events.append({ event: 'kv-full', bytes, maxBytes })
@@ -301,9 +301,9 @@ export class Agent implements AgentServices, Disposable {
     this.http = http
     const member = memberJson(this.list.local)
     this.events.append({ event: 'ready', name: this.list.local.name, gossip, http, member })
-    const held = this.held ?? []
-    this.held = undefined
-    for (const append of held) append()
+    const delayed = this.delayedEvents ?? []
+    this.delayedEvents = undefined
+    for (const append of delayed) append()
   }
 
   /**
@@ -423,7 +423,7 @@ export class Agent implements AgentServices, Disposable {
     )
   }
 
-  private lookAtData(): void {
+  private checkDataDirectory(): void {
     if (this.parts.data?.isGone !== true) return
     clearInterval(this.dataWatch)
     this.readiness.isDataGone = true

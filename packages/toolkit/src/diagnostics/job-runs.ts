@@ -40,7 +40,7 @@ export interface DueRun {
 export type EndRun = (outcome: 'done' | 'failed' | 'lost') => void
 
 /** The record of a run in the replicated map. Its field names are part of the wire format. */
-interface Stored extends DueRun {
+interface RunRecord extends DueRun {
   readonly member: string
   readonly instanceId: string
   readonly startedAt: number
@@ -122,17 +122,17 @@ export class JobRuns {
   }
 
   async list(): Promise<JobOverview[]> {
-    const byJob = new Map<string, Map<number, Stored>>()
+    const byJob = new Map<string, Map<number, RunRecord>>()
     await eachInSlices(this.node, this.map, ([, record]) => {
-      if (!isStored(record)) return
-      const runs = byJob.get(record.job) ?? new Map<number, Stored>()
+      if (!isRunRecord(record)) return
+      const runs = byJob.get(record.job) ?? new Map<number, RunRecord>()
       byJob.set(record.job, runs)
       if (record.outcome !== 'undecided' || !runs.has(record.scheduledAt)) {
         runs.set(record.scheduledAt, record)
       }
     })
     const jobs: JobOverview[] = []
-    const add = ([name, runs]: [string, Map<number, Stored>]): void => {
+    const add = ([name, runs]: [string, Map<number, RunRecord>]): void => {
       const newest = [...runs.values()].sort((one, other) => other.scheduledAt - one.scheduledAt)
       jobs.push({ name, runs: newest.slice(0, jobLimits.runs).map((run) => this.runOf(run)) })
     }
@@ -144,14 +144,14 @@ export class JobRuns {
     return this.maps.get(`${RESERVED}jobs`)
   }
 
-  private recordOf({ job, scheduledAt }: DueRun, outcome: JobOutcome): Stored {
+  private recordOf({ job, scheduledAt }: DueRun, outcome: JobOutcome): RunRecord {
     const { clock, self, instanceId } = this.node
     const name = job.length > jobLimits.nameLength ? `${job.slice(0, 200)}…${digest(job)}` : job
     const startedAt = Math.round(clock.wallNow())
     return { job: name, scheduledAt, member: self.name, instanceId, startedAt, outcome }
   }
 
-  private runOf({ scheduledAt, member, instanceId, startedAt, ...record }: Stored): JobRun {
+  private runOf({ scheduledAt, member, instanceId, startedAt, ...record }: RunRecord): JobRun {
     const { clock, membership, state } = this.node
     const run = { scheduledAt: new Date(scheduledAt).toISOString(), member }
     if (record.outcome !== 'running') {
@@ -169,7 +169,7 @@ export class JobRuns {
    * Writes a record and ignores failures. A job must run even if the maps are full or this process
    * has left.
    */
-  private async write(record: Stored, acks = 0): Promise<void> {
+  private async write(record: RunRecord, acks = 0): Promise<void> {
     const { map } = this
     const key = this.keyFor(record)
     if (key === undefined) return
@@ -182,7 +182,7 @@ export class JobRuns {
    * Returns the key that already holds this run, or else the key of the job's oldest run. Returns
    * undefined if all stored runs are newer.
    */
-  private keyFor({ job, scheduledAt, outcome }: Stored): string | undefined {
+  private keyFor({ job, scheduledAt, outcome }: RunRecord): string | undefined {
     const { map } = this
     const prefix = `${digest(job)}:${outcome === 'undecided' ? 'u' : ''}`
     let oldest: { key?: string; at: number } = { at: scheduledAt }
@@ -217,12 +217,19 @@ function digest(name: string): string {
 }
 
 function timeOf(record: unknown): number {
-  return isStored(record) ? record.scheduledAt : Number.NEGATIVE_INFINITY
+  return isRunRecord(record) ? record.scheduledAt : Number.NEGATIVE_INFINITY
 }
 
 /** Checks the shape of a record, because an agent's client can write any value to any key. */
-function isStored(value: unknown): value is Stored {
-  const { job, scheduledAt, member, startedAt, durationMs = 0, outcome } = Object(value) as Stored
+function isRunRecord(value: unknown): value is RunRecord {
+  const {
+    job,
+    scheduledAt,
+    member,
+    startedAt,
+    durationMs = 0,
+    outcome,
+  } = Object(value) as RunRecord
   return (
     typeof job === 'string' &&
     typeof member === 'string' &&

@@ -34,13 +34,13 @@ export interface MapAnswer {
  * Whether a member has its copy of the maps, and whether its application uses the map that the
  * request names.
  */
-interface Standing {
+interface MapStatus {
   readonly hasMaps: boolean
   readonly isOpen: boolean
 }
 
 const MAP = 'hearsay:map-access'
-const STANDING = 'hearsay:map-standing'
+const MAP_STATUS = 'hearsay:map-standing'
 const MAX_ENTRIES = 5_000
 const MAX_OTHER_MAPS = 20
 /** The size limit of a listing. The value that exceeds it is the last one included. */
@@ -63,7 +63,7 @@ export class MapAccess {
     this.node = node
     this.maps = maps
     const turns = new OneAtATime(node.clock)
-    node.requests.handle(STANDING, text, (name): Standing => {
+    node.requests.handle(MAP_STATUS, text, (name): MapStatus => {
       const isOpen = maps.isOpen(name.toWellFormed())
       return { hasMaps: node.isStarted && node.phase === 'ready', isOpen }
     })
@@ -118,15 +118,15 @@ export class MapAccess {
   private find(
     map: string,
     timeoutMs: number,
-    fits: (standing: Standing) => boolean,
+    fits: (status: MapStatus) => boolean,
   ): Promise<string | undefined> {
     return new Promise((resolve) => {
       void askEveryone(this.node, {
-        handler: STANDING,
+        handler: MAP_STATUS,
         request: map,
         timeoutMs,
-        isAnswer: fields<Standing>({ hasMaps: flag, isOpen: flag }),
-        take: (member, standing) => fits(standing) && resolve(member),
+        isAnswer: fields<MapStatus>({ hasMaps: flag, isOpen: flag }),
+        take: (member, status) => fits(status) && resolve(member),
       }).then(() => resolve(undefined))
     })
   }

@@ -37,7 +37,7 @@ export interface SingletonOverview {
   readonly failedStarts: number
 }
 
-type Held = Pick<SingletonOverview, 'name' | 'holder' | 'heldMs'>
+type LeaseRow = Pick<SingletonOverview, 'name' | 'holder' | 'heldMs'>
 
 export interface ObjectOverview {
   /** The name that was given to `cluster.objects`. */
@@ -91,12 +91,12 @@ export interface Query extends Readonly<Record<ListName, boolean>> {
  * A lock as it is sent to other members. The token is a string of digits, because one bigint makes
  * a whole answer several times slower to encode.
  */
-export interface HeldLock extends Held {
+export interface HeldLock extends LeaseRow {
   readonly token: string | undefined
 }
 
 /** A singleton as it is sent to other members. Release 0.4 does not send `failedStarts`. */
-export interface HeldSingleton extends Held {
+export interface HeldSingleton extends LeaseRow {
   readonly failedStarts?: number | undefined
 }
 
@@ -112,7 +112,7 @@ export interface Report extends Omit<Overview, 'locks' | 'singletons' | 'silent'
   readonly knowsJobs: boolean
 }
 
-export function longestHeld(one: Held, other: Held): number {
+export function longestHeld(one: LeaseRow, other: LeaseRow): number {
   return other.heldMs - one.heldMs || byName(one, other)
 }
 

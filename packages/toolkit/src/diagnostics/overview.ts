@@ -64,7 +64,7 @@ export class Overviews {
     const { timeoutMs = overviewLimits.timeoutMs } = options
     node.checkOpen('it cannot ask the others')
     const deadline = node.clock.now() + timeoutMs
-    const merged = new Merged(query)
+    const merged = new MergedReports(query)
     const survey = {
       handler: OVERVIEW,
       isAnswer: isReport,
@@ -97,7 +97,7 @@ export class Overviews {
 }
 
 /** Merges the reports of all processes into one overview. */
-class Merged {
+class MergedReports {
   private readonly query: Query
   private readonly locks: FirstItems<HeldLock>
   private readonly objects: FirstItems<ObjectOverview>

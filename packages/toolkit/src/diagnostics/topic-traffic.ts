@@ -32,8 +32,8 @@ export interface TopicRates {
 }
 
 /** One member's answer, with its own share of each topic's figures. */
-type Measured = Omit<TopicRates, 'silent'>
-const isMeasured = fields<Measured>({
+type MemberRates = Omit<TopicRates, 'silent'>
+const isMemberRates = fields<MemberRates>({
   topics: list(fields({ name: text, perSecond: amount, published: amount, subscribers: amount })),
   isTruncated: flag,
 })
@@ -90,7 +90,7 @@ export class TopicTraffic {
       handler: TOPIC_RATES,
       request: undefined,
       timeoutMs: RATE_SAMPLE_MS + timeoutMs,
-      isAnswer: isMeasured,
+      isAnswer: isMemberRates,
       take: (_member, answer) => {
         isTruncated ||= answer.isTruncated
         for (const { name, perSecond, published, subscribers } of answer.topics) {
@@ -109,7 +109,7 @@ export class TopicTraffic {
     return { topics: busiest.items, isTruncated: isTruncated || busiest.isTruncated, silent }
   }
 
-  private async measure(): Promise<Measured> {
+  private async measure(): Promise<MemberRates> {
     const { clock } = this.node
     const sample: Sample = new WeakMap()
     const startedAt = clock.now()

@@ -17,7 +17,7 @@ export interface Target {
   readonly port: number
 }
 
-interface Known {
+interface ProbeResult {
   readonly result: Reachability
   readonly at: number
 }
@@ -41,7 +41,7 @@ const keepAliveMs = 5_000
 export class PortProbe implements Disposable {
   private readonly handshake: Handshake
   /** The latest result for each target. Bound: the targets of the latest probe. */
-  private readonly known = new Map<string, Known>()
+  private readonly known = new Map<string, ProbeResult>()
   private readonly kept = new Map<string, Socket>()
   private readonly trying = new Map<string, Promise<void>>()
 

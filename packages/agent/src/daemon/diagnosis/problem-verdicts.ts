@@ -9,7 +9,7 @@ import { steps } from './advice.ts'
 import type { Problem } from './report.ts'
 import { infoOf, observationOf, type Snapshot, verdict } from './snapshot.ts'
 
-interface Reported extends Problem {
+interface ReportedProblem extends Problem {
   readonly observer: string
 }
 
@@ -66,14 +66,20 @@ export function problemVerdicts(
  * Whether a problem still applies. An absent member must still be unknown, and any other member
  * must be alive in the observer's view.
  */
-function isCurrent({ members, reports }: Snapshot, { code, member, observer }: Reported): boolean {
+function isCurrent(
+  { members, reports }: Snapshot,
+  { code, member, observer }: ReportedProblem,
+): boolean {
   const report = reports.get(observer)
   if (member === undefined || report === undefined) return true
   if (code === 'absent-member') return !members.has(member)
   return observationOf(report, member).state === 'alive'
 }
 
-function isExplained({ code, member, observer }: Reported, found: readonly VerdictJson[]): boolean {
+function isExplained(
+  { code, member, observer }: ReportedProblem,
+  found: readonly VerdictJson[],
+): boolean {
   const codes = causes.get(code) ?? [code]
   return found.some(
     (each) =>
@@ -86,7 +92,7 @@ function isExplained({ code, member, observer }: Reported, found: readonly Verdi
  * Builds one finding from problems with the same code. Released command lines refuse new verdict
  * codes, so the problem's code becomes the subject.
  */
-function verdictOf(snapshot: Snapshot, group: readonly Reported[]): VerdictJson {
+function verdictOf(snapshot: Snapshot, group: readonly ReportedProblem[]): VerdictJson {
   const [{ code }] = group
   const observers = unique(group.map(({ observer }) => observer))
   const others = unique(group.flatMap(({ member }) => member ?? []))
@@ -105,7 +111,7 @@ function verdictOf(snapshot: Snapshot, group: readonly Reported[]): VerdictJson 
 
 function wordsOf(
   snapshot: Snapshot,
-  group: readonly Reported[],
+  group: readonly ReportedProblem[],
   observers: readonly string[],
   others: readonly string[],
 ): Words {

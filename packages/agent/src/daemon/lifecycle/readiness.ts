@@ -84,7 +84,7 @@ export class Readiness {
     this.store = store
     this.firstCopy = new FirstCopy(store, this)
     this.joinRefusal = new JoinRefusal(list)
-    list.on('event', (event) => this.happened(event))
+    list.on('event', (event) => this.onEvent(event))
   }
 
   dismissed(name: string): void {
@@ -164,7 +164,7 @@ export class Readiness {
     return 0
   }
 
-  private happened(event: MemberlistEvent): void {
+  private onEvent(event: MemberlistEvent): void {
     if ((event.type === 'join' || event.type === 'update') && !this.firstCopy.isSettled) {
       // An agent that was alone at its start has not caught up with a member that appears now.
       this.hasCaughtUp = false
