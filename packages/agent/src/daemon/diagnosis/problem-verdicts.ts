@@ -33,11 +33,12 @@ const unreachable = [
  */
 const causes: ReadonlyMap<string, readonly string[]> = new Map([
   ['address-unreachable', ['name-conflict']],
-  ['join-failed', ['wrong-key', 'name-conflict']],
+  ['version', []],
+  ['join-failed', ['wrong-key', 'name-conflict', 'version']],
   ['link-unreachable', unreachable],
   ['tcp-blocked', unreachable],
   ['links-blocked', [...unreachable, 'link-unreachable']],
-  ['exchange-failed', [...unreachable, 'tcp-blocked']],
+  ['exchange-failed', [...unreachable, 'tcp-blocked', 'version']],
   ['cut-off', unreachable],
   ['store-behind', ['address-unreachable', 'name-conflict', 'link-unreachable', 'stuck']],
 ])
