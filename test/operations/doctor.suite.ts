@@ -381,7 +381,7 @@ const harmless = [
   },
 ]
 
-const selected = (rows) => rows.filter(({ inCi }) => IS_ALL || inCi)
+const selected = (rows) => rows.filter(({ inCi }) => IS_ALL || inCi).map((row) => [row.name, row])
 
 /** Watches for a while, because a further finding may take its time. */
 async function expectFindings(agent, count) {
@@ -392,7 +392,7 @@ async function expectFindings(agent, count) {
   }
 }
 
-it.concurrent.for(selected(faults))('doctor names the cause if $name', async (row) => {
+it.concurrent.for(selected(faults))('doctor names the cause if %s', async ([, row]) => {
   const agent = await row.arrange(new Site(await createNetwork()))
   const isNamed = async () => {
     expect((await findingsOf(agent))[0]).toMatch(row.cause)
@@ -405,7 +405,7 @@ it.concurrent.for(selected(faults))('doctor names the cause if $name', async (ro
   if (!row.hasSymptoms) await expectFindings(agent, 1)
 })
 
-it.concurrent.for(selected(harmless))('doctor stays silent if $name', async (row) => {
+it.concurrent.for(selected(harmless))('doctor stays silent if %s', async ([, row]) => {
   const agent = await row.arrange(new Site(await createNetwork()))
   const isSilent = async () => {
     expect(await findingsOf(agent)).toEqual([])
