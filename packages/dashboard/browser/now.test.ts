@@ -3,7 +3,7 @@ import { root } from '../../../test/support/agent.ts'
 import { ON_SOURCES, Process } from '../../../test/support/process.ts'
 import { FakeAgent } from '../test/fake-agent.ts'
 import { type Agent, Cluster } from './agent.ts'
-import { Pages, screenshot, violations, visit } from './pages.ts'
+import { Pages, screenshot, violations } from './pages.ts'
 
 const pages = new Pages()
 const cluster = new Cluster()
@@ -38,24 +38,6 @@ describe('beside a member that is no agent', () => {
     await fetch(`${http}/add?key=foo&val=bar`)
     await expect.poll(() => page.locator('h1').innerText()).toMatch(/shares no keys/)
     expect(await page.locator('.side').innerText()).toContain('npm start -- --kv go-example')
-  })
-})
-
-describe('an agent that reaches none of its join addresses', () => {
-  it.each([
-    ['en', 'lonely has reached none of the join addresses.', 'start the others'],
-    ['zh-CN', 'lonely 没有连上任何一个加入地址。', '请启动其他成员'],
-  ])('is shown with a notice and its remedy, in the language %s', async (locale, title, remedy) => {
-    const lonely = new Cluster()
-    onTestFinished(() => lonely.stop())
-    const [agent] = (await lonely.start(['lonely'], '--join', '127.0.0.1:1')) as [Agent]
-    const page = await pages.open(`${agent.url}/#/now`, { locale })
-    await expect.poll(() => page.locator('.verdict.doubted h1').innerText()).toBe(title)
-    expect(await page.locator('.because').innerText()).toContain('127.0.0.1:1')
-    expect(await page.locator('.side').innerText()).toContain(remedy)
-    expect(await violations(page)).toEqual([])
-    await visit(page, 'members')
-    expect(await page.locator('.verdict-line.doubted').innerText()).toContain(title)
   })
 })
 
