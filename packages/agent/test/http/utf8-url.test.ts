@@ -113,6 +113,16 @@ describe('A request whose URL has UTF-8 that is not percent-encoded', () => {
     expect(store.asked).toEqual([])
   })
 
+  test('is not served while an earlier response on its connection is unfinished', async () => {
+    const { open, store } = await serving()
+    const socket = await open()
+    socket.write(get('/v1/events'))
+    await once(socket, 'data')
+    socket.write(get(url))
+    await once(socket, 'close')
+    expect(store.asked).toEqual([])
+  })
+
   test('gets 408 if its first line stalls', async () => {
     const { send } = await serving({}, { headersMs: 50, requestMs: 50, checkIntervalMs: 10 })
     expect(statusesIn(await send(`GET ${url}`))).toEqual([408])
