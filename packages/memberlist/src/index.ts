@@ -49,7 +49,12 @@ export { preferOwnZone } from './shell/setup/partners.ts'
 export type { Prepared } from './shell/setup/preparation.ts'
 export type { MemberlistStats, StreamCounters } from './shell/statistics.ts'
 export type { TransportCounters } from './transport/counters.ts'
-export { MemoryNetwork, type MemoryNetworkOptions, type PacketFate } from './transport/memory.ts'
+export {
+  MemoryNetwork,
+  type MemoryNetworkOptions,
+  type MemoryTransportOptions,
+  type PacketFate,
+} from './transport/memory.ts'
 export type { Resolver, ServiceRecord } from './transport/resolver.ts'
 export type {
   DialOptions,

@@ -37,8 +37,8 @@ export function protocolWarning(version: number): string {
 /** The options of `Serf.create`. */
 export interface SerfCreateOptions extends Omit<CreateOptions, 'meta' | 'delegate'> {
   /**
-   * This member's tags, which all other members can read. They may take at most 512 bytes when
-   * encoded. Default: none.
+   * The member's tags, which all members can read. They may take 512 bytes when encoded. Default:
+   * none.
    */
   readonly tags?: Tags | undefined
   /**
@@ -53,7 +53,7 @@ export interface SerfCreateOptions extends Omit<CreateOptions, 'meta' | 'delegat
   readonly saveKeys?: ((keys: readonly Uint8Array[]) => void | Promise<void>) | undefined
   /**
    * The hooks of memberlist's delegate that remain available, because Serf does not use them
-   * itself.
+   * itself. Default: none.
    */
   readonly delegate?:
     | Pick<Delegate, 'alive' | 'choosePartners' | 'merge' | 'mergeWhen' | 'disableTcpPingsFor'>
@@ -66,9 +66,12 @@ export interface SerfOptions extends SerfCreateOptions {
 }
 
 export interface QueryOptions {
-  /** Asks only the members with these names. */
+  /** Asks only the members with these names. Default: all members. */
   readonly members?: readonly string[] | undefined
-  /** Asks only members whose tags match all these expressions, in Go's syntax and not anchored. */
+  /**
+   * Asks only members whose tags match all these expressions, in Go's syntax and not anchored.
+   * Default: no filter.
+   */
   readonly tags?: Tags | undefined
   /**
    * Whether each member also sends an ack to confirm that the query has arrived. Default: false.
@@ -83,6 +86,7 @@ export interface QueryOptions {
    * of members, which is 3.2 s for up to nine members.
    */
   readonly timeoutMs?: number | undefined
+  /** Stops waiting for replies when it fires. Default: none. */
   readonly signal?: AbortSignal | undefined
 }
 

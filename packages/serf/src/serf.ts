@@ -1,11 +1,13 @@
 import { Buffer } from 'node:buffer'
 import {
+  type AbortOptions,
   type JoinOptions,
   type JoinResult,
   limits,
   Memberlist,
   MemberlistError,
   type MemberlistEvent,
+  type TellOptions,
 } from '@hearsay/memberlist'
 import { calls } from './calls.generated.ts'
 import { type ClusterKeys, clusterKeys } from './cluster-keys.ts'
@@ -200,7 +202,7 @@ export class Serf implements AsyncDisposable {
    * Replaces all tags of this member, and resolves when the change has been gossiped.
    * @throws MemberlistError ERR_CONFIG, and as `Memberlist.updateMeta`
    */
-  async setTags(tags: Tags, options?: Pick<QueryOptions, 'timeoutMs' | 'signal'>): Promise<void> {
+  async setTags(tags: Tags, options?: TellOptions): Promise<void> {
     this.checkPresent()
     await this.memberlist.updateMeta(encodeTags(checkedTags(tags)), options)
   }
@@ -213,7 +215,10 @@ export class Serf implements AsyncDisposable {
   userEvent(
     name: string,
     payload: string | Uint8Array = '',
-    options: { readonly coalesce?: boolean | undefined } = {},
+    options: {
+      /** Lets Go members that coalesce events deliver only the latest of this name. Default: false. */
+      readonly coalesce?: boolean | undefined
+    } = {},
   ): void {
     this.checkPresent()
     this.engine.sendEvent(
@@ -260,7 +265,10 @@ export class Serf implements AsyncDisposable {
    */
   async forceLeave(
     name: string,
-    options: { readonly prune?: boolean | undefined } = {},
+    options: {
+      /** Removes the member from all lists, instead of listing it as left. Default: false. */
+      readonly prune?: boolean | undefined
+    } = {},
   ): Promise<void> {
     this.checkPresent()
     const fits = Buffer.byteLength(checkedName(name)) <= limits.nameBytes
@@ -279,6 +287,7 @@ export class Serf implements AsyncDisposable {
   async leave({
     timeoutMs = BROADCAST_TIMEOUT_MS,
   }: {
+    /** How long to wait until the news has been gossiped. Default: 5,000. */
     readonly timeoutMs?: number | undefined
   } = {}): Promise<void> {
     checkTimeout(timeoutMs)
@@ -338,9 +347,7 @@ export class Serf implements AsyncDisposable {
    * Returns an iterator over all events from now until `shutdown`. If you fall 4,096 events behind,
    * further events are dropped, and you get the warning `overload` in their place.
    */
-  events(
-    options: { readonly signal?: AbortSignal | undefined } = {},
-  ): AsyncIterableIterator<SerfEvent> {
+  events(options: AbortOptions = {}): AsyncIterableIterator<SerfEvent> {
     return this.output.iterate(options.signal)
   }
 

@@ -11,7 +11,14 @@ export {
 export { MAX_CANDIDATES, type Sweep, sweepCandidates } from './comparison/sweep.ts'
 export { comparisonTable } from './comparison/table.ts'
 export { estimatedBytes, usableBytes } from './memory.ts'
-export { type Job, runJobs, runTasks, type Task, workerFile } from './pool/pool.ts'
+export {
+  type Job,
+  type PoolOptions,
+  runJobs,
+  runTasks,
+  type Task,
+  workerFile,
+} from './pool/pool.ts'
 export { type Picture, type Report, reportHtml } from './report/html.ts'
 export { scenarioText } from './report/settings-section.ts'
 export { subjectOf, type Timeline, TimelineRecorder } from './report/timeline.ts'

@@ -2,11 +2,14 @@ import type { CheckerName } from './scenario.ts'
 
 /** Options of simulate() besides the scenario and its seed. */
 export interface SimulateOptions {
-  /** Gets every event, in order. It is called during the run, so it must not change anything. */
+  /**
+   * Gets every event, in order. It is called during the run, so it must not change anything.
+   * Default: none.
+   */
   readonly observe?: Observer | undefined
   /** Whether to end at the first violation. Default: true. */
   readonly stopAtViolation?: boolean | undefined
-  /** Called regularly. Return false to end the run early. */
+  /** Called regularly. Return false to end the run early. Default: none. */
   readonly progress?: ((virtualMs: number, ofMs: number) => boolean) | undefined
 }
 

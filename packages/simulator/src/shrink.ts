@@ -6,7 +6,7 @@ import { simulate } from './simulate.ts'
 export interface ShrinkOptions {
   /** How many runs it may take. Default: 400. */
   readonly maxRuns?: number | undefined
-  /** Called before each run. Return false to stop with the best result so far. */
+  /** Called before each run. Return false to stop with the best result so far. Default: none. */
   readonly progress?: ((runs: number, steps: number, nodes: number) => boolean) | undefined
 }
 

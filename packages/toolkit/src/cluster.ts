@@ -220,7 +220,10 @@ export class Cluster implements AsyncDisposable {
   lock<Result>(
     name: string,
     work: (lease: Lease) => Result,
-    options?: LockOptions & { readonly ifAvailable?: false | undefined },
+    options?: LockOptions & {
+      /** With false, the default, the call waits for the lock. */
+      readonly ifAvailable?: false | undefined
+    },
   ): Promise<Awaited<Result>>
   lock<Result>(
     name: string,

@@ -26,6 +26,7 @@ import { ExampleReplica } from './replica.ts'
 import { Spreader } from './spreader.ts'
 import type { MissedListener } from './streamer.ts'
 
+/** The options of `openGoExampleStore`. */
 export interface GoExampleStoreOptions extends Optional<Pick<KvSettings, 'maxBytes'>> {
   /**
    * The storage that keeps the entries across restarts. The store closes it. By default nothing is

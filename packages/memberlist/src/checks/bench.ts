@@ -2,11 +2,11 @@ import type { Transport } from '../transport/transport.ts'
 import { Recorder } from './recorder.ts'
 
 export interface OpenOptions {
-  /** Left out: any free port. */
+  /** The port to listen on. Default: any free port. */
   readonly port?: number
-  /** How many streams peers may have open. Left out: enough for a few. */
+  /** How many streams peers may have open at once. Default: enough for a few. */
   readonly maxStreams?: number
-  /** The deadline that each stream starts with. Left out: 10 seconds. */
+  /** The timeout that each stream starts with. Default: 10 s. */
   readonly streamTimeoutMs?: number
 }
 

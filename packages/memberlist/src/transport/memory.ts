@@ -37,7 +37,7 @@ export interface MemoryTransportOptions {
   readonly streamTimeoutMs?: number | undefined
   /** How many bytes of packets may be on their way here. More are lost. Default 2 MiB. */
   readonly receiveBufferBytes?: number | undefined
-  /** Default 65,507, as UDP over IPv4. */
+  /** The size of the largest packet. Default: 65,507, as for UDP over IPv4. */
   readonly maxPacketBytes?: number | undefined
 }
 

@@ -61,6 +61,7 @@ export interface Endpoint {
 export interface DialOptions {
   /** How long connecting may take, in milliseconds. */
   readonly timeoutMs: number
+  /** Aborts the attempt to connect when it fires. Default: none. */
   readonly signal?: AbortSignal | undefined
 }
 

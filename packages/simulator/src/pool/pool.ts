@@ -9,11 +9,12 @@ export interface Job {
   readonly seed: number
 }
 
-interface PoolOptions {
+export interface PoolOptions {
+  /** The maximum number of threads. */
   readonly workers: number
-  /** Ends current runs early, and starts no more. */
+  /** Ends current runs early, and starts no more. Default: none. */
   readonly signal?: AbortSignal | undefined
-  /** Called a few times a second with the share of the work that is done, from 0 to 1. */
+  /** Called a few times a second with the share of the work that is done, from 0 to 1. Default: none. */
   readonly onProgress?: ((share: number) => void) | undefined
   /** Heap for each thread. Default: Node's own limit. */
   readonly heapMegabytes?: number | undefined

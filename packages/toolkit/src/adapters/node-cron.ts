@@ -15,7 +15,10 @@ import { RunningJobs, type TrackedRun } from './support/running-jobs.ts'
 checkHost('node-cron')
 
 export interface CronOptions extends AdapterOptions {
-  /** Skips a run while an earlier one of the same job is still going on at any process. */
+  /**
+   * Skips a run while an earlier one of the same job is still going on at any process. Default:
+   * false.
+   */
   readonly noOverlap?: boolean | undefined
 }
 

@@ -10,13 +10,16 @@ import { readTemplates } from './opentelemetry/templates.ts'
 import { internalsOf } from './support/internals.ts'
 
 export interface InstrumentOptions {
-  /** Default: the global one. */
+  /** The provider that creates the spans. Default: the global one. */
   readonly tracerProvider?: TracerProvider | undefined
-  /** Default: the global one, which must be registered before this call. */
+  /**
+   * The provider that records the metrics. Default: the global one, which must be registered before
+   * this call.
+   */
   readonly meterProvider?: MeterProvider | undefined
   /**
    * For topics with an id in their name, such as `['user:{id}']`. Their spans are named after the
-   * first template that fits, so that there is not a span name for each user.
+   * first template that fits, so that there is not a span name for each user. Default: none.
    */
   readonly topicTemplates?: readonly string[] | undefined
 }

@@ -14,7 +14,7 @@ export function checkEvent(event: string, ...known: readonly string[]): void {
 export type Stop = (() => void) & Disposable
 
 export interface ListenerOptions {
-  /** Removes the listener when it aborts. */
+  /** Removes the listener when it aborts. Default: none. */
   readonly signal?: AbortSignal | undefined
 }
 

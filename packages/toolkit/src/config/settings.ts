@@ -41,10 +41,12 @@ export interface JoinClusterOptions {
   readonly join?: 'auto' | readonly JoinAddress[] | Lookup | undefined
   /**
    * The cluster's password: one or more gossip keys in base64 or hexadecimal. The first one
-   * encrypts.
+   * encrypts. Default: none.
    */
   readonly key?: string | readonly string[] | undefined
-  /** What others see as `member.meta`. Keep it small, because every member stores it. */
+  /**
+   * What others see as `member.meta`. Keep it small, because every member stores it. Default: `{}`.
+   */
   readonly meta?: object | undefined
   /**
    * How many processes this one must see, itself included, to own, claim or run anything. Set it to
@@ -52,7 +54,7 @@ export interface JoinClusterOptions {
    * Agents do not count. Default 1.
    */
   readonly minimum?: number | undefined
-  /** Allows running without a key on a network that others can reach. */
+  /** Allows running without a key on a network that others can reach. Default: false. */
   readonly insecure?: boolean | undefined
   /**
    * Whether the member runs on a worker thread, so that it answers the others even while the main
@@ -64,7 +66,10 @@ export interface JoinClusterOptions {
    * and your shutdown code has to `await cluster.leave()`. Default true.
    */
   readonly signals?: boolean | undefined
-  /** Default: all addresses with a key or `insecure`, else 127.0.0.1; the next free port from 7946. */
+  /**
+   * The address and port to listen on for gossip. Default: all addresses with a key or `insecure`,
+   * else 127.0.0.1; the next free port from 7946.
+   */
   readonly bind?:
     | { readonly host?: string | undefined; readonly port?: number | undefined }
     | undefined
@@ -81,8 +86,8 @@ export interface JoinClusterOptions {
   readonly advertiseLinkPort?: number | undefined
   /**
    * Decides on claims, singletons and locks instead of the peers, and lists the processes. It takes
-   * the same text as HEARSAY_COORDINATOR, such as a database's URL. In a bundle, which cannot load a
-   * driver by name, pass a Coordinator such as `postgres(url)`.
+   * the same text as HEARSAY_COORDINATOR, such as a database's URL. In a bundle, which cannot load
+   * a driver by name, pass a Coordinator such as `postgres(url)`. Default: none.
    */
   readonly coordinator?: Coordinator | string | undefined
   /**
@@ -98,7 +103,7 @@ export interface JoinClusterOptions {
    * Kubernetes. A coordinator's own option `leaseMs` overrides it.
    */
   readonly leaseMs?: number | undefined
-  /** Settings of the protocol, as in `Memberlist.create`. */
+  /** Settings of the protocol, as in `Memberlist.create`. Default: those of `lan()`. */
   readonly settings?: Optional<Settings> | undefined
   /** `false` is silent. Default: one line at the start, and warnings, on the console. */
   readonly logger?: Logger | false | undefined

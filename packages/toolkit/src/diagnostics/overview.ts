@@ -23,7 +23,7 @@ import { askEveryone, askOne } from './survey.ts'
 export interface OverviewOptions {
   /**
    * Lists only the names that begin with this text. An object's name is its type, a slash, and its
-   * id.
+   * id. Default: all names.
    */
   readonly prefix?: string | undefined
   /** The maximum number of rows in each list. Default 1,000; at most 5,000. */

@@ -18,14 +18,17 @@ export interface MapChange<Value> {
 }
 
 export interface DeleteOptions {
-  /** Rejects with ERR_TIMEOUT unless this many other processes have the write. 0 does not wait. */
+  /**
+   * Rejects with ERR_TIMEOUT unless this many other processes have the write. 0 does not wait. By
+   * default, the call waits for one other process, and only warns if none confirms.
+   */
   readonly acks?: number | undefined
   /** How long to wait for other processes. Default 5,000 with `acks`, else 1,000; at most 30,000. */
   readonly timeoutMs?: number | undefined
 }
 
 export interface SetOptions extends DeleteOptions {
-  /** After this time the key expires everywhere. Without it, or with 0, the key never expires. */
+  /** The time after which the key expires in every process. Default: 0, which means never. */
   readonly ttlMs?: number | undefined
 }
 

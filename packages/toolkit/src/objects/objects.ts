@@ -26,7 +26,7 @@ export interface ObjectDefinition<Live extends object> extends ObjectsOptions {
   readonly open: (id: string, lease: Lease, life: ObjectLife) => Live | PromiseLike<Live>
   /**
    * Runs when the object is idle, or before this process leaves. It never runs after the lease was
-   * lost.
+   * lost. Default: none.
    */
   readonly close?: ((object: Live, lease: Lease) => unknown) | undefined
   /** How long an object stays open without a call. Default 30,000. */

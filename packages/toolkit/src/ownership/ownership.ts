@@ -6,7 +6,7 @@ import { HANDLES } from '../node/members/view.ts'
 import type { ClusterNode } from '../node/node.ts'
 
 export interface OwnerOptions {
-  /** Considers only processes that have a handler of this name. */
+  /** Considers only processes that have a handler of this name. Default: all processes. */
   readonly handles?: string | undefined
 }
 

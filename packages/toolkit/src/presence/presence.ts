@@ -43,8 +43,9 @@ export interface PresenceOptions {
    */
   readonly graceMs?: number | undefined
   /**
-   * Sends the keys that this process tracks only to the processes that have opened the presence, which
-   * then have to await `ready` before their first `list`. The first call with a name decides.
+   * Sends the keys that this process tracks only to the processes that have opened the presence,
+   * which then have to await `ready` before their first `list`. The first call with a name decides.
+   * Default: false.
    */
   readonly onDemand?: boolean | undefined
 }

@@ -24,7 +24,10 @@ export interface ReadOptions {
    * the beginning.
    */
   readonly after?: string | null | undefined
-  /** Aborting this signal ends the reading with ERR_ABORTED. The producer keeps running. */
+  /**
+   * Aborting this signal ends the reading with ERR_ABORTED. The producer keeps running. Default:
+   * none.
+   */
   readonly signal?: AbortSignal | undefined
 }
 

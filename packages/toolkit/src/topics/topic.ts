@@ -97,7 +97,10 @@ export class Topic<Data> {
    */
   publish(
     data: Data,
-    options?: { readonly self?: boolean | undefined },
+    options?: {
+      /** Whether the subscribers in this process get the message too. Default: true. */
+      readonly self?: boolean | undefined
+    },
   ): Promise<{ readonly receivers: number }> {
     // An async function would cost a promise for each message, where a whole run can share one.
     try {

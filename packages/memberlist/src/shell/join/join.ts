@@ -10,9 +10,15 @@ import type { Endpoint } from '../../transport/transport.ts'
 import { widening } from './widening.ts'
 
 export interface JoinOptions {
-  /** Aborts what is still running. Members that were reached stay joined. */
+  /**
+   * Aborts the attempts that are still running. Members that were already reached stay joined.
+   * Default: none.
+   */
   readonly signal?: AbortSignal | undefined
-  /** Gives up after this time. Default: only the time-out of each stream. */
+  /**
+   * Gives up after this many milliseconds. Default: no limit other than `tcpTimeoutMs` for each
+   * connection.
+   */
   readonly timeoutMs?: number | undefined
   /**
    * Keep trying in the background while nobody else is known, even if this call fails. The event

@@ -18,6 +18,7 @@ const MAX_PEM_MIB = 1
 export interface TlsOptions {
   /** Our certificate, followed by any intermediate ones. We present it as server and as client. */
   readonly certFile: string
+  /** The file with the private key for `certFile`. */
   readonly keyFile: string
   /** The authorities that may sign the certificates of peers. Those of the system do not count. */
   readonly caFile: string

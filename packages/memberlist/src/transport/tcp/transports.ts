@@ -9,10 +9,12 @@ import { FramedTransport, type TcpTransport } from './framed-transport.ts'
 import { plainSockets, TlsSockets } from './sockets.ts'
 
 export interface TcpTransportOptions extends UdpTcpOptions {
+  /** The certificate files for mutual TLS. Default: plain TCP. */
   readonly tls?: TlsOptions | undefined
 }
 
 export interface TlsTransportOptions extends UdpTcpOptions {
+  /** The certificate files for mutual TLS. */
   readonly tls: TlsOptions
 }
 

@@ -28,8 +28,11 @@ import { modulesByCluster } from './throttler-access.ts'
 const usersByCluster = new WeakMap<Cluster, Set<HearsayModule>>()
 
 export interface HearsayAsyncOptions {
+  /** The modules that export the providers in `inject`. Default: none. */
   readonly imports?: ModuleMetadata['imports']
+  /** The providers that are passed to `useFactory`. Default: none. */
   readonly inject?: FactoryProvider['inject']
+  /** Returns the options for `joinCluster`. */
   readonly useFactory: FactoryProvider<JoinClusterOptions>['useFactory']
 }
 

@@ -4,7 +4,10 @@ import { count, type RateLimitOptions } from './count.ts'
 import { Serving } from './serving.ts'
 
 export interface FastifyStoreOptions extends RateLimitOptions {
-  /** Registrations of the plugin with the same name count together, at all processes. */
+  /**
+   * Registrations of the plugin with the same name count together, at all processes. Default: a
+   * name that is derived from the registration's limit and time window.
+   */
   readonly name?: string | undefined
 }
 

@@ -22,12 +22,12 @@ const NOT_BEGUN = Symbol('not begun')
 export interface LockOptions {
   /**
    * Aborting this signal rejects a waiting call with ERR_ABORTED. It has no effect once the work
-   * has begun.
+   * has begun. Default: none.
    */
   readonly signal?: AbortSignal | undefined
   /** How long to wait for the lock before rejecting with ERR_TIMEOUT. Default: no limit. */
   readonly timeoutMs?: number | undefined
-  /** If the lock is held, resolves with undefined instead of waiting. */
+  /** If the lock is held, resolves with undefined instead of waiting. Default: false. */
   readonly ifAvailable?: boolean | undefined
 }
 

@@ -7,7 +7,7 @@ import type { ClusterNode } from '../node.ts'
 export interface ReadyOptions {
   /** The number of processes, this one included. */
   readonly members: number
-  /** Default 30,000. */
+  /** How long to wait for that many processes. Default 30,000. */
   readonly timeoutMs?: number | undefined
 }
 

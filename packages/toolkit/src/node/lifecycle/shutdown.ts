@@ -26,9 +26,9 @@ export interface ShutdownOptions {
    * `node --watch` or `tsx watch` skip it. Default: 0.
    */
   readonly delayMs?: number | undefined
-  /** Called when the clients have gone. The cluster can still be used. */
+  /** Called when the clients have gone. The cluster can still be used. Default: none. */
   readonly beforeLeave?: (() => unknown) | undefined
-  /** Called last, when no job, lock or object needs your database any more. */
+  /** Called last, when no job, lock or object needs your database any more. Default: none. */
   readonly afterLeave?: (() => unknown) | undefined
 }
 

@@ -10,8 +10,9 @@ import { abortedError, requestError, unsent } from './request-errors.ts'
 import { NO_HANDLER } from './responses.ts'
 
 export interface AskOptions {
-  /** Default 5,000. */
+  /** How long to wait for the reply. Default 5,000. */
   readonly timeoutMs?: number | undefined
+  /** Rejects the call with ERR_ABORTED when it fires. Default: none. */
   readonly signal?: AbortSignal | undefined
 }
 
