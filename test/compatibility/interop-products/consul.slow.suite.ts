@@ -76,8 +76,9 @@ clusterTest(
     ours.on('user', ({ name, payload }) => received.set(name, Buffer.from(payload)))
     await ours.join([address])
 
-    const fields = (name) => ['ID', `id-${name}`, 'n', name, 'p', 'v7', 'v'].map(packed).join('')
-    const event = (name) => Buffer.from(`\x84${fields(name)}\x01`, 'latin1')
+    const id = () => `${packed('ID')}\xda\x00\x24${randomUUID()}`
+    const fields = (name) => ['n', name, 'p', 'v7', 'v'].map(packed).join('')
+    const event = (name) => Buffer.from(`\x84${id()}${fields(name)}\x01`, 'latin1')
     ours.userEvent('plain', event('plain'))
     ours.userEvent('consul:event:deploy', event('deploy'))
     await eventually('Consul lists only the event with its prefix', async () => {
