@@ -1,7 +1,7 @@
 import { type EntryBudget, Expiring } from '../common/expiring.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import { LogicalClock } from './logical-clock.ts'
-import type { Standing, Tally } from './seen/tally.ts'
+import type { KeyState, Tally } from './seen/tally.ts'
 
 /** The result of `take`. */
 export interface Taken {
@@ -195,7 +195,7 @@ export class Counts {
     return { allowed, existed, count, resetAfterMs, setAt, isDropped }
   }
 
-  standingOf(key: string): Standing | undefined {
+  keyStateOf(key: string): KeyState | undefined {
     const now = this.clock.now()
     const window = this.entries.get(now, key)
     if (window === undefined) return undefined

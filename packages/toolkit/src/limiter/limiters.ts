@@ -57,7 +57,7 @@ const KIND: Omit<Kind<Take, Counted, Copy>, 'table'> = {
   results,
   copies,
   asWindowTake: (take) => take,
-  standingAfter: (take, { count, resetAfterMs, setAt }) => ({
+  stateAfter: (take, { count, resetAfterMs, setAt }) => ({
     count,
     resetAfterMs,
     isBlocked: false,

@@ -14,7 +14,7 @@ const GROWTH = 4
 const DRIFT = 0.03
 const MAX_KEYS = 100_000
 
-type Wanted = Omit<Take, 'operation'>
+type TakeRequest = Omit<Take, 'operation'>
 
 /** This process's reserve for one key in one window. */
 interface Reserve {
@@ -69,7 +69,7 @@ export class Reserves {
    * Pays for a take from the key's reserve. Returns undefined if the reserve does not cover the
    * cost.
    */
-  spend({ key, cost, limit }: Wanted): Counted | undefined {
+  spend({ key, cost, limit }: TakeRequest): Counted | undefined {
     const now = this.clock.now()
     const reserve = this.byKey.get(now, key)
     if (reserve === undefined || reserve.left < cost || reserve.limit > limit) return undefined
@@ -96,12 +96,12 @@ export class Reserves {
    * without one.
    * @param holders the number of reserves for this key that can exist at the same time
    */
-  refill(wanted: Wanted, holders: number, most = Number.POSITIVE_INFINITY): Refill | undefined {
-    const { key, cost, limit } = wanted
+  refill(take: TakeRequest, holders: number, most = Number.POSITIVE_INFINITY): Refill | undefined {
+    const { key, cost, limit } = take
     const sentAt = this.clock.now()
     const part = RESERVED_PART / holders
     if (part * limit < cost) return undefined
-    const reserve = this.byKey.get(sentAt, key) ?? this.open(wanted, sentAt)
+    const reserve = this.byKey.get(sentAt, key) ?? this.open(take, sentAt)
     if (reserve === undefined) return undefined
     reserve.used += cost
     if (reserve.isRequested) return undefined
@@ -151,7 +151,7 @@ export class Reserves {
    * Creates an empty reserve for a key. If the map is full, the key is counted exactly instead,
    * because evicting another key's reserve would waste it.
    */
-  private open({ key, limit, windowMs }: Wanted, now: number): Reserve | undefined {
+  private open({ key, limit, windowMs }: TakeRequest, now: number): Reserve | undefined {
     if (this.byKey.isFull) return undefined
     const endsAt = now + windowMs
     const reserve = {

@@ -34,21 +34,21 @@ export interface Callee {
 
 type Answer = OutgoingResponse | Promise<OutgoingResponse>
 
-interface Decoded {
+interface DecodedCall {
   readonly call: CallRequest
   readonly bytes: number
 }
 
 /** A call that counts against the memory budget until it is dropped or its method has returned. */
-interface Admitted extends Decoded {
+interface AdmittedCall extends DecodedCall {
   readonly caller: Caller
 }
 
-interface Unanswered extends Admitted {
+interface UnansweredCall extends AdmittedCall {
   readonly resolve: (answer: Answer) => void
 }
 
-interface Queued extends Unanswered {
+interface QueuedCall extends UnansweredCall {
   readonly deadline: number
 }
 
@@ -73,9 +73,9 @@ export class CallQueue implements Job {
   private readonly node: ClusterNode
   private readonly counts: ObjectCounts
   private readonly callee: Callee
-  private readonly queue = new Queue<Queued>()
+  private readonly queue = new Queue<QueuedCall>()
   /** The running calls whose method has returned a promise that has not settled yet. */
-  private readonly pending = new Map<Task, Unanswered>()
+  private readonly pending = new Map<Task, UnansweredCall>()
   private readonly admission: RequestAdmission
   private state: 'open' | 'closing' | 'ended' = 'open'
   /** How many of the queued calls may still run although the object is closing. */
@@ -102,14 +102,14 @@ export class CallQueue implements Job {
     return !this.isRunning && this.queue.size === 0
   }
 
-  private readonly respond: Responder<Decoded> = (request, caller) =>
+  private readonly respond: Responder<DecodedCall> = (request, caller) =>
     this.state === 'open' && this.callee.hasLease() ? this.admit(request, caller) : REFUSED
 
   /**
    * Queues a nested call while the object closes. The call only runs if closing would otherwise
    * hang.
    */
-  private readonly hold: Responder<Decoded> = (request, caller) => this.admit(request, caller)
+  private readonly hold: Responder<DecodedCall> = (request, caller) => this.admit(request, caller)
 
   /**
    * Starts the next queued call, or rejects it if it is too late or the lease is lost. Returns
@@ -170,7 +170,7 @@ export class CallQueue implements Job {
     return this.state === 'open' ? this.callee.isConcurrent || !this.isRunning : this.passes > 0
   }
 
-  private admit({ call, bytes }: Decoded, caller: Caller): Answer {
+  private admit({ call, bytes }: DecodedCall, caller: Caller): Answer {
     const { node, queue } = this
     if (call.length === 0) return this.confirmOpen()
     if (queue.size >= objectLimits.queued || !this.admission.admit(bytes)) return TOO_MANY
@@ -188,7 +188,7 @@ export class CallQueue implements Job {
     return returned(undefined)
   }
 
-  private enqueue({ call, caller, bytes }: Admitted): Promise<OutgoingResponse> {
+  private enqueue({ call, caller, bytes }: AdmittedCall): Promise<OutgoingResponse> {
     const { node, queue } = this
     const deadline = this.admission.queued(caller)
     if (this.mayStart) node.slices.schedule(this)
@@ -200,13 +200,13 @@ export class CallQueue implements Job {
     })
   }
 
-  private shift(): Queued | undefined {
+  private shift(): QueuedCall | undefined {
     const next = this.queue.shift()
     if (this.queue.size === 0) this.admission.emptied()
     return next
   }
 
-  private run(admitted: Admitted): Answer {
+  private run(admitted: AdmittedCall): Answer {
     const { call, caller, bytes } = admitted
     const task = this.callee.activity.begin(call[0] ?? '', call[3])
     try {
@@ -225,7 +225,7 @@ export class CallQueue implements Job {
     }
   }
 
-  private async settle(task: Task, result: unknown, unanswered: Unanswered): Promise<void> {
+  private async settle(task: Task, result: unknown, unanswered: UnansweredCall): Promise<void> {
     const { slices } = this.node
     this.pending.set(task, unanswered)
     let answer: OutgoingResponse
@@ -256,7 +256,7 @@ export class CallQueue implements Job {
     return this.callee.hasLease() ? answer : LEASE_LOST
   }
 
-  private drop({ bytes, resolve }: Unanswered, answer: OutgoingResponse): void {
+  private drop({ bytes, resolve }: UnansweredCall, answer: OutgoingResponse): void {
     this.admission.release(bytes)
     resolve(answer)
   }
@@ -301,7 +301,7 @@ export class CallQueue implements Job {
   }
 }
 
-function decodeCall(content: Content): Decoded | undefined {
+function decodeCall(content: Content): DecodedCall | undefined {
   const call = decodeOne(content)
   return isCall(call) ? { call, bytes: REQUEST_BYTES + content.data.length } : undefined
 }

@@ -137,7 +137,7 @@ export class ObjectRouter implements Feature {
       const [method] = request
       const route = routes.get(object.key) ?? new Route(object)
       const entry =
-        (method === undefined ? undefined : wayBack(object, task?.origin)) ??
+        (method === undefined ? undefined : entryOfOrigin(object, task?.origin)) ??
         this.entryFor(route) ??
         this.finishingFor(route, { isNested, method })
       const wait = this.admit(
@@ -295,7 +295,7 @@ export class ObjectRouter implements Feature {
         entry = placement.find(object)
         if (entry !== undefined) break
       }
-      this.sortOut(route, search)
+      this.divertOrReject(route, search)
       if (waiting.size === 0) break
       const isUrgent = await placement.open(object, attempts).catch((error: unknown) => {
         this.rejectWaiting(route, error)
@@ -314,7 +314,7 @@ export class ObjectRouter implements Feature {
    * Handles the waiting calls that must not wait for the next instance: nested calls go to the
    * closing instance, and calls that can never run are rejected.
    */
-  private sortOut(route: Route, search: Search): void {
+  private divertOrReject(route: Route, search: Search): void {
     const { object } = route
     if (this.placement.findFinishing(object) === undefined && !this.placement.isLast(object)) return
     for (const call of inOrder(search)) {
@@ -374,7 +374,7 @@ export class ObjectRouter implements Feature {
  * Returns the entry for a call back to the object whose `close` has caused it. No directory lists
  * that handler, so the entry is valid for this one call.
  */
-function wayBack({ key }: ObjectId, origin: Origin | undefined): Entry | undefined {
+function entryOfOrigin({ key }: ObjectId, origin: Origin | undefined): Entry | undefined {
   if (origin?.[0] !== key) return undefined
   const entry = new Entry(origin[1], origin[2])
   entry.end()

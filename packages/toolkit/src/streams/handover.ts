@@ -15,7 +15,7 @@ import {
 } from './protocol.ts'
 import type { StreamLog } from './stream-log.ts'
 
-interface Held {
+interface HeldStreams {
   readonly logs: ReadonlyMap<string, StreamLog>
   readonly counts: { readonly producing: number }
   abortAll(): void
@@ -32,7 +32,7 @@ const COPY_MS = 10_000
  */
 export async function handOverStreams(
   node: ClusterNode,
-  held: Held,
+  held: HeldStreams,
   deadline: number,
 ): Promise<void> {
   const { clock, leaving } = node

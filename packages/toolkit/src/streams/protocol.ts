@@ -163,7 +163,7 @@ export function parseCursor(text: unknown): Cursor | undefined {
 
 /** @throws HearsayError ERR_DATA */
 export function encodeChunk(value: unknown): Chunk {
-  // Encode leniently. Rejecting one value would end the whole stream, and a producer often only
+  // Allow NaN and infinities. Rejecting one would end the whole stream, and a producer often only
   // passes on values that other code has computed.
   const encoded = encodeValue(value, true)
   if (!('text' in encoded)) return [encoded.form, encoded.data]

@@ -11,7 +11,7 @@ const UNREAD_SHARE = 1 / 4
  * The chunks of a page except its first. Readers that shared the request for the page also share
  * these chunks.
  */
-interface Unread {
+interface UnreadChunks {
   /** The unread chunks, or an empty list once they have been evicted. */
   chunks: readonly Chunk[]
   readonly bytes: number
@@ -19,8 +19,8 @@ interface Unread {
 }
 
 /** The memory that one reader currently holds. */
-export interface Held {
-  unread?: Unread | undefined
+export interface ReaderUsage {
+  unread?: UnreadChunks | undefined
   /**
    * The memory reserved for the chunk that the application is processing, since each reader decodes
    * its own copy.
@@ -36,9 +36,9 @@ export interface Held {
 export class ReaderMemory {
   private readonly share: Share
   private readonly copies: WaitBudget
-  private readonly byPage = new WeakMap<Page, Unread>()
+  private readonly byPage = new WeakMap<Page, UnreadChunks>()
   /** The unread chunks of all pages, oldest first. */
-  private readonly unread = new Set<Unread>()
+  private readonly unread = new Set<UnreadChunks>()
   private unreadBytes = 0
 
   constructor(node: ClusterNode) {
@@ -50,40 +50,40 @@ export class ReaderMemory {
    * Stores a page's chunks except the first. The reader consumes the first chunk immediately, so it
    * makes progress even if the rest is evicted.
    */
-  keepUnread(held: Held, page: Page): void {
+  keepUnread(usage: ReaderUsage, page: Page): void {
     if (page.chunks.length <= 1) return
     const known = this.byPage.get(page)
-    held.unread = known !== undefined && this.unread.has(known) ? known : this.add(page)
-    held.unread.readers++
+    usage.unread = known !== undefined && this.unread.has(known) ? known : this.add(page)
+    usage.unread.readers++
   }
 
-  releaseUnread(held: Held): void {
-    if (held.unread !== undefined && --held.unread.readers === 0) this.evict(held.unread)
-    held.unread = undefined
+  releaseUnread(usage: ReaderUsage): void {
+    if (usage.unread !== undefined && --usage.unread.readers === 0) this.evict(usage.unread)
+    usage.unread = undefined
   }
 
   /**
    * Reserves memory for the reader's decoded copy of a chunk, replacing its previous reservation.
    * Returns false if there is no room.
    */
-  reserveCopy(held: Held, key: string, bytes: number): boolean {
+  reserveCopy(usage: ReaderUsage, key: string, bytes: number): boolean {
     const { share, copies } = this
-    held.copy?.end()
+    usage.copy?.end()
     if (bytes <= SMALL_PAGE_BYTES) return true
     // A chunk may use half of the free memory, leaving the rest to other calls. If no other reader
     // holds a copy, a chunk of any size is allowed.
     const mostBytes = Math.floor(share.room / 2)
     if (bytes > mostBytes && copies.size > 0) return share.refuse()
-    held.copy = copies.begin(key, Math.min(bytes, mostBytes))
-    return held.copy !== undefined
+    usage.copy = copies.begin(key, Math.min(bytes, mostBytes))
+    return usage.copy !== undefined
   }
 
-  release(held: Held): void {
-    held.copy?.end()
-    this.releaseUnread(held)
+  release(usage: ReaderUsage): void {
+    usage.copy?.end()
+    this.releaseUnread(usage)
   }
 
-  private add(page: Page): Unread {
+  private add(page: Page): UnreadChunks {
     const { share } = this
     const chunks = page.chunks.slice(1)
     const bytes = chunks.reduce((sum, chunk) => sum + memoryOf(chunk), 0)
@@ -100,7 +100,7 @@ export class ReaderMemory {
     return added
   }
 
-  private evict(unread: Unread): void {
+  private evict(unread: UnreadChunks): void {
     if (!this.unread.delete(unread)) return
     unread.chunks = []
     this.unreadBytes -= unread.bytes

@@ -23,7 +23,7 @@ import {
   streamLimits,
 } from './protocol.ts'
 import { Pulls, SMALL_PAGE_BYTES } from './pulls.ts'
-import { type Held, ReaderMemory } from './reader-memory.ts'
+import { ReaderMemory, type ReaderUsage } from './reader-memory.ts'
 import { REPLACED } from './stream-store.ts'
 
 /** One chunk of a stream. */
@@ -37,7 +37,7 @@ export interface StreamChunk<Data> {
 }
 
 /** The stream that a call asks for. */
-export interface Wanted {
+export interface WantedStream {
   readonly key: string
   readonly label: string
   readonly signal?: AbortSignal | undefined
@@ -52,13 +52,13 @@ export interface Holder {
 /**
  * A process that has confirmed that it has a stream, with the stream's current number of chunks.
  */
-export type Found = Holder & Cursor
+export type FoundStream = Holder & Cursor
 
 /**
  * A page without its evictable chunks. A reader that kept a reference to the whole page would keep
  * them in memory.
  */
-interface Pulled extends Omit<Page, 'chunks'> {
+interface PulledPage extends Omit<Page, 'chunks'> {
   first: Chunk | undefined
   readonly count: number
 }
@@ -89,7 +89,9 @@ export class StreamClient {
    * Frees the memory of a reader that is garbage-collected without being closed, and so never
    * reaches its `finally` block.
    */
-  private readonly dropped = new FinalizationRegistry<Held>((held) => this.memory.release(held))
+  private readonly dropped = new FinalizationRegistry<ReaderUsage>((usage) =>
+    this.memory.release(usage),
+  )
   private readers = 0
   private readAt = Number.NEGATIVE_INFINITY
 
@@ -114,7 +116,7 @@ export class StreamClient {
    * @throws HearsayError ERR_OVERLOAD
    */
   async admit<Result>(
-    { key, label }: Wanted,
+    { key, label }: WantedStream,
     work: (wait: Wait) => Promise<Result>,
     bytes = 0,
   ): Promise<Result> {
@@ -145,7 +147,7 @@ export class StreamClient {
    * Asks all responsive processes whether they have the stream, because a new member state entry
    * may not have arrived here yet.
    */
-  async survey(key: string): Promise<Found[]> {
+  async survey(key: string): Promise<FoundStream[]> {
     const { node } = this
     const peers = node.membership.peers.filter(
       ({ name, isStuck }) => !isStuck && !node.isLost(name),
@@ -163,7 +165,7 @@ export class StreamClient {
    * stream anywhere.
    * @throws HearsayError ERR_TIMEOUT, ERR_MEMBER_GONE, ERR_ABORTED, ERR_CLOSED
    */
-  async find(wanted: Wanted): Promise<Found | undefined> {
+  async find(wanted: WantedStream): Promise<FoundStream | undefined> {
     const { clock } = this.node
     const { key, label, signal } = wanted
     const deadline = clock.now() + FIND_MS
@@ -209,7 +211,11 @@ export class StreamClient {
    * Yields a stream's chunks, starting at index `from`. If the stream moves to another process,
    * reading continues there.
    */
-  async *read(wanted: Wanted, first: Found, from: number): AsyncGenerator<StreamChunk<unknown>> {
+  async *read(
+    wanted: WantedStream,
+    first: FoundStream,
+    from: number,
+  ): AsyncGenerator<StreamChunk<unknown>> {
     const { key, label, signal } = wanted
     const { generation } = first
     const { slices } = this.node
@@ -218,14 +224,14 @@ export class StreamClient {
     let { member } = first
     let maxBytes = PAGE_BYTES
     const { memory } = this
-    const held: Held = {}
+    const usage: ReaderUsage = {}
     const reader = {}
-    this.dropped.register(reader, held, reader)
+    this.dropped.register(reader, usage, reader)
     this.readers++
     try {
       for (let failures = 0; failures < MOST_FAILED_PULLS; ) {
         this.check(wanted)
-        const page = await this.pull(wanted, held, member, { key, generation, from, maxBytes })
+        const page = await this.pull(wanted, usage, member, { key, generation, from, maxBytes })
         if (typeof page === 'object') {
           let [taken, takenBytes] = [0, 0]
           for (let chunk = page.first; chunk !== undefined; taken++) {
@@ -233,19 +239,19 @@ export class StreamClient {
             else await slices.call(() => undefined)
             if (signal?.aborted) this.check(wanted)
             const bytes = sizeOf(chunk)
-            if (!memory.reserveCopy(held, key, bytes)) break
+            if (!memory.reserveCopy(usage, key, bytes)) break
             takenBytes += bytes
             this.readAt = this.node.clock.now()
             yield { id: formatCursor(generation, ++from), data: decodeChunk(chunk) }
             // Keep the reservation for a large chunk, because the application's loop may hold its
             // last chunk until it gets the next.
-            if (bytes <= LARGE_CHUNK_BYTES) held.copy?.end()
-            chunk = held.unread?.chunks[taken]
+            if (bytes <= LARGE_CHUNK_BYTES) usage.copy?.end()
+            chunk = usage.unread?.chunks[taken]
           }
           // Drop the reference, or the generator would keep this chunk in memory while it waits for
           // the next page.
           page.first = undefined
-          memory.releaseUnread(held)
+          memory.releaseUnread(usage)
           const isWhole = taken === page.count
           if (isWhole && page.end === 'done') return
           if (isWhole && typeof page.end === 'object') throw failure(page.end)
@@ -271,7 +277,7 @@ export class StreamClient {
         member = found.member
       }
     } finally {
-      memory.release(held)
+      memory.release(usage)
       this.dropped.unregister(reader)
       this.readers--
       this.readAt = this.node.clock.now()
@@ -281,11 +287,11 @@ export class StreamClient {
 
   /** @throws HearsayError ERR_OVERLOAD */
   private async pull(
-    wanted: Wanted,
-    held: Held,
+    wanted: WantedStream,
+    usage: ReaderUsage,
     member: string,
     pull: Pull,
-  ): Promise<Pulled | 'refused' | 'failed'> {
+  ): Promise<PulledPage | 'refused' | 'failed'> {
     const { pulls } = this
     const { signal } = wanted
     const work = (wait: Wait): Promise<unknown> =>
@@ -296,12 +302,12 @@ export class StreamClient {
     const page = await this.admit(wanted, work, pulls.bytesOf(member, pull))
     if (page instanceof HearsayError && page.code === 'ERR_OVERLOAD') return 'refused'
     if (!isPage(page)) return 'failed'
-    this.memory.keepUnread(held, page)
+    this.memory.keepUnread(usage, page)
     const { chunks, end, isCurrent } = page
     return { first: chunks[0], count: chunks.length, end, isCurrent }
   }
 
-  private check({ label, signal }: Wanted): void {
+  private check({ label, signal }: WantedStream): void {
     this.node.checkOpen(`the stream ${label} cannot be reached`)
     if (!signal?.aborted) return
     throw new HearsayError(
@@ -311,7 +317,11 @@ export class StreamClient {
     )
   }
 
-  private async ask(member: string, key: string, options: AskOptions): Promise<Found | undefined> {
+  private async ask(
+    member: string,
+    key: string,
+    options: AskOptions,
+  ): Promise<FoundStream | undefined> {
     const answer = await this.node.requests.request(member, FIND, key, options)
     const { generation, count } = (answer ?? {}) as Partial<Cursor>
     return isGeneration(generation) && typeof count === 'number'
@@ -335,7 +345,7 @@ export class StreamClient {
  * so it reserves less memory. A reader whose chunks were evicted asked only for as much as it had
  * consumed, and returns to full pages step by step.
  */
-function nextPageBytes({ isCurrent }: Pulled, lastBytes: number): number {
+function nextPageBytes({ isCurrent }: PulledPage, lastBytes: number): number {
   if (isCurrent === true) return SMALL_PAGE_BYTES
   return lastBytes < SMALL_PAGE_BYTES ? 2 * lastBytes : PAGE_BYTES
 }

@@ -8,7 +8,12 @@ import type { ClusterNode } from '../node/node.ts'
 import { described } from '../node/requests/responses.ts'
 import { CANCEL, encodeChunk, parseCursor, REPLACE } from './protocol.ts'
 import { chunksOf } from './source.ts'
-import { PATIENCE_MS, type StreamChunk, type StreamClient, type Wanted } from './stream-client.ts'
+import {
+  PATIENCE_MS,
+  type StreamChunk,
+  type StreamClient,
+  type WantedStream,
+} from './stream-client.ts'
 import type { StreamLog } from './stream-log.ts'
 import type { StreamStore } from './stream-store.ts'
 import type { Streaming } from './streaming.ts'
@@ -150,7 +155,7 @@ export class NamedStreams<Data> implements Streams<Data> {
   private call<Result>(
     method: string,
     id: string,
-    work: (wanted: Wanted, headers: TraceHeaders) => Promise<Result>,
+    work: (wanted: WantedStream, headers: TraceHeaders) => Promise<Result>,
   ): Promise<Result> {
     const { node } = this
     const headers = {}
@@ -166,7 +171,7 @@ export class NamedStreams<Data> implements Streams<Data> {
   }
 
   private async replace(
-    { key, label }: Wanted,
+    { key, label }: WantedStream,
     produce: Producer<Data> | WebProducer<Data>,
     headers: TraceHeaders,
   ): Promise<void> {

@@ -1,6 +1,6 @@
 import { Expiring } from '../../common/expiring.ts'
 import type { LimitState } from '../../diagnostics/limit-access.ts'
-import type { Standing, Tally } from '../../limiter/seen/tally.ts'
+import type { KeyState, Tally } from '../../limiter/seen/tally.ts'
 import type { Share } from '../../node/load/memory.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
@@ -126,7 +126,7 @@ export class HitLog {
     }
   }
 
-  standingOf(key: string): Standing | undefined {
+  keyStateOf(key: string): KeyState | undefined {
     const now = this.clock.now()
     if (this.entries.get(now, key) === undefined) return undefined
     const entry = this.current(now, key)

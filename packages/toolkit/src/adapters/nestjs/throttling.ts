@@ -1,7 +1,7 @@
 import type { Take } from '../../limiter/counts.ts'
 import { OwnedState } from '../../limiter/owned/owned-state.ts'
 import { Reserves } from '../../limiter/reserves.ts'
-import type { Standing } from '../../limiter/seen/tally.ts'
+import type { KeyState } from '../../limiter/seen/tally.ts'
 import { HANDLES } from '../../node/members/view.ts'
 import type { Internals } from '../support/create-internals.ts'
 import {
@@ -43,7 +43,7 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
     const share = node.memory.shares.limiters
     const table = new HitLog(node.clock, share)
     const scope = { name: 'throttling', handler: HANDLER } as const
-    const kind = { ...scope, answerMs: 500, takes, results, copies, asWindowTake, standingAfter }
+    const kind = { ...scope, answerMs: 500, takes, results, copies, asWindowTake, stateAfter }
     super(node, { ...kind, table }, ownerTimings)
     this.legacy = legacyHits(this, table)
     this.fallback = new HitLog(node.clock, share)
@@ -108,10 +108,10 @@ function asWindowTake({ key, limit, ttlMs }: Hit): Take {
   return { key, operation: 'add', cost: 1, limit: most, windowMs }
 }
 
-function standingAfter(
+function stateAfter(
   { blockMs, limit }: Hit,
   { totalHits, isBlocked, lastsMs = 0 }: Recorded,
-): Standing {
+): KeyState {
   // Without a block, a refused hit is in `totalHits`, but not in the log.
   const isFull = isBlocked && blockMs <= 0
   const count = isFull ? totalHits - 1 : totalHits

@@ -49,11 +49,11 @@ export class ClaimCalls {
    * Resolves with whether this or another process has called `claim` with the key. Such a process
    * runs the job, finds the key taken, or logs a warning, so the job is not skipped silently.
    */
-  async isTakenOn(key: string, timeoutMs: number): Promise<boolean> {
+  async isCalledAnywhere(key: string, timeoutMs: number): Promise<boolean> {
     const { node } = this
     const deadline = node.clock.now() + Math.min(timeoutMs, PATIENCE_MS)
-    let isTakenOn = this.has(key)
-    while (!isTakenOn && !node.isClosed && node.membership.peers.length > 0) {
+    let isCalledAnywhere = this.has(key)
+    while (!isCalledAnywhere && !node.isClosed && node.membership.peers.length > 0) {
       const leftMs = deadline - node.clock.now()
       if (leftMs <= 0) break
       const asking = node.membership.peers.map(async ({ name }) => {
@@ -62,9 +62,9 @@ export class ClaimCalls {
         return true
       })
       const pause = sleep(node.clock, Math.min(POLL_MS, leftMs))
-      isTakenOn = await Promise.any(asking).catch(() => pause.then(() => false))
+      isCalledAnywhere = await Promise.any(asking).catch(() => pause.then(() => false))
     }
-    return isTakenOn
+    return isCalledAnywhere
   }
 
   private has(key: string): boolean {

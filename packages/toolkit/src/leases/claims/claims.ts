@@ -170,7 +170,7 @@ export class Claims implements Feature {
    * has tried to claim the key, because then no process runs the job.
    */
   private async leaveToOthers({ name, leftMs }: Call): Promise<false> {
-    if (await this.calls.isTakenOn(name, leftMs())) return false
+    if (await this.calls.isCalledAnywhere(name, leftMs())) return false
     throw new Error('This process is leaving, and no other has asked for it.')
   }
 

@@ -40,7 +40,7 @@ export interface Releaser {
   releaseAtExit?(leases: readonly HeldLease[]): void
 }
 
-interface Connected {
+interface ConnectedCoordinator {
   readonly name: string
   readonly switch: StoreSwitch
   readonly agreement: StoreAgreement | undefined
@@ -63,7 +63,7 @@ export class Backend implements Feature {
   private readonly gate: PeersGate
   private store: Decider
   private releaser: Releaser
-  private coordinator: Connected | undefined
+  private coordinator: ConnectedCoordinator | undefined
   private failure:
     | { readonly error: unknown; readonly since: number; readonly at: number }
     | undefined

@@ -1,16 +1,16 @@
 /**
- * Returns the controller's signal, changed so that reading it first calls `look`, which may abort
+ * Returns the controller's signal, changed so that reading it first calls `check`, which may abort
  * it. After the event loop was blocked, the work may read the signal before the timer that would
  * abort it has fired.
  */
-export function watchedSignal(controller: AbortController, look: () => unknown): AbortSignal {
+export function watchedSignal(controller: AbortController, check: () => unknown): AbortSignal {
   const { signal } = controller
   let isAborted = false
   signal.addEventListener('abort', () => {
     isAborted = true
   })
   const aborted = (): boolean => {
-    if (!isAborted) look()
+    if (!isAborted) check()
     return isAborted
   }
   return Object.defineProperties(signal, {

@@ -76,7 +76,7 @@ export class StoreAgreement {
   private formerServer: string | undefined
   private references: readonly Reference[] = []
   private own: Announcement | undefined
-  private strangers: readonly Announcer[] = []
+  private otherStoreUsers: readonly Announcer[] = []
   private yieldedAt = Number.NEGATIVE_INFINITY
   private readAt = Number.NEGATIVE_INFINITY
   private reading: Promise<void> | undefined
@@ -112,7 +112,7 @@ export class StoreAgreement {
     const isAwaited = !this.isAnnounced || (phase === 'joining' && !this.record?.isEstablished)
     // A process on the other side of a network split may clear the record's `isEstablished` mark.
     const isDue = isAwaited || !reachesMinimum(this.node)
-    const intervalMs = this.strangers.length > 0 ? REFRESH_IN_CONFLICT_MS : REFRESH_MS
+    const intervalMs = this.otherStoreUsers.length > 0 ? REFRESH_IN_CONFLICT_MS : REFRESH_MS
     if (!isStarted || (!isDue && clock.now() < this.readAt + intervalMs)) return
     this.read().catch(() => undefined)
   }
@@ -159,7 +159,7 @@ export class StoreAgreement {
   }
 
   reasons(): HealthReason[] {
-    if (this.own === undefined || this.strangers.length === 0) return []
+    if (this.own === undefined || this.otherStoreUsers.length === 0) return []
     return [{ code: 'coordinator-differs', message: this.describe(this.own) }]
   }
 
@@ -218,15 +218,15 @@ export class StoreAgreement {
     const yields =
       this.isCopy || [self, ...others, ...this.unlinked(record)].sort(byPrecedence)[0].id !== id
     const own = { id, location, yields, answersTrials: true, ...(server && { server }) }
-    const hadStrangers = this.strangers.length > 0
-    this.strangers = others.filter((each) => each.id !== id)
+    const hadOtherStoreUsers = this.otherStoreUsers.length > 0
+    this.otherStoreUsers = others.filter((each) => each.id !== id)
     if (former?.yields) this.yieldedAt = node.clock.now()
     if (former?.id !== id || former.yields !== yields || former.server !== server) {
       this.own = own
       node.state.set(IDENTITY, own)
     }
     this.copyCheck.update()
-    if (hadStrangers || this.strangers.length === 0) return
+    if (hadOtherStoreUsers || this.otherStoreUsers.length === 0) return
     node.logger.warn(this.describe(own))
     // A conflict may just mean that our own copy of the record is out of date, so read it again.
     this.read().catch(() => undefined)
@@ -283,11 +283,11 @@ export class StoreAgreement {
 
   private describe(own: Announcement): string {
     const shown = ({ location, id }: Announcement): string => `${location} (store ${id})`
-    const first = this.strangers.at(0)
+    const first = this.otherStoreUsers.at(0)
     if (first === undefined) {
       return `This process uses ${shown(own)}, and waits to learn whether the others use it too.`
     }
-    const names = this.strangers.filter(({ id }) => id === first.id).map(({ name }) => name)
+    const names = this.otherStoreUsers.filter(({ id }) => id === first.id).map(({ name }) => name)
     const outcome = own.yields ? 'this process wins' : 'they win'
     const isCopied = own.id === first.id + COPY || first.id === own.id + COPY
     const cause = isCopied

@@ -40,15 +40,15 @@ export class ProxyVotes implements Feature {
   start(): void {
     const { node } = this
     node.requests.handle(VOTE, isVoteRequest, (request): unknown => {
-      if (isLend(request)) return this.lend(request.lend)
+      if (isLend(request)) return this.reserve(request.lend)
       return isBack(request)
-        ? this.back(request.back.key, request.back.id)
-        : this.take(request.taken)
+        ? this.release(request.back.key, request.back.id)
+        : this.commitClaims(request.taken)
     })
     node.goodbyes.verdicts.add((_name, instanceId, how) => {
       for (const [key, { ticket }] of this.proxied) {
         const hasLeft = how === 'left' && instanceId && ticket.owner.startsWith(instanceId)
-        if (hasLeft) this.back(key, ticket.owner)
+        if (hasLeft) this.release(key, ticket.owner)
       }
     })
     this.cancel = every(node.clock, SWEEP_MS, () => {
@@ -61,7 +61,7 @@ export class ProxyVotes implements Feature {
     this.cancel?.()
   }
 
-  private async lend({ key, id, agoMs, view, token }: Reserve): Promise<Vote> {
+  private async reserve({ key, id, agoMs, view, token }: Reserve): Promise<Vote> {
     const { driver, node } = this
     const now = driver.now()
     const claim = driver.machine.log.get(key)
@@ -70,7 +70,7 @@ export class ProxyVotes implements Feature {
     }
     const ticket = new Ticket(key, id, token ?? 1, token === undefined ? RESERVATION_MS : LEASE_MS)
     const former = this.proxied.get(key)?.ticket
-    if (former?.owner === id && former.number !== ticket.number) this.back(key, id)
+    if (former?.owner === id && former.number !== ticket.number) this.release(key, id)
     const asking = new Promise<LeaseOutcome>((done) => {
       driver.call(({ leases }) => leases.ask(ticket, { waits: false, floor: token ?? 0, done }))
     })
@@ -85,7 +85,7 @@ export class ProxyVotes implements Feature {
     return abstains ? { type: 'lent', abstains } : { type: 'lent-to', id: '' }
   }
 
-  private back(key: string, id: string): true {
+  private release(key: string, id: string): true {
     const ticket = this.proxied.get(key)?.ticket
     if (ticket?.owner !== id) return true
     this.proxied.delete(key)
@@ -97,7 +97,7 @@ export class ProxyVotes implements Feature {
    * Commits an older caller's claims in the current epoch. Version 0.1 sends them after it has
    * decided, and without a holder.
    */
-  private async take(entries: readonly Claim[]): Promise<boolean> {
+  private async commitClaims(entries: readonly Claim[]): Promise<boolean> {
     const { driver, node } = this
     if (!driver.hasRoom('copy')) return false
     const commit = async (entry: Claim): Promise<boolean> => {
@@ -110,7 +110,7 @@ export class ProxyVotes implements Feature {
       })
       const outcome = await within(node.clock, ANSWER_MS, deciding)
       giveUp()
-      if (outcome !== undefined) this.back(name, holder)
+      if (outcome !== undefined) this.release(name, holder)
       return outcome === 'won' || entry[2] === undefined
     }
     return (await Promise.all(entries.map(commit))).every(Boolean)

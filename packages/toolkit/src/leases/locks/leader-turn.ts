@@ -1,6 +1,6 @@
 import type { Clock } from '../../runtime/runtime.ts'
 import type { Backend } from '../holder/backend.ts'
-import type { Asking, PeerStore } from '../peers/peer-store.ts'
+import type { PeerStore, PendingGrant } from '../peers/peer-store.ts'
 import type { LockRequest } from './lock-request.ts'
 import type { PollingPlaces } from './polling-places.ts'
 
@@ -36,7 +36,7 @@ export class LeaderTurn {
   private readonly parts: Parts
   private readonly request: LockRequest
   private readonly places: PollingPlaces
-  private asking: Asking | undefined
+  private pendingGrant: PendingGrant | undefined
   private isQueueing = false
   private isOver = false
 
@@ -76,7 +76,7 @@ export class LeaderTurn {
 
   end(): void {
     this.isOver = true
-    this.asking?.cancel()
+    this.pendingGrant?.cancel()
     if (this.isQueueing) this.places.changed.notify()
   }
 
@@ -89,10 +89,13 @@ export class LeaderTurn {
     const { places, request } = this
     while (this.isWanted) {
       const lease = { name: request.leaseName, holder: backend.newHolder() }
-      this.asking = peers.ask(lease, { waits: true, waitedMs: clock.now() - request.calledAt })
+      this.pendingGrant = peers.ask(lease, {
+        waits: true,
+        waitedMs: clock.now() - request.calledAt,
+      })
       // Forget the request once it is answered: cancelling it later could take the grant away from
       // the poll that has adopted it.
-      const grant = await this.asking.granted.finally(() => (this.asking = undefined))
+      const grant = await this.pendingGrant.granted.finally(() => (this.pendingGrant = undefined))
       if (grant !== undefined && (await this.isUsable())) {
         peers.keepForNextRequest(lease)
         this.grant = 'due'

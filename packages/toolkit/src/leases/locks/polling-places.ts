@@ -31,7 +31,7 @@ export class PollingPlaces {
    * Whether this process announces its place. `aside` means that it cannot use its turn, so other
    * processes should not wait for it.
    */
-  private standing: 'unannounced' | 'announced' | 'aside' = 'unannounced'
+  private announcement: 'unannounced' | 'announced' | 'aside' = 'unannounced'
 
   constructor(node: ClusterNode, name: string) {
     this.node = node
@@ -45,7 +45,7 @@ export class PollingPlaces {
   }
 
   get isAnnounced(): boolean {
-    return this.standing === 'announced'
+    return this.announcement === 'announced'
   }
 
   /** Whether some process is known to hold the lock, or to be releasing it. */
@@ -71,7 +71,7 @@ export class PollingPlaces {
   enqueue(): number {
     // Announce the place once a second call queues. Otherwise other processes would find the lock
     // free between the two calls, and overtake the second.
-    if (this.lastPlace > 0 && this.standing === 'unannounced') this.standing = 'announced'
+    if (this.lastPlace > 0 && this.announcement === 'unannounced') this.announcement = 'announced'
     const highest = Math.max(0, ...this.places.values(), ...this.lastPlaces.values())
     if (highest >= this.lastPlace) this.lastPlace = highest + 1
     this.publish()
@@ -87,7 +87,7 @@ export class PollingPlaces {
   }
 
   announce(): void {
-    this.standing = 'announced'
+    this.announcement = 'announced'
     this.publish()
   }
 
@@ -105,7 +105,7 @@ export class PollingPlaces {
    */
   stepAside(): void {
     this.isHeld = false
-    this.standing = 'aside'
+    this.announcement = 'aside'
     this.publish()
   }
 
@@ -113,7 +113,7 @@ export class PollingPlaces {
   clear(): void {
     this.isHeld = false
     this.lastPlace = 0
-    this.standing = 'unannounced'
+    this.announcement = 'unannounced'
     this.publish()
   }
 

@@ -77,12 +77,12 @@ export class QueuedLocks implements LockOrder {
       const waitedMs = retries === 0 ? this.clock.now() - request.calledAt : 0
       request.problem = backend.obstacle ?? this.copy.obstacle()
       try {
-        const asking =
+        const pendingGrant =
           request.problem === undefined
             ? peers.ask(lease, { waits: !ifAvailable, waitedMs })
             : undefined
-        request.interrupt = asking?.cancel
-        const grant = await asking?.granted
+        request.interrupt = pendingGrant?.cancel
+        const grant = await pendingGrant?.granted
         if (grant !== undefined && !running.has(name)) {
           leases.checkInTime(grant.since)
           const holding = leases.hold({ token: grant.token, ...lease }, grant.since)
@@ -94,7 +94,7 @@ export class QueuedLocks implements LockOrder {
         // If earlier work for this lock still runs here after losing its lease, give the grant
         // back. Two calls in one process must never overlap.
         if (grant !== undefined) await peers.release(lease)
-        if (asking !== undefined && ifAvailable) return undefined
+        if (pendingGrant !== undefined && ifAvailable) return undefined
       } catch (error) {
         request.problem = messageOf(error)
         await peers.release(lease)

@@ -13,7 +13,7 @@ import { ClaimsFullError, NoQuorumError, noQuorum } from './errors.ts'
 import type { ClaimOutcome } from './machine/claim-client.ts'
 import type { ClaimLog } from './machine/claim-log.ts'
 import { halfOf } from './machine/epochs.ts'
-import type { LeaseOutcome, QuestionOptions, Ticket } from './machine/lease-client.ts'
+import type { LeaderRequestOptions, LeaseOutcome, Ticket } from './machine/lease-client.ts'
 import type { Machine } from './machine/machine.ts'
 import type { OlderAcceptors } from './older-processes.ts'
 import { isProcessId, nameOf } from './protocol.ts'
@@ -27,7 +27,7 @@ export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
 const LATE_MS = 750
 
 /** A pending request for a lease. It has no timeout. */
-export interface Asking {
+export interface PendingGrant {
   /**
    * Resolves with the grant, or with undefined if the request is refused or cancelled. The lease
    * counts from `since`, on the holder's clock.
@@ -45,7 +45,7 @@ export interface Gate {
   readonly obstacleToClaims: string | undefined
 }
 
-interface Granted {
+interface GrantedLease {
   readonly holder: string
   readonly ticket: Ticket
   /** True if no work runs under this grant yet. See `keepForNextRequest`. */
@@ -70,7 +70,7 @@ export class PeerStore implements LeaseStore {
    * The granted leases, by name. A holder releases every lease, even a lost one, which removes its
    * entry.
    */
-  private readonly granted = new Map<string, Granted>()
+  private readonly granted = new Map<string, GrantedLease>()
 
   constructor(node: ClusterNode, joining: Joining, driver: Driver, older: OlderAcceptors) {
     this.node = node
@@ -120,8 +120,8 @@ export class PeerStore implements LeaseStore {
   }
 
   async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
-    this.checkCompany()
-    failAt(this.gate?.obstacleToClaims)
+    this.checkReachesOthers()
+    throwIfObstacle(this.gate?.obstacleToClaims)
     const decide = async (): Promise<boolean> => {
       // A winner stores its own claim, so this process needs memory for a copy.
       const outcome = this.driver.hasRoom('copy')
@@ -129,7 +129,7 @@ export class PeerStore implements LeaseStore {
             machine.claims.claim(request, done),
           )
         : 'full'
-      if (outcome === 'won') failAt(this.gate?.obstacleToClaims)
+      if (outcome === 'won') throwIfObstacle(this.gate?.obstacleToClaims)
       if (outcome !== 'full') return outcome === 'won'
       throw new ClaimsFullError(
         'The acceptors remember as many claims as they can; give them a shorter `ttlMs`.',
@@ -148,9 +148,9 @@ export class PeerStore implements LeaseStore {
     isRunning = false,
   ): Promise<(Grant | undefined)[]> {
     // Use one abort listener for all requests. A listener for each of thousands would be slow.
-    const askings: Asking[] = []
+    const pendingGrants: PendingGrant[] = []
     const abort = (): void => {
-      for (const each of askings) each.cancel()
+      for (const each of pendingGrants) each.cancel()
     }
     signal.addEventListener('abort', abort)
     try {
@@ -158,11 +158,11 @@ export class PeerStore implements LeaseStore {
         const { name, holder } = request
         const known = this.granted.get(name)
         if (known?.isKept) this.granted.set(name, { holder, ticket: known.ticket })
-        askings.push(this.ask(request, { waits: isRunning, isRunning }))
+        pendingGrants.push(this.ask(request, { waits: isRunning, isRunning }))
       }
       // Send now, because the application may block the event loop before this turn ends.
-      if (isRunning && askings.length > 0) this.driver.flush()
-      const grants = await Promise.all(askings.map(({ granted }) => granted))
+      if (isRunning && pendingGrants.length > 0) this.driver.flush()
+      const grants = await Promise.all(pendingGrants.map(({ granted }) => granted))
       if (!signal.aborted) return grants.map((grant) => grant && { token: grant.token })
       throw this.noQuorum()
     } catch (error) {
@@ -226,10 +226,10 @@ export class PeerStore implements LeaseStore {
     if (known?.holder === holder) known.isKept = true
   }
 
-  ask(request: LeaseRequest, options: Omit<QuestionOptions, 'floor' | 'done'>): Asking {
+  ask(request: LeaseRequest, options: Omit<LeaderRequestOptions, 'floor' | 'done'>): PendingGrant {
     const { driver, node, older } = this
     const known = this.ticketOf(request, driver.holderNow())
-    if (known === undefined) this.checkCompany()
+    if (known === undefined) this.checkReachesOthers()
     const ticket = known ?? driver.machine.leases.newTicket(request.name)
     let isCancelled = false
     let settle: (outcome: LeaseOutcome) => void
@@ -247,7 +247,7 @@ export class PeerStore implements LeaseStore {
         if (isCancelled) resolve('refused')
         else driver.call(({ leases }) => leases.ask(ticket, { ...options, waits, floor, done }))
       })
-    const decide = async (): Asking['granted'] => {
+    const decide = async (): PendingGrant['granted'] => {
       const outcome = await ask(ticket.token, options.waits)
       if (outcome === 'full') throw new Error('The acceptors hold as many leases as they can.')
       if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
@@ -257,7 +257,7 @@ export class PeerStore implements LeaseStore {
       const isBack = known === undefined && this.gate?.obstacleToClaims !== undefined
       const obstacle = isBack ? this.gate?.obstacle : undefined
       if (obstacle !== undefined) this.giveUp(ticket)
-      failAt(obstacle)
+      throwIfObstacle(obstacle)
       this.granted.set(request.name, { holder: request.holder, ticket })
       if (older.arePresent) {
         const raise = async (floor: number): Promise<boolean> =>
@@ -323,7 +323,7 @@ export class PeerStore implements LeaseStore {
    * @throws NoQuorumError if this process knows that other processes run, but cannot communicate
    * with them
    */
-  private checkCompany(): void {
+  private checkReachesOthers(): void {
     if (this.isOutnumbered) {
       const names = listNames(this.node.view.unknown)
       throw new NoQuorumError(
@@ -346,6 +346,6 @@ export class PeerStore implements LeaseStore {
   }
 }
 
-function failAt(obstacle: string | undefined): void {
+function throwIfObstacle(obstacle: string | undefined): void {
   if (obstacle !== undefined) throw new Error(obstacle)
 }

@@ -55,7 +55,7 @@ export class PeersGate implements Gate {
    * How long other members have told this voter to wait, for suspected or failed members that it
    * does not know itself.
    */
-  private toldMs = 0
+  private reportedWaitMs = 0
   private splitWaitMs = 0
   private cancelTicks: CancelTimer | undefined
   private cancelRefresh: CancelTimer | undefined
@@ -68,7 +68,7 @@ export class PeersGate implements Gate {
     membership.present.add((member) => {
       members.note(clock.now(), member.name, this.reportOn(member))
       members.suspect(member.name, false)
-      if (member.storeUse < StoreUse.coordinator) this.tellNewcomers()
+      if (member.storeUse < StoreUse.coordinator) this.announceNewcomerWait()
     })
     membership.suspicions.add((name, isSuspected) => members.suspect(name, isSuspected))
     // `left` means that the member itself has confirmed its goodbye, so its work has ended
@@ -91,9 +91,9 @@ export class PeersGate implements Gate {
     this.announcedAt = NOT_YET
     this.peers.gate = this
     state.watch(NEWCOMER_WAIT, isWait, (_member, _id, waitMs = 0) => {
-      if (waitMs <= this.toldMs || clock.now() >= this.announcedAt + waitMs) return
-      this.toldMs = waitMs
-      this.tellNewcomers()
+      if (waitMs <= this.reportedWaitMs || clock.now() >= this.announcedAt + waitMs) return
+      this.reportedWaitMs = waitMs
+      this.announceNewcomerWait()
     })
     state.watch(MISSED_CLAIMS, flag, (member, id, hasMissed) => {
       if (id !== MISSED_CLAIMS + self.name) return
@@ -119,7 +119,7 @@ export class PeersGate implements Gate {
     if (name !== undefined) {
       return `${name} may hold leases at a coordinator, and has yet to register them with the peers.`
     }
-    if (this.toldLeftMs <= 0) return undefined
+    if (this.reportedWaitLeftMs <= 0) return undefined
     return 'A process that gossip does not list may hold leases at a coordinator.'
   }
 
@@ -133,8 +133,11 @@ export class PeersGate implements Gate {
     this.cancelRefresh?.()
   }
 
-  private get toldLeftMs(): number {
-    return Math.min(this.toldMs, this.announcedAt + this.toldMs - this.node.clock.now())
+  private get reportedWaitLeftMs(): number {
+    return Math.min(
+      this.reportedWaitMs,
+      this.announcedAt + this.reportedWaitMs - this.node.clock.now(),
+    )
   }
 
   private update(): void {
@@ -158,17 +161,17 @@ export class PeersGate implements Gate {
    * Announces how long a new voter has to wait. A voter passes on its own remaining wait too,
    * because the members that told it may be gone when the next voter arrives.
    */
-  private tellNewcomers(): void {
+  private announceNewcomerWait(): void {
     const { clock, state } = this.node
     const waitMs = Math.max(
       this.splitWaitMs,
-      this.toldLeftMs,
+      this.reportedWaitLeftMs,
       this.members.newcomerWaitMs(clock.now()),
     )
     state.set(NEWCOMER_WAIT, waitMs > 0 ? Math.ceil(waitMs) : undefined)
     this.cancelRefresh?.()
     if (waitMs > this.splitWaitMs)
-      this.cancelRefresh = clock.after(waitMs, () => this.tellNewcomers())
+      this.cancelRefresh = clock.after(waitMs, () => this.announceNewcomerWait())
   }
 
   /**

@@ -7,7 +7,7 @@ import type { OwnerPeers } from './peers.ts'
 export const MAX_BATCH = 1_000
 
 /** A callback for the owner's result. It receives undefined if the owner did not answer in time. */
-export type Answered<Result> = (result: Result | undefined) => void
+export type ResultCallback<Result> = (result: Result | undefined) => void
 /**
  * Sends a batch to a member. It must call `deliver` exactly once for the whole batch, so that
  * nothing else runs between a timeout and the local counting of the batch's takes.
@@ -16,14 +16,14 @@ type Send<Take, Result> = (
   member: string,
   takes: readonly Take[],
   view: string,
-  deliver: Answered<readonly (Result | undefined)[]>,
+  deliver: ResultCallback<readonly (Result | undefined)[]>,
 ) => Promise<void>
 
 interface Batch<Take, Result> {
   /** The digest of the key owners at the time when the batch's first take was routed. */
   readonly view: string
   readonly takes: Take[]
-  readonly callbacks: Answered<Result>[]
+  readonly callbacks: ResultCallback<Result>[]
 }
 
 /**
@@ -48,7 +48,7 @@ export class TakeBatcher<Take, Result> {
     return this.waiting.has(member)
   }
 
-  add(member: string, take: Take, answered: Answered<Result>): void {
+  add(member: string, take: Take, answered: ResultCallback<Result>): void {
     if (this.underWay + this.waiting.size === 0) {
       void this.run(member, { view: this.peers.view, takes: [take], callbacks: [answered] })
       return

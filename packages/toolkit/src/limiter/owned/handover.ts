@@ -92,8 +92,8 @@ export class CountHandover<Copy extends Keyed> {
    */
   remember(keys: readonly Keyed[], knownTo: string | undefined): void {
     for (const { key } of keys) {
-      const standing = this.table.standingOf(key)
-      if (standing !== undefined) this.seen.keepOwn(key, standing, knownTo)
+      const state = this.table.keyStateOf(key)
+      if (state !== undefined) this.seen.keepOwn(key, state, knownTo)
     }
   }
 

@@ -1,6 +1,6 @@
 import type { Expiring } from '../../common/expiring.ts'
 import type { Take as WindowTake } from '../counts.ts'
-import type { Standing, Tally } from '../seen/tally.ts'
+import type { KeyState, Tally } from '../seen/tally.ts'
 import type { Codec } from './wire.ts'
 
 export interface Keyed {
@@ -22,7 +22,7 @@ export interface Table<Take, Result, Copy> {
   onNews: ((key: string, isUrgent?: boolean) => void) | undefined
   keys(): Iterable<string>
   take(take: Take): Result
-  standingOf(key: string): Standing | undefined
+  keyStateOf(key: string): KeyState | undefined
   /**
    * Raises a key's count to the count that another process has seen, unless the local entry is
    * newer.
@@ -82,7 +82,7 @@ export interface Kind<Take, Result, Copy> extends Scope {
    * without the owner.
    */
   asWindowTake(take: Take): WindowTake
-  standingAfter(take: Take, result: Result): Standing
+  stateAfter(take: Take, result: Result): KeyState
 }
 
 /** The requests to a process of an older release that used its own protocol for this algorithm. */

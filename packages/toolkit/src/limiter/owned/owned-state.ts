@@ -10,7 +10,7 @@ import { LastSeen } from '../seen/last-seen.ts'
 import { LateTakes } from '../seen/late-takes.ts'
 import { Notices } from '../seen/notices.ts'
 import { CountRecovery } from '../seen/recovery.ts'
-import { type Answered, TakeBatcher } from './batcher.ts'
+import { type ResultCallback, TakeBatcher } from './batcher.ts'
 import { CountHandover } from './handover.ts'
 import type { Keyed, Kind, Legacy } from './kind.ts'
 import { OwnerPeers } from './peers.ts'
@@ -173,7 +173,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /** Sends a take to the owner of its key, or counts it directly if this process is the owner. */
-  protected route(take: Take, answered: Answered<Result>, batcher = this.own): void {
+  protected route(take: Take, answered: ResultCallback<Result>, batcher = this.own): void {
     const { keepAlive, self } = this.node
     const owner = this.peers.otherOwner(take.key)
     if (owner === undefined && this.isSettled && !batcher.has(self.name)) {
@@ -224,7 +224,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     member: string,
     takes: readonly Take[],
     view: string,
-    deliver: Answered<readonly (Result | undefined)[]>,
+    deliver: ResultCallback<readonly (Result | undefined)[]>,
     isForwarded: boolean,
   ): Promise<void> {
     const { kind, node, peers, lateTakes } = this
@@ -298,9 +298,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   ): (Result | undefined)[] {
     const { kind, seen } = this
     return takes.map((take, index) => {
-      const standing = kind.standingAfter(take, results[index])
-      if (seen.overrules(at, kind.asWindowTake(take), standing, owner)) return undefined
-      seen.answered(at, take.key, standing, owner)
+      const state = kind.stateAfter(take, results[index])
+      if (seen.overrules(at, kind.asWindowTake(take), state, owner)) return undefined
+      seen.answered(at, take.key, state, owner)
       return results[index]
     })
   }

@@ -10,7 +10,7 @@ const LASTING = { timeouts: 3, ms: 3_000 }
 /** An owner has recovered when no take has timed out for this long. */
 const RECOVERED_MS = 10_000
 
-interface Trouble {
+interface TimeoutStreak {
   readonly firstAt: number
   lastAt: number
   timeouts: number
@@ -22,26 +22,26 @@ interface Trouble {
  */
 export class SlowOwners implements Feature {
   private readonly node: ClusterNode
-  private readonly troubles = new Map<string, Trouble>()
+  private readonly streaks = new Map<string, TimeoutStreak>()
 
   constructor(node: ClusterNode) {
     this.node = node
-    node.departures.add((name) => this.troubles.delete(name))
+    node.departures.add((name) => this.streaks.delete(name))
   }
 
   timedOut(owner: string): void {
     if (this.node.membership.get(owner) === undefined) return
     const now = this.node.clock.now()
     this.forgetRecovered(now)
-    const trouble = this.troubles.get(owner) ?? { firstAt: now, lastAt: now, timeouts: 0 }
-    trouble.lastAt = now
-    trouble.timeouts++
-    this.troubles.set(owner, trouble)
+    const streak = this.streaks.get(owner) ?? { firstAt: now, lastAt: now, timeouts: 0 }
+    streak.lastAt = now
+    streak.timeouts++
+    this.streaks.set(owner, streak)
   }
 
   reasons(): HealthReason[] {
     this.forgetRecovered(this.node.clock.now())
-    const names = Array.from(this.troubles).flatMap(([owner, { firstAt, lastAt, timeouts }]) =>
+    const names = Array.from(this.streaks).flatMap(([owner, { firstAt, lastAt, timeouts }]) =>
       timeouts >= LASTING.timeouts && lastAt - firstAt >= LASTING.ms ? owner : [],
     )
     if (names.length === 0) return []
@@ -52,8 +52,8 @@ export class SlowOwners implements Feature {
   }
 
   private forgetRecovered(now: number): void {
-    for (const [owner, { lastAt }] of this.troubles) {
-      if (now - lastAt > RECOVERED_MS) this.troubles.delete(owner)
+    for (const [owner, { lastAt }] of this.streaks) {
+      if (now - lastAt > RECOVERED_MS) this.streaks.delete(owner)
     }
   }
 }

@@ -12,7 +12,7 @@ import {
 } from '../counts.ts'
 import { LogicalClock } from '../logical-clock.ts'
 import type { Codec } from '../owned/wire.ts'
-import { type Standing, type Tally, tallyCodec } from './tally.ts'
+import { type KeyState, type Tally, tallyCodec } from './tally.ts'
 
 const MAX_KEYS = 100_000
 /**
@@ -31,7 +31,7 @@ const RESET_MS = 60_000
  * bounds of the owner's count. They may include the same takes, so the higher of the two applies,
  * and never their sum.
  */
-interface Seen {
+interface SeenCount {
   /**
    * The owner's last reported count, plus the takes that this process has allowed locally since.
    */
@@ -84,7 +84,7 @@ interface PendingReset {
   readonly endsAt: number
 }
 
-export interface Held {
+export interface HeldShare {
   readonly takes: readonly Take[]
   release(): void
 }
@@ -105,12 +105,12 @@ export class LastSeen {
   readonly logicalClock: LogicalClock
   readonly codec: Codec<Tally>
   private readonly clock: Pick<Clock, 'now'>
-  private readonly open: Expiring<Seen>
+  private readonly open: Expiring<SeenCount>
   /**
    * The keys that have used up their limits. They are stored separately, so that a flood of new
    * keys cannot evict them.
    */
-  private readonly usedUp: Expiring<Seen>
+  private readonly usedUp: Expiring<SeenCount>
   private readonly pending: Expiring<PendingReset>
   /**
    * The resets that owners have confirmed. They are kept because announcements of earlier takes may
@@ -168,19 +168,19 @@ export class LastSeen {
    * Records an owner's answer to a take.
    * @param at a time no later than when the key's current owner gave the answer
    */
-  answered(at: number, key: string, standing: Standing, owner: string | undefined): void {
-    if (!this.accepts(at, key, standing.setAt, owner)) return
-    this.store(at, key, standing, standing.setAt || this.logicalClock.next(at), owner)
+  answered(at: number, key: string, state: KeyState, owner: string | undefined): void {
+    if (!this.accepts(at, key, state.setAt, owner)) return
+    this.store(at, key, state, state.setAt || this.logicalClock.next(at), owner)
   }
 
   /** Records the count that this process had as the key's former owner. */
-  keepOwn(key: string, standing: Standing, owner: string | undefined): void {
+  keepOwn(key: string, state: KeyState, owner: string | undefined): void {
     const now = this.clock.now()
-    const { setAt = 0 } = standing
+    const { setAt = 0 } = state
     const known = this.find(now, key)
-    if (known !== undefined && !isGuessBelow(known, standing)) return
+    if (known !== undefined && !isGuessBelow(known, state)) return
     if (setAt < (this.pending.get(now, key)?.setAt ?? 0)) return
-    this.store(now, key, standing, setAt, owner)
+    this.store(now, key, state, setAt, owner)
     this.onWrite?.(key)
   }
 
@@ -246,7 +246,7 @@ export class LastSeen {
    * part of this process's share is set aside until `release`, so that later takes are not
    * announced against the same part.
    */
-  hold(takes: readonly Take[], processes: number): Held {
+  hold(takes: readonly Take[], processes: number): HeldShare {
     const now = this.clock.now()
     const held = takes.filter((take) => {
       const { key, operation, cost, limit } = take
@@ -296,8 +296,8 @@ export class LastSeen {
       const { take, setAt, endsAt } = reset
       const resetAfterMs = take.operation === 'set' ? take.windowMs - (now + RESET_MS - endsAt) : 0
       const isUsedUp = take.cost >= limitOf(take)
-      const standing = { count: take.cost, resetAfterMs, isBlocked: false, isUsedUp, setAt }
-      all.push({ ...standing, key, stamp: setAt, isReset: true })
+      const state = { count: take.cost, resetAfterMs, isBlocked: false, isUsedUp, setAt }
+      all.push({ ...state, key, stamp: setAt, isReset: true })
     }
     if (seen === undefined || (owner !== undefined && seen.knownTo === owner)) return all
     const { isBlocked, isUsedUp, endsAt, stamp, setAt } = seen
@@ -320,7 +320,7 @@ export class LastSeen {
    * takes. Those answers must not allow a key that this process found used up while counting
    * locally. For takes sent after such an answer, the owner is trusted again.
    */
-  overrules(sentAt: number, take: Take, answer: Standing, owner: string): boolean {
+  overrules(sentAt: number, take: Take, answer: KeyState, owner: string): boolean {
     const seen = this.usedUp.size === 0 ? undefined : this.usedUp.get(sentAt, take.key)
     if (seen?.refusesUntil === undefined || sentAt >= seen.refusesUntil) return false
     const isRefusal = answer.isBlocked || answer.count > limitOf(take)
@@ -329,7 +329,7 @@ export class LastSeen {
     return true
   }
 
-  given(key: string, owner: string): void {
+  markKnownTo(key: string, owner: string): void {
     const seen = this.find(this.clock.now(), key)
     if (seen !== undefined) seen.knownTo = owner
   }
@@ -390,8 +390,8 @@ export class LastSeen {
     return (this.pending.get(now, key) ?? this.confirmed.get(now, key))?.setAt ?? 0
   }
 
-  private store(at: number, key: string, standing: Standing, stamp: number, owner?: string): void {
-    const { count, resetAfterMs, isBlocked, isUsedUp } = standing
+  private store(at: number, key: string, state: KeyState, stamp: number, owner?: string): void {
+    const { count, resetAfterMs, isBlocked, isUsedUp } = state
     const known = this.find(at, key)
     if (count <= 0 && !isBlocked) {
       if (known !== undefined) this.tableOf(known).delete(key)
@@ -406,7 +406,7 @@ export class LastSeen {
     seen.count = count
     seen.isBlocked = isBlocked
     seen.stamp = stamp
-    seen.setAt = standing.setAt
+    seen.setAt = state.setAt
     seen.endsAt = at + resetAfterMs
     seen.isEndGuessed = false
     seen.knownTo = owner
@@ -415,7 +415,7 @@ export class LastSeen {
     this.classify(at, key, seen, isUsedUp)
   }
 
-  private find(now: number, key: string): Seen | undefined {
+  private find(now: number, key: string): SeenCount | undefined {
     return this.open.get(now, key) ?? this.usedUp.get(now, key)
   }
 
@@ -430,7 +430,7 @@ export class LastSeen {
   /**
    * Returns the key's entry, and starts a new window if the take is a reset or the entry is empty.
    */
-  private windowFor(now: number, take: Take, owner?: string): Seen {
+  private windowFor(now: number, take: Take, owner?: string): SeenCount {
     const seen = this.find(now, take.key) ?? this.create(now, take.key, take.windowMs, false)
     const setsEnd = overwrites(take) || take.operation === 'extend'
     if (setsEnd) seen.isEndGuessed = false
@@ -449,7 +449,7 @@ export class LastSeen {
     return Object.assign(seen, fresh, { stamp, setAt: undefined, endsAt })
   }
 
-  private create(now: number, key: string, windowMs: number, isUsedUp: boolean): Seen {
+  private create(now: number, key: string, windowMs: number, isUsedUp: boolean): SeenCount {
     const seen = {
       count: 0,
       late: 0,
@@ -467,21 +467,21 @@ export class LastSeen {
     return seen
   }
 
-  private classifyFor(now: number, take: Take, seen: Seen): void {
+  private classifyFor(now: number, take: Take, seen: SeenCount): void {
     const isUsedUp = seen.isBlocked || Math.max(seen.count, seen.late) >= limitOf(take)
     if (isEmpty(seen)) seen.endsAt = now + EMPTY_MS
     this.classify(now, take.key, seen, isUsedUp)
     this.onWrite?.(take.key)
   }
 
-  private classify(now: number, key: string, seen: Seen, isUsedUp: boolean): void {
+  private classify(now: number, key: string, seen: SeenCount, isUsedUp: boolean): void {
     if (seen.isUsedUp === isUsedUp) return
     this.tableOf(seen).delete(key)
     seen.isUsedUp = isUsedUp
     this.tableOf(seen).set(now, key, seen)
   }
 
-  private tableOf({ isUsedUp }: Seen): Expiring<Seen> {
+  private tableOf({ isUsedUp }: SeenCount): Expiring<SeenCount> {
     return isUsedUp ? this.usedUp : this.open
   }
 }
@@ -491,13 +491,13 @@ function shareOf({ cost, limit }: Take, processes: number): number {
 }
 
 /**
- * Whether an entry began with unanswered takes and shows less than `standing`. Only such an entry
+ * Whether an entry began with unanswered takes and shows less than `state`. Only such an entry
  * may be replaced: a lower count from an owner may be the result of a reset.
  */
-function isGuessBelow({ isEndGuessed, count, late }: Seen, standing: Standing): boolean {
-  return isEndGuessed && (standing.isBlocked || Math.max(count, late) < standing.count)
+function isGuessBelow({ isEndGuessed, count, late }: SeenCount, state: KeyState): boolean {
+  return isEndGuessed && (state.isBlocked || Math.max(count, late) < state.count)
 }
 
-function isEmpty({ count, late, shareUsed, isBlocked }: Seen): boolean {
+function isEmpty({ count, late, shareUsed, isBlocked }: SeenCount): boolean {
   return count === 0 && late === 0 && shareUsed === 0 && !isBlocked
 }

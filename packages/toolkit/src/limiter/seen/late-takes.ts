@@ -3,13 +3,13 @@ import { overwrites, type Take } from '../counts.ts'
 import type { OwnerPeers } from '../owned/peers.ts'
 import { decodeCount, encode } from '../owned/wire.ts'
 import { takes as codec, numberedTakes } from '../wire.ts'
-import type { Held, LastSeen } from './last-seen.ts'
+import type { HeldShare, LastSeen } from './last-seen.ts'
 
 /** A timer that fires more than this late shows that this process's event loop was blocked. */
 const ON_TIME_MS = 10
 
 /** A batch of takes that is waiting for its owner's answer. */
-export interface Waiting {
+export interface WaitingBatch {
   readonly owner: string
   readonly dueAt: number
   readonly takes: () => readonly Take[]
@@ -18,7 +18,7 @@ export interface Waiting {
    */
   order: number | undefined
   /** The takes of the batch that were announced. */
-  held?: Held
+  held?: HeldShare
 }
 
 interface Announcement {
@@ -29,7 +29,7 @@ interface Announcement {
 }
 
 /** Tracks the takes that this process has announced for one owner, and has not counted yet. */
-interface Undecided {
+interface UndecidedTakes {
   announcements: number
   /**
    * The announcements that other processes have made for the same owner meanwhile. They are kept
@@ -52,10 +52,10 @@ export class LateTakes {
   private readonly node: ClusterNode
   private readonly peers: OwnerPeers
   private readonly seen: LastSeen
-  private readonly unannounced = new Set<Waiting>()
+  private readonly unannounced = new Set<WaitingBatch>()
   private checkAt = Number.POSITIVE_INFINITY
   private lamportTime = 0
-  private readonly undecided = new Map<string, Undecided>()
+  private readonly undecided = new Map<string, UndecidedTakes>()
 
   constructor(node: ClusterNode, peers: OwnerPeers, seen: LastSeen) {
     this.node = node
@@ -73,7 +73,7 @@ export class LateTakes {
     })
   }
 
-  begin(owner: string, dueAt: number, takes: () => readonly Take[]): Waiting {
+  begin(owner: string, dueAt: number, takes: () => readonly Take[]): WaitingBatch {
     const waiting = { owner, dueAt, takes, order: undefined }
     this.unannounced.add(waiting)
     this.checkBy(dueAt)
@@ -84,7 +84,7 @@ export class LateTakes {
    * Ends the wait of a batch. Calls `decide` after counting the announced takes that come before
    * this batch, and before counting those that come after it.
    */
-  end(waiting: Waiting, isAnswered: boolean, decide: () => void): void {
+  end(waiting: WaitingBatch, isAnswered: boolean, decide: () => void): void {
     if (waiting.order === undefined && !isAnswered) this.announce(waiting, false)
     this.unannounced.delete(waiting)
     waiting.held?.release()
@@ -135,7 +135,7 @@ export class LateTakes {
    * @param isOnTime if false, other processes may already have decided their takes, so all of
    * theirs come first
    */
-  private announce(waiting: Waiting, isOnTime: boolean): void {
+  private announce(waiting: WaitingBatch, isOnTime: boolean): void {
     const { peers } = this
     const { owner } = waiting
     const order = ++this.lamportTime

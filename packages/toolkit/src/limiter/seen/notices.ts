@@ -5,7 +5,7 @@ import type { Table } from '../owned/kind.ts'
 import type { OwnerPeers } from '../owned/peers.ts'
 import { decode, encode } from '../owned/wire.ts'
 import type { LastSeen } from './last-seen.ts'
-import { type Standing, type Tally, UNUSED } from './tally.ts'
+import { type KeyState, type Tally, UNUSED } from './tally.ts'
 
 /**
  * The pause between notices, per receiver. It limits a process to about a hundred messages a
@@ -65,7 +65,7 @@ export class Notices {
    */
   add(key: string, isUrgent = false): void {
     if (this.node.view.joined.length < 2) return
-    this.changed.set(key, this.table.standingOf(key) === undefined)
+    this.changed.set(key, this.table.keyStateOf(key) === undefined)
     const urgentKey = isUrgent ? key : undefined
     if (!this.isPaused) this.sendAndPause(urgentKey)
     else if (isUrgent || this.changed.size >= MAX_BATCH) this.send(urgentKey)
@@ -109,10 +109,10 @@ export class Notices {
     for (let at = 0; at < keys.length && !node.isClosed; at += MAX_BATCH) {
       if (at > 0) await nextTurn(node.clock)
       const all = keys.slice(at, at + MAX_BATCH).flatMap((key): Tally[] => {
-        const standing = table.standingOf(key)
+        const state = table.keyStateOf(key)
         // Only report keys that we own, because another owner may have reset the key.
-        const isNews = standing?.isUsedUp === true && peers.otherOwner(key) === undefined
-        return isNews ? [this.tallyOf(key, standing)] : []
+        const isNews = state?.isUsedUp === true && peers.otherOwner(key) === undefined
+        return isNews ? [this.tallyOf(key, state)] : []
       })
       this.notify(newcomers, all)
     }
@@ -131,31 +131,31 @@ export class Notices {
     const changes = [...this.changed]
     this.changed.clear()
     const others = remembering.filter((member) => member !== caller)
-    this.tell(others, changes)
+    this.sendChanges(others, changes)
     if (caller !== undefined && remembering.includes(caller)) {
       // A key that was just set or deleted can go to the caller at once, because its count includes
       // no take that the caller could add again.
       const waits = ([key]: Change): boolean =>
-        key !== urgentKey && this.table.standingOf(key) !== undefined
+        key !== urgentKey && this.table.keyStateOf(key) !== undefined
       const [first, later] = [changes.filter((each) => !waits(each)), changes.filter(waits)]
-      this.tell([caller], first)
-      if (later.length > 0) this.node.clock.defer(() => this.tell([caller], later))
+      this.sendChanges([caller], first)
+      if (later.length > 0) this.node.clock.defer(() => this.sendChanges([caller], later))
     }
     return remembering.length
   }
 
-  private tallyOf(key: string, standing: Standing): Tally {
+  private tallyOf(key: string, state: KeyState): Tally {
     const setAt = this.table.setAtOf?.(key)
     const stamp = setAt || this.seen.logicalClock.next(this.node.clock.now())
-    return { ...standing, key, stamp, setAt }
+    return { ...state, key, stamp, setAt }
   }
 
-  private tell(members: readonly string[], changes: readonly Change[]): void {
+  private sendChanges(members: readonly string[], changes: readonly Change[]): void {
     const all = changes.flatMap(([key, isDeleted]): Tally[] => {
       // Skip an entry that has been handed over in the meantime. It must not be reported as
       // deleted.
-      const standing = this.table.standingOf(key) ?? (isDeleted ? UNUSED : undefined)
-      return standing === undefined ? [] : [this.tallyOf(key, standing)]
+      const state = this.table.keyStateOf(key) ?? (isDeleted ? UNUSED : undefined)
+      return state === undefined ? [] : [this.tallyOf(key, state)]
     })
     this.notify(members, all)
   }

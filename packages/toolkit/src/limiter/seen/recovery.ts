@@ -208,7 +208,7 @@ export class CountRecovery {
     const data = encode(this.seen.codec, all)
     const answer = await peers.request(member, peers.handlers.restore, data, RESTORE_MS)
     if (answer === undefined) return false
-    for (const { key } of all) this.seen.given(key, owner)
+    for (const { key } of all) this.seen.markKnownTo(key, owner)
     return true
   }
 }

@@ -3,7 +3,7 @@ import type { LogicalClock } from '../logical-clock.ts'
 import type { Codec } from '../owned/wire.ts'
 
 /** The state of one key, in a form that fits every rate limit algorithm. */
-export interface Standing {
+export interface KeyState {
   readonly count: number
   /** How long the count stays at least this high, unless a reset or a refund lowers it. */
   readonly resetAfterMs: number
@@ -16,7 +16,7 @@ export interface Standing {
 }
 
 /** The state of a key, as one process reports it to another. */
-export interface Tally extends Standing {
+export interface Tally extends KeyState {
   readonly key: string
   /**
    * A logical time such that any later reset invalidates this report. It is `setAt`, or the time
@@ -28,7 +28,7 @@ export interface Tally extends Standing {
   readonly isReset?: boolean
 }
 
-export const UNUSED: Standing = { count: 0, resetAfterMs: 0, isBlocked: false, isUsedUp: false }
+export const UNUSED: KeyState = { count: 0, resetAfterMs: 0, isBlocked: false, isUsedUp: false }
 
 const [BLOCKED, USED_UP, NUMBERED, NEVER_RESET, RESET] = [1, 2, 4, 8, 16]
 

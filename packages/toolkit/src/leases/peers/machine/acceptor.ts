@@ -145,7 +145,7 @@ export class Acceptor {
    */
   onRenew(from: string, renewal: Body<'renew'>): void {
     const { host, epoch, epochs, isDoubtful } = this
-    if (renewal.epoch < (epochs.current?.number ?? 0)) this.tellNews(from)
+    if (renewal.epoch < (epochs.current?.number ?? 0)) this.sendHistory(from)
     if (epoch === undefined) {
       if (this.installed !== undefined || this.isSealed) this.postponed.set(from, renewal)
       return
@@ -185,13 +185,13 @@ export class Acceptor {
     this.host.send(from, { type: 'expired', epoch, stamp, owners: entries })
   }
 
-  tellNews(to: string): void {
+  sendHistory(to: string): void {
     if (to !== this.host.self) this.host.send(to, { type: 'news', history: this.epochs.history })
   }
 
   private votesIn(from: string, number: number): boolean {
     if (this.epoch?.number === number) return true
-    if (number < (this.epochs.current?.number ?? 0)) this.tellNews(from)
+    if (number < (this.epochs.current?.number ?? 0)) this.sendHistory(from)
     return false
   }
 }

@@ -6,7 +6,7 @@ import type { Replication } from './replication.ts'
 const RETRY_MS = 1_000
 
 /** The leader's state at the start of its epoch. */
-export interface Beginning {
+export interface EpochStart {
   readonly epoch: Epoch
   readonly history: History
   readonly table: LeaseTable
@@ -29,7 +29,7 @@ export class Followers {
   /** When the snapshot was last sent to each acceptor that has not confirmed it. */
   private readonly uninstalled = new Map<string, number>()
 
-  constructor(host: Host, replication: Replication, { epoch, history, table, end }: Beginning) {
+  constructor(host: Host, replication: Replication, { epoch, history, table, end }: EpochStart) {
     this.host = host
     this.epoch = epoch
     this.history = history

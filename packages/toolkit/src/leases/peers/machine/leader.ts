@@ -110,11 +110,11 @@ export class Leader {
     if (isHolder) {
       // While new grants are on hold, only confirm a lease whose token the holder already uses. Any
       // other record may never have had a quorum, so confirming it would amount to a new grant.
-      const mayGrant = !this.isHolding || request.floor === lease.token
+      const mayGrant = !this.areGrantsOnHold || request.floor === lease.token
       if (mayGrant) this.grant(waiter, Math.max(lease.token, request.floor), true)
     } else if (isFull || isOvertaken || (owner !== from && this.isClaimed(name, owner))) {
       host.send(from, { type: 'refuse', owner, ticket, isFull })
-    } else if (lease === undefined && !queues.has(name) && !this.isHolding) {
+    } else if (lease === undefined && !queues.has(name) && !this.areGrantsOnHold) {
       this.grant(waiter, this.nextToken(request), request.isRetry)
     } else {
       queues.add(waiter)
@@ -170,7 +170,7 @@ export class Leader {
    * Whether new grants are on hold after a recovery, so that the lease of a holder on the other
    * side of a network split can expire first.
    */
-  private get isHolding(): boolean {
+  private get areGrantsOnHold(): boolean {
     return this.host.now() < this.table.holdUntil
   }
 
@@ -209,7 +209,7 @@ export class Leader {
   }
 
   private grantNext(name: string): void {
-    if (this.isHolding) return
+    if (this.areGrantsOnHold) return
     const waiter = this.queues.takeFirst(name)
     if (waiter !== undefined) this.grant(waiter, this.nextToken(waiter.request), false)
   }

@@ -33,7 +33,7 @@ export class Ticket {
   /** True if the other side of a network split has granted the same name with a higher token. */
   isOvertaken = false
   /** The pending request to the leader, if there is one. */
-  question: Question | undefined
+  request: LeaderRequest | undefined
 
   constructor(name: string, owner: string, number: number, leaseMs: number) {
     this.name = name
@@ -47,7 +47,7 @@ export class Ticket {
   }
 }
 
-export interface QuestionOptions {
+export interface LeaderRequestOptions {
   /** Whether to join the leader's queue if another holder has the lease. */
   readonly waits: boolean
   /** How long the application's call had already waited before this request was made. */
@@ -62,7 +62,7 @@ export interface QuestionOptions {
   readonly done: (outcome: LeaseOutcome) => void
 }
 
-interface Question extends Required<QuestionOptions> {
+interface LeaderRequest extends Required<LeaderRequestOptions> {
   readonly pending: Pending
   /** When the request was first sent again because its grant was too old. */
   refreshedAt: number | undefined
@@ -92,7 +92,7 @@ export class LeaseClient {
   private readonly epochs: Epochs
   private readonly liveness: PeerLiveness
   private readonly tickets = new Map<number | string, Ticket>()
-  private readonly asking = new Set<Ticket>()
+  private readonly requesting = new Set<Ticket>()
   private readonly held = new Set<Ticket>()
   private readonly renewals = new Set<Renewal>()
   private votes: readonly RenewalVotes[] = []
@@ -107,7 +107,7 @@ export class LeaseClient {
   }
 
   get isBusy(): boolean {
-    return this.asking.size + this.renewals.size > 0
+    return this.requesting.size + this.renewals.size > 0
   }
 
   get entries(): LeaseEntry[] {
@@ -129,13 +129,13 @@ export class LeaseClient {
   /**
    * Requests a lease, or requests a held lease again. This replaces the ticket's earlier request.
    */
-  ask(ticket: Ticket, options: QuestionOptions): void {
+  ask(ticket: Ticket, options: LeaderRequestOptions): void {
     const pending = new Pending(this.host.holderNow())
     pending.isRetry = this.tickets.has(this.keyOf(ticket.owner, ticket.number))
     const { waits, waitedMs = 0, isRunning = false, floor, done } = options
-    ticket.question = { waits, waitedMs, isRunning, floor, done, pending, refreshedAt: undefined }
+    ticket.request = { waits, waitedMs, isRunning, floor, done, pending, refreshedAt: undefined }
     this.tickets.set(this.keyOf(ticket.owner, ticket.number), ticket)
-    this.asking.add(ticket)
+    this.requesting.add(ticket)
     this.send(ticket)
   }
 
@@ -162,22 +162,22 @@ export class LeaseClient {
     const { host, epochs } = this
     const ticket = this.tickets.get(this.keyOf(owner, number))
     if (ticket === undefined && owner === host.self) this.toLeader(name, owner, number)
-    const question = ticket?.question
-    if (ticket === undefined || question === undefined) return
+    const request = ticket?.request
+    if (ticket === undefined || request === undefined) return
     if (chain.epoch !== epochs.current?.number) return
-    if (token < question.floor || stamp < question.pending.calledAt) return
+    if (token < request.floor || stamp < request.pending.calledAt) return
     const confirmed =
       chain.voters.length >= chain.quorum
         ? stamp
-        : question.pending.tally.add(token, chain.voters, chain.quorum, stamp)
+        : request.pending.tally.add(token, chain.voters, chain.quorum, stamp)
     if (confirmed === undefined) return
     const now = host.holderNow()
-    if (this.isTooBusy(ticket, question, confirmed)) {
+    if (this.isTooBusy(ticket, request, confirmed)) {
       this.settle(ticket, 'late')
       this.release(ticket)
-    } else if (this.isTooOld(ticket, question, now - confirmed)) {
-      if (question.pending.sentAt <= confirmed || question.pending.isDue(now)) this.send(ticket)
-      question.refreshedAt ??= question.pending.sentAt
+    } else if (this.isTooOld(ticket, request, now - confirmed)) {
+      if (request.pending.sentAt <= confirmed || request.pending.isDue(now)) this.send(ticket)
+      request.refreshedAt ??= request.pending.sentAt
     } else if (ticket.token > 0 && !ticket.isValid(now)) this.settle(ticket, 'refused')
     else {
       const wasForeign = ticket.token > 0 && this.isForeign(ticket)
@@ -192,7 +192,7 @@ export class LeaseClient {
 
   onRefuse({ owner, ticket: number, isFull }: Body<'refuse'>): void {
     const ticket = this.tickets.get(this.keyOf(owner, number))
-    if (ticket?.question !== undefined) this.settle(ticket, isFull ? 'full' : 'refused')
+    if (ticket?.request !== undefined) this.settle(ticket, isFull ? 'full' : 'refused')
   }
 
   onCheck(from: string, { leases }: Body<'check'>): void {
@@ -202,7 +202,7 @@ export class LeaseClient {
       if (known !== undefined && this.held.has(known)) {
         // While a request for this lease is pending, a higher token may be our own, raised by that
         // request.
-        const isOwn = token === known.token || known.question !== undefined
+        const isOwn = token === known.token || known.request !== undefined
         known.isOvertaken ||= token > known.firstToken && !isOwn
         this.dropIfOver(known, host.holderNow())
       }
@@ -252,12 +252,12 @@ export class LeaseClient {
    * not know our leases, so each held lease is requested again too.
    */
   onEpoch(): void {
-    for (const ticket of this.asking) {
-      if (ticket.question !== undefined) ticket.question.pending.tally = new Tally()
+    for (const ticket of this.requesting) {
+      if (ticket.request !== undefined) ticket.request.pending.tally = new Tally()
       this.send(ticket)
     }
     for (const ticket of this.held) {
-      if (!this.isForeign(ticket) || this.asking.has(ticket)) continue
+      if (!this.isForeign(ticket) || this.requesting.has(ticket)) continue
       this.ask(ticket, { waits: false, floor: ticket.token, done: () => undefined })
     }
     if (this.renewals.size > 0) this.sendRenewal()
@@ -277,11 +277,11 @@ export class LeaseClient {
     // Repeat only the first queued request for each name. That keeps the others alive at the
     // leader, and there may be thousands of them.
     const names = new Set<string>()
-    for (const ticket of this.asking) {
-      const { question, name } = ticket
+    for (const ticket of this.requesting) {
+      const { request, name } = ticket
       const isFirst =
-        !names.has(name) || question?.waits === false || question?.refreshedAt !== undefined
-      if (isFirst && question?.pending.isDue(now)) this.send(ticket)
+        !names.has(name) || request?.waits === false || request?.refreshedAt !== undefined
+      if (isFirst && request?.pending.isDue(now)) this.send(ticket)
       names.add(name)
     }
     if (this.renewals.size > 0 && now >= this.renewedAt + RENEW_RETRY_MS) this.sendRenewal()
@@ -292,7 +292,7 @@ export class LeaseClient {
    * is as good as a renewal, and saves a busy holder one round trip.
    */
   private endCoveredRenewals(now: number): void {
-    for (const { token } of this.asking) if (token > 0) return
+    for (const { token } of this.requesting) if (token > 0) return
     for (const renewal of this.renewals) {
       const isCovered = (ticket: Ticket): boolean =>
         !ticket.isValid(now) || (ticket.stamp >= renewal.since && !this.isForeign(ticket))
@@ -310,7 +310,11 @@ export class LeaseClient {
    * Whether a new grant is too old because this process itself was stalled. Asking for a fresher
    * grant again and again would keep the lease from all other waiters.
    */
-  private isTooBusy({ token, leaseMs }: Ticket, { refreshedAt }: Question, stamp: number): boolean {
+  private isTooBusy(
+    { token, leaseMs }: Ticket,
+    { refreshedAt }: LeaderRequest,
+    stamp: number,
+  ): boolean {
     if (token > 0 || this.host.holderNow() - stamp <= leaseMs / 2) return false
     const isSecondTry = refreshedAt !== undefined && stamp >= refreshedAt
     return this.liveness.stalledMs > (isSecondTry ? 0 : leaseMs / 2)
@@ -320,18 +324,18 @@ export class LeaseClient {
    * Whether a grant is too old to use. A lease counts from when the holder sent its request, and
    * that request may have waited in the leader's queue.
    */
-  private isTooOld({ leaseMs }: Ticket, question: Question, ageMs: number): boolean {
-    const { waits, isRunning, refreshedAt } = question
+  private isTooOld({ leaseMs }: Ticket, request: LeaderRequest, ageMs: number): boolean {
+    const { waits, isRunning, refreshedAt } = request
     return ageMs > (waits && !isRunning && refreshedAt === undefined ? FRESH_MS : leaseMs / 2)
   }
 
   private settle(ticket: Ticket, outcome: LeaseOutcome): void {
-    const { question } = ticket
-    ticket.question = undefined
-    this.asking.delete(ticket)
+    const { request } = ticket
+    ticket.request = undefined
+    this.requesting.delete(ticket)
     if (outcome === 'granted' && ticket.owner === this.host.self) this.held.add(ticket)
     else this.forget(ticket)
-    question?.done(outcome)
+    request?.done(outcome)
   }
 
   /**
@@ -340,34 +344,34 @@ export class LeaseClient {
    */
   private dropIfOver(ticket: Ticket, now: number): void {
     if (now < ticket.stamp + ticket.leaseMs) return
-    if (ticket.question !== undefined) this.settle(ticket, 'refused')
+    if (ticket.request !== undefined) this.settle(ticket, 'refused')
     this.release(ticket)
   }
 
   /** Drops a ticket locally, without telling the leader. */
   forget(ticket: Ticket): void {
-    ticket.question = undefined
+    ticket.request = undefined
     ticket.stamp = Number.NEGATIVE_INFINITY
     const key = this.keyOf(ticket.owner, ticket.number)
     if (this.tickets.get(key) === ticket) this.tickets.delete(key)
-    this.asking.delete(ticket)
+    this.requesting.delete(ticket)
     this.held.delete(ticket)
   }
 
   private send(ticket: Ticket): void {
-    const { name, owner, number, leaseMs, question } = ticket
+    const { name, owner, number, leaseMs, request } = ticket
     const leader = this.epochs.current?.acceptors[0]
-    if (leader === undefined || question === undefined) return
-    const { waits, floor, pending } = question
+    if (leader === undefined || request === undefined) return
+    const { waits, floor, pending } = request
     if (floor === 0 && this.host.now() < this.heldBackUntil) {
       if (!waits) this.settle(ticket, 'refused')
       return
     }
     const stamp = this.host.holderNow()
-    const waitedMs = waits ? Math.floor(question.waitedMs + stamp - pending.calledAt) : -1
+    const waitedMs = waits ? Math.floor(request.waitedMs + stamp - pending.calledAt) : -1
     const { isRetry } = pending
-    const request = { name, owner, ticket: number, stamp, leaseMs, waitedMs, floor, isRetry }
-    this.host.send(leader, { type: 'acquire', ...request })
+    const body = { name, owner, ticket: number, stamp, leaseMs, waitedMs, floor, isRetry }
+    this.host.send(leader, { type: 'acquire', ...body })
     pending.sent(stamp)
   }
 

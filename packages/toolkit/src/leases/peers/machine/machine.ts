@@ -310,7 +310,7 @@ export class Machine {
    */
   private leaderFor(client: string): Leader | undefined {
     if (this.leading === undefined && this.epochs.current !== undefined)
-      this.acceptor.tellNews(client)
+      this.acceptor.sendHistory(client)
     return this.leading?.leader
   }
 

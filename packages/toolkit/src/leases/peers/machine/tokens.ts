@@ -7,7 +7,7 @@ const RETENTION_MS = 3_600_000
 const ENTRY_BYTES = 400
 
 /** Remembers the highest token of each recently granted name. */
-class Recent {
+class RecentTokens {
   private readonly tokens = new Map<string, { readonly token: number; readonly at: number }>()
 
   get entries(): TokenEntry[] {
@@ -56,8 +56,8 @@ class Recent {
 export class Tokens {
   /** The highest token that another lineage is known to have granted. */
   highestForeign = 0
-  private readonly own = new Recent()
-  private readonly foreign = new Recent()
+  private readonly own = new RecentTokens()
+  private readonly foreign = new RecentTokens()
 
   get bytes(): number {
     return ENTRY_BYTES * (this.own.size + this.foreign.size)
