@@ -34,11 +34,11 @@ export function notOpened({ name, id }: ObjectId, { problem }: Attempts): Hearsa
 }
 
 export function closed(): HearsayError {
-  const text = 'This process has left the cluster, so it calls no object. Nothing ran.'
+  const text = 'This process has left the cluster, so it cannot call objects. Nothing ran.'
   return new HearsayError('ERR_CLOSED', text, undefined, false)
 }
 
 export function shutOut({ name, id }: ObjectId): HearsayError {
-  const text = `This process is leaving, and no other can open ${labelOf(name, id)}. Nothing ran.`
+  const text = `This process is leaving, and no other process can open ${labelOf(name, id)}. Nothing ran.`
   return new HearsayError('ERR_CLOSED', text, undefined, false)
 }

@@ -92,7 +92,7 @@ export class ObjectHost implements Feature {
     const first = stuck.values().next().value?.stuckTask
     if (first === undefined) return []
     const others = stuck.size > 1 ? `, and ${stuck.size - 1} more objects are stuck` : ''
-    const message = `${first} has outlasted \`timeoutMs\`${others}. Give what it waits for a timeout, or set \`stuckMs\`.`
+    const message = `${first} has outlasted \`timeoutMs\`${others}. Add a timeout to the operation that it awaits, or set \`stuckMs\`.`
     return [{ code: 'object-stuck', message }]
   }
 
@@ -215,7 +215,10 @@ export class ObjectHost implements Feature {
     const isReopening = node.phase === 'leaving' && from === node.self.name && this.canReopen(name)
     const isTaking = node.phase === 'ready' && !this.isAway(name)
     if (definition === undefined || !(isTaking || isReopening)) {
-      return { outcome: 'unable', problem: `${node.self.name} takes no such objects.` }
+      return {
+        outcome: 'unable',
+        problem: `${node.self.name} does not accept objects of this type now.`,
+      }
     }
     const key = keyOf(name, id)
     const known = instances.get(key)

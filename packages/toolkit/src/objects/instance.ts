@@ -355,7 +355,7 @@ export class Instance {
     const { name, timeoutMs, stuckMs } = definition
     const outlook = Number.isFinite(stuckMs)
       ? `The object is given up after ${stuckMs} ms.`
-      : 'Give what it waits for a timeout, or set `stuckMs`.'
+      : 'Add a timeout to the operation that it awaits, or set `stuckMs`.'
     const waits = explainWaits(node, this.key)
     node.logger.warn(
       `${this.labelOf(task)} has not ended within ${timeoutMs} ms.${waits} ${outlook}`,
@@ -367,7 +367,7 @@ export class Instance {
   private giveUp(task: Task): void {
     const { node, definition } = this
     const why = `${this.labelOf(task)} has not ended within \`stuckMs\``
-    node.logger.warn(`An object is given up, because ${why}. What it has not saved is lost.`)
+    node.logger.warn(`An object is given up, because ${why}. Its unsaved state is lost.`)
     this.parts.counts.lost++
     if (this.calls === undefined) this.parts.failures.failed(definition.name, this.key)
     this.abandon(why)

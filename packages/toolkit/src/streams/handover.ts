@@ -65,7 +65,9 @@ export async function handOverStreams(
   const { length } = remaining()
   const takers = takersOf(node)
   if (length > 0 && node.view.joined.some(({ name }) => takers.includes(name))) {
-    leaving.warn(`${length} finished streams end with this process, because no other took them.`)
+    leaving.warn(
+      `${length} finished streams end with this process, because no other process took them.`,
+    )
   }
 }
 

@@ -310,11 +310,7 @@ export class StreamClient {
   private check({ label, signal }: WantedStream): void {
     this.node.checkOpen(`the stream ${label} cannot be reached`)
     if (!signal?.aborted) return
-    throw new HearsayError(
-      'ERR_ABORTED',
-      `Reading the stream ${label} was given up.`,
-      signal.reason,
-    )
+    throw new HearsayError('ERR_ABORTED', `Reading the stream ${label} was aborted.`, signal.reason)
   }
 
   private async ask(

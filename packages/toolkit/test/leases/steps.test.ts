@@ -261,7 +261,7 @@ describe('work whose lease ran out while it waited for its turn', () => {
     }
     const work = vi.fn(({ signal }) => signal.aborted)
     const result = await world.during(cluster.lock('x', work, options).catch(({ code }) => code))
-    const repeats = warnings.filter((text) => text.includes('is asked for again'))
+    const repeats = warnings.filter((text) => text.includes('is requested again'))
     return [result, work.mock.calls.length, repeats.length]
   }
 

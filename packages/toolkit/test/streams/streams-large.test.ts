@@ -110,7 +110,7 @@ describe('a large stream', () => {
     const { all } = await join(4_096, 64)
     await answers(all[0]).start('chat', () => large)
     await all[0].stop()
-    expect(all[0].warnings).toEqual([expect.stringContaining('no other took them')])
+    expect(all[0].warnings).toEqual([expect.stringContaining('no other process took them')])
   })
 
   it('leaves nothing behind if its process crashes while it moves', async () => {

@@ -58,7 +58,7 @@ export class ClaimCalls {
       if (leftMs <= 0) break
       const asking = node.membership.peers.map(async ({ name }) => {
         const answer = await node.requests.request(name, CALLED, key, { timeoutMs: leftMs })
-        if (answer !== true) throw new Error('It has not called.')
+        if (answer !== true) throw new Error('That process has not tried to claim the key.')
         return true
       })
       const pause = sleep(node.clock, Math.min(POLL_MS, leftMs))

@@ -66,7 +66,7 @@ const MAX_IN_FLIGHT = 256
 const QUIET_CALLS = 4
 /** The memory that a waiting claim uses in addition to that of any waiting call. */
 const CLAIM_BYTES = 1_024
-const TOO_MANY = 'Too many earlier claims wait.'
+const TOO_MANY = 'Too many earlier claims are waiting.'
 const SHORTEST_ATTEMPT_MS = 250
 const retryMs = backoff(10, 500)
 const WARN_INTERVAL_MS = 10_000
@@ -171,7 +171,7 @@ export class Claims implements Feature {
    */
   private async leaveToOthers({ name, leftMs }: Call): Promise<false> {
     if (await this.calls.isCalledAnywhere(name, leftMs())) return false
-    throw new Error('This process is leaving, and no other has asked for it.')
+    throw new Error('This process is leaving, and no other process has tried to claim the key.')
   }
 
   /**

@@ -164,7 +164,7 @@ export class CopyCheck {
       const answer = await asking.catch(() => undefined)
       if (typeof answer === 'boolean') return answer
     }
-    throw new Error('Nobody could claim the key.')
+    throw new Error('No other process could claim the trial key.')
   }
 
   private claim(key: string): Promise<boolean> {

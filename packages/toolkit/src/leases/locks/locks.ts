@@ -105,7 +105,7 @@ export class Locks implements Feature {
     const { timeoutMs = Number.POSITIVE_INFINITY } = options
     if (this.leftMs(calledAt, timeoutMs) <= 0) throw this.late(name, timeoutMs, problem)
     if (this.warnings.admit(node.clock.now())) {
-      node.logger.warn(`The lock "${name}" is asked for again. ${problem}`)
+      node.logger.warn(`The lock "${name}" is requested again. ${problem}`)
     }
     return await this.lock(name, work, options, calledAt)
   }

@@ -132,7 +132,7 @@ export class PeerStore implements LeaseStore {
       if (outcome === 'won') throwIfObstacle(this.gate?.obstacleToClaims)
       if (outcome !== 'full') return outcome === 'won'
       throw new ClaimsFullError(
-        'The acceptors remember as many claims as they can; give them a shorter `ttlMs`.',
+        'The acceptors have no room for more claims; use a shorter `ttlMs`.',
       )
     }
     return await (this.older.arePresent ? this.older.claim(request, decide, signal) : decide())
@@ -249,7 +249,7 @@ export class PeerStore implements LeaseStore {
       })
     const decide = async (): PendingGrant['granted'] => {
       const outcome = await ask(ticket.token, options.waits)
-      if (outcome === 'full') throw new Error('The acceptors hold as many leases as they can.')
+      if (outcome === 'full') throw new Error('The acceptors have no room for more leases.')
       if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
       if (outcome === 'refused' || isCancelled) return undefined
       // A process that returns from a network split may have sent this request before it learned
