@@ -1,50 +1,105 @@
-// The names and times that processes of all releases agree on.
+// The names under which processes exchange data about claims and leases. They are part of the wire
+// format, so all releases must agree on them. docs/internals/leases.md explains the protocol.
+//
+// Except for `MESSAGES`, each name identifies an entry of the member state, which is the data that
+// every process announces about itself to all others.
 
-/** The handler for the messages of the state machine. */
+/** The request handler that receives the messages of the vote on claims and leases. */
 export const MESSAGES = 'hearsay:leases'
-/** The entry of the member state that says which store a process uses. Version 0.1 has none. */
-export const STORE = 'lease-store'
-/** How long a newcomer without a coordinator has to wait, in ms. See `PeersGate`. */
-export const NEWCOMER_WAIT = 'newcomer-wait'
-/** The same wait, for a member that failed at any time and may run behind a split. */
-export const SPLIT_WAIT = 'split-wait'
-/** With the name of a member: a coordinator has decided claims while that one was not listed. */
-export const MISSED_CLAIMS = 'missed-claims:'
-/** The members that a newcomer has had no link to so far. See `BusyHolders`. */
-export const UNLINKED = 'unlinked'
-/** Set while a leaving process remains an acceptor. See `BusyHolders`. */
-export const STAYS = 'acceptor-stays'
-/** The entry of the member state in which a leader announces its epoch. */
-export const ANNOUNCEMENT = 'lease-leader'
-/** The entry of the member state that names the lineage whose leader has a process's claims. */
-export const MERGED = 'lease-merged'
-/** With a lock's name: the place of a process's first call, or 0 while it holds and others wait. */
-export const PLACE = 'lock:'
-/** The place of its latest call, if that is further back. Releases before 0.5 do not know it. */
-export const LAST_PLACE = 'lock-last:'
 
-/** Reads a value of `STORE`. */
+/**
+ * The entry in which the leader of the vote announces the current epoch (the set of processes that
+ * vote) and the history of earlier epochs.
+ */
+export const ANNOUNCEMENT = 'lease-leader'
+
+/**
+ * The entry in which a process confirms that the leader has received all its claims. The value is
+ * that leader's lineage, a number that differs between the two sides of a network split. After a
+ * split heals, processes wait for these confirmations before they make new claims.
+ */
+export const MERGED = 'lease-merged'
+
+/**
+ * The entry in which a new process lists the members to which it has had no link yet. Those members
+ * cannot renew their leases with it, so it cannot replace a voting process. See `BusyHolders`.
+ */
+export const UNLINKED = 'unlinked'
+
+/**
+ * The entry that a leaving process sets while it must keep voting, because a lease holder has no
+ * link to its replacement yet. See `BusyHolders`.
+ */
+export const STAYS = 'acceptor-stays'
+
+/**
+ * The entry that says which store decides a process's claims and leases: `peers`, `coordinator`, or
+ * `switching` while a deploy adds or removes the coordinator. Version 0.1 does not set it.
+ */
+export const STORE = 'lease-store'
+
+/** Whether a value of the `STORE` entry means that the process has no coordinator. */
 export function usesPeers(store: unknown): boolean {
   return store === undefined || store === 'peers'
 }
 
+/**
+ * The entry that tells a new process without a coordinator how many ms to wait before it decides
+ * anything. A suspected or failed member, of which the new process knows nothing, may still hold
+ * leases at a coordinator for that long. See `PeersGate`.
+ */
+export const NEWCOMER_WAIT = 'newcomer-wait'
+
+/**
+ * The entry in which processes with a coordinator and a `minimum` pass on a permanent lower bound for
+ * `NEWCOMER_WAIT`. They set it once a member has failed, because that member may keep running behind
+ * a network split for any length of time.
+ */
+export const SPLIT_WAIT = 'split-wait'
+
+/**
+ * The prefix of an entry that tells a member without a coordinator that it must win no more claims,
+ * because the coordinator has decided claims while that member was cut off. The member's name follows.
+ */
+export const MISSED_CLAIMS = 'missed-claims:'
+
+/**
+ * The prefix of the entry with a process's place in the queue for a lock at a coordinator. The lock's
+ * name follows. The value is the place of the process's first waiting call, or 0 while it holds the
+ * lock and other processes wait. See `PollingPlaces`.
+ */
+export const PLACE = 'lock:'
+
+/**
+ * The prefix of the entry with the place of a process's latest call for a lock, if that is behind its
+ * first call. Releases before 0.5 neither set nor read it.
+ */
+export const LAST_PLACE = 'lock-last:'
+
 const INSTANCE_LENGTH = 16
-/** Stands for the instance of a member whose state has not arrived. */
+
+/** The placeholder for the instance id of a member whose member state has not arrived yet. */
 export const UNKNOWN_INSTANCE = '?'.repeat(INSTANCE_LENGTH)
 
-/** A restarted process has lost its promises, so it has to count as another one. */
+/**
+ * Builds the id by which the vote knows a process. It includes the instance id, which changes with
+ * every start, because a restarted process has forgotten its votes and must count as a new process.
+ */
 export function processId(name: string, instanceId: string): string {
   return `${name}#${instanceId}`
 }
 
+/** Returns the member name from a process id. */
 export function nameOf(id: string): string {
   return id.slice(0, -INSTANCE_LENGTH - 1)
 }
 
+/** Returns the instance id from a process id. */
 export function instanceOf(id: string): string {
   return id.slice(-INSTANCE_LENGTH)
 }
 
+/** Distinguishes a process id from the ids that versions 0.1 and 0.2 use for the owners of leases. */
 export function isProcessId(text: string): boolean {
   return text.at(-INSTANCE_LENGTH - 1) === '#'
 }
