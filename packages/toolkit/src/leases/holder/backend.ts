@@ -1,3 +1,4 @@
+import { endpointText } from '@hearsay/memberlist/internal'
 import { HearsayError, messageOf } from '../../common/errors.ts'
 import { within } from '../../common/timing.ts'
 import type { Discovery } from '../../discovery/discovery.ts'
@@ -52,11 +53,6 @@ interface ConnectedCoordinator {
  * tracks that store's health. Callers do not need to know which kind of store it is.
  */
 export class Backend implements Feature {
-  /**
-   * The process addresses from the coordinator's latest lookup, without the members that have left
-   * since.
-   */
-  listed: readonly string[] = []
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly peers: PeerStore
@@ -64,6 +60,8 @@ export class Backend implements Feature {
   private store: Decider
   private releaser: Releaser
   private coordinator: ConnectedCoordinator | undefined
+  /** The addresses from the coordinator's latest lookup, without the members that have left since. */
+  private listedAddresses: readonly string[] = []
   private failure:
     | { readonly error: unknown; readonly since: number; readonly at: number }
     | undefined
@@ -117,6 +115,11 @@ export class Backend implements Feature {
     this.store = store
     this.releaser = releaser
     this.coordinator = { name, switch: store.switch, agreement, close }
+    // Drop the address of a member as soon as it leaves, because the next lookup may be seconds away.
+    this.node.membership.on('leave', ({ member }) => {
+      const address = endpointText(member.host, member.port)
+      this.listedAddresses = this.listedAddresses.filter((each) => each !== address)
+    })
     return {
       description: discovery.description,
       get warning() {
@@ -131,7 +134,7 @@ export class Backend implements Feature {
           throw error
         })
         this.recovered()
-        this.listed = addresses
+        this.listedAddresses = addresses
         return addresses
       },
       withdraw,
@@ -174,6 +177,13 @@ export class Backend implements Feature {
 
   get needsNoPeers(): boolean {
     return this.coordinator?.switch.needsNoPeers === true
+  }
+
+  /** Whether the coordinator's process list has another process that is not known to have left. */
+  get listsOtherProcess(): boolean {
+    const { host, port } = this.node.self
+    const own = endpointText(host, port)
+    return this.listedAddresses.some((each) => each !== own)
   }
 
   get leaseMs(): number {

@@ -1,4 +1,3 @@
-import { endpointText } from '@hearsay/memberlist/internal'
 import { share } from '../../codec/values.ts'
 import { list, text, tuple } from '../../common/shapes.ts'
 import { sleep } from '../../common/timing.ts'
@@ -10,23 +9,30 @@ import { type HeldLease, MAX_NAMES } from '../store/lease-store.ts'
 import type { CoordinatedStore } from '../switch/coordinated-store.ts'
 import type { Backend, Releaser } from './backend.ts'
 
-/** The topic on which an exiting process lists its leases. It is part of the wire. */
+/** The topic on which an exiting process publishes its leases. It is part of the wire format. */
 const EXITED = 'hearsay:leases-exited'
 const LEASES_PER_MESSAGE = 100
-/** So many processes release the leases of one that exits, in case some cannot reach the store. */
+/** How many processes release an exited process's leases, in case some cannot reach the store. */
 const HELPERS = 3
 const RETRY_MS = 500
-/** How long a leaving process stays, in order to release the leases of one that is exiting. */
+/** How long a leaving process delays its own exit to release the leases of another exiting process. */
 const HELP_MS = 2_000
-/** The second batch keeps one call that hangs from holding up all others. */
+/** Two batches may run at once, so that one hanging call to the store does not block all releases. */
 const BATCHES = { size: MAX_NAMES, concurrency: 2 }
 
-type Listed = readonly [name: string, holder: string, token: string, resource: string]
+/** A lease as an exiting process publishes it. `resource` is empty if the lease has none. */
+type EncodedLease = readonly [name: string, holder: string, token: string, resource: string]
 
 const isToken = (value: unknown): value is string => text(value) && /^-?\d{1,100}$/.test(value)
-const isListing = list<Listed>(tuple(text, text, isToken, text))
+const isExitMessage = list<EncodedLease>(tuple(text, text, isToken, text))
 
-/** Frees leases at a coordinator: those of this process, and those of processes that have exited. */
+/**
+ * Releases leases at a coordinator, both this process's own and those of processes that have exited.
+ *
+ * An exiting process cannot wait for the store, and must not release a lease while its work might
+ * still run. So it publishes its leases in "exit messages", and the youngest other processes (the
+ * helpers) release them once it has ended. If that fails, the leases simply expire.
+ */
 export class Releases implements Feature, Releaser {
   private readonly node: ClusterNode
   private readonly backend: Backend
@@ -34,8 +40,8 @@ export class Releases implements Feature, Releaser {
   private readonly batcher: Batcher<HeldLease, boolean>
   /** The leases whose release the store has not confirmed yet. */
   private readonly pending = new Set<HeldLease>()
-  /** The listings of exiting processes that this one has yet to release. */
-  private readonly listings = new Set<readonly Listed[]>()
+  /** The exit messages of other processes whose leases this process has yet to release. */
+  private readonly exitMessages = new Set<readonly EncodedLease[]>()
   private hasStopped = false
 
   constructor(node: ClusterNode, backend: Backend, store: CoordinatedStore) {
@@ -50,22 +56,20 @@ export class Releases implements Feature, Releaser {
       )
       return leases.map(() => isDone)
     })
-    // The next lookup may be seconds away.
-    node.membership.on('leave', ({ member }) => {
-      const address = endpointText(member.host, member.port)
-      backend.listed = backend.listed.filter((each) => each !== address)
-    })
     node.pubsub.subscribe(EXITED, {
       deliver: (value) => {
-        const listing = share(value)
-        if (isListing(listing)) this.releaseListed(listing)
+        const message = share(value)
+        if (isExitMessage(message)) this.releaseAfterExit(message)
         else node.countMalformed()
       },
       gap: () => undefined,
     })
   }
 
-  /** Retries go on in the background, so that a short outage does not cost others a whole lease. */
+  /**
+   * Releases a lease, and resolves after the first attempt. A failed release is retried in the
+   * background, so that a short outage does not make other processes wait for the lease to expire.
+   */
   async release(lease: HeldLease): Promise<void> {
     if (this.hasStopped) return
     const expiresAt = this.node.clock.now() + this.store.leaseMs
@@ -75,39 +79,44 @@ export class Releases implements Feature, Releaser {
   }
 
   /**
-   * An exiting process cannot wait for its store, so the others release for it once it has ended. They
-   * get the list after its last writes to maps. Without others, it sends what its driver can send at once.
+   * Publishes the unreleased leases of this exiting process, for the helpers to release. The exit
+   * messages reach them after this process's last writes to maps.
+   * @param held the leases whose work is still running
    */
   releaseAtExit(held: readonly HeldLease[]): void {
-    const { node, store } = this
+    const { node } = this
     const leases = [...held, ...this.pending]
     if (leases.length === 0 || this.hasStopped) return
-    if (node.view.successors('youngest').every((name) => name === node.self.name)) {
-      const own = this.isAlone ? leases : [...this.pending]
-      if (own.length > 0) store.releaseAll(own, new AbortController().signal).catch(() => undefined)
-    }
+    const hasHelper = node.view.successors('youngest').some((name) => name !== node.self.name)
+    if (!hasHelper) this.releaseWithoutWaiting(this.isAlone ? leases : [...this.pending])
     while (leases.length > 0) {
-      const listing = leases
-        .splice(0, LEASES_PER_MESSAGE)
-        .map(({ name, holder, token, resource }) => [name, holder, String(token), resource ?? ''])
-      void node.pubsub.publish(EXITED, listing, false)
+      void node.pubsub.publish(EXITED, leases.splice(0, LEASES_PER_MESSAGE).map(encodeLease), false)
     }
   }
 
   async completeWork(deadline: number): Promise<void> {
     const { clock, leaving } = this.node
-    await leaving.until(() => this.listings.size === 0, Math.min(deadline, clock.now() + HELP_MS))
+    const hasHelped = (): boolean => this.exitMessages.size === 0
+    await leaving.until(hasHelped, Math.min(deadline, clock.now() + HELP_MS))
   }
 
   stop(): void {
     this.hasStopped = true
   }
 
-  /** A process that is leaving, or that gossip does not reach, could begin while this one still runs. */
+  /**
+   * Whether neither gossip nor the coordinator knows another process. Only then may an exiting process
+   * release a lease whose work still runs. Even a process that is leaving, or that gossip does not
+   * reach, could otherwise start the same work before this process has ended.
+   */
   private get isAlone(): boolean {
-    const { membership, self } = this.node
-    const own = endpointText(self.host, self.port)
-    return membership.peers.length === 0 && this.backend.listed.every((each) => each === own)
+    return this.node.membership.peers.length === 0 && !this.backend.listsOtherProcess
+  }
+
+  /** Starts a release during the exit. It only takes effect if the driver can send it at once. */
+  private releaseWithoutWaiting(leases: readonly HeldLease[]): void {
+    if (leases.length === 0) return
+    this.store.releaseAll(leases, new AbortController().signal).catch(() => undefined)
   }
 
   private async retry(lease: HeldLease, expiresAt: number): Promise<void> {
@@ -117,24 +126,30 @@ export class Releases implements Feature, Releaser {
     this.pending.delete(lease)
   }
 
-  private releaseListed(listing: readonly Listed[]): void {
+  /** If this process is a helper, releases the leases of an exit message once its sender has ended. */
+  private releaseAfterExit(message: readonly EncodedLease[]): void {
     const { node } = this
     if (node.view.successors('youngest').indexOf(node.self.name) >= HELPERS) return
-    this.listings.add(listing)
-    // The goodbye follows the listing on the link, and each holder begins with its instance id.
+    this.exitMessages.add(message)
+    // The sender's end cannot have been reported yet, because its goodbye follows this message on the
+    // link. Its holder ids begin with its instance id, which identifies it below.
     const stopWaiting = node.exits.ended.add((_name, instanceId) => {
-      if (!listing.some(([, holder]) => holder.startsWith(instanceId))) return
+      if (!message.some(([, holder]) => holder.startsWith(instanceId))) return
       stopWaiting()
-      const releases = listing.map((listed) => this.release(leaseOf(listed)))
-      void Promise.all(releases).then(() => this.listings.delete(listing))
+      const releases = message.map((lease) => this.release(decodeLease(lease)))
+      void Promise.all(releases).then(() => this.exitMessages.delete(message))
     })
     node.clock.after(LONGEST_EXIT_MS, () => {
       stopWaiting()
-      this.listings.delete(listing)
+      this.exitMessages.delete(message)
     })
   }
 }
 
-function leaseOf([name, holder, token, resource]: Listed): HeldLease {
+function encodeLease({ name, holder, token, resource }: HeldLease): EncodedLease {
+  return [name, holder, String(token), resource ?? '']
+}
+
+function decodeLease([name, holder, token, resource]: EncodedLease): HeldLease {
   return { name, holder, token: BigInt(token), ...(resource !== '' && { resource }) }
 }
