@@ -129,8 +129,7 @@ export class OlderReleases implements OlderAcceptors {
   }
 
   get names(): readonly string[] {
-    this.driver.peers()
-    return this.driver.older
+    return this.driver.processes.older
   }
 
   get reachable(): string[] {

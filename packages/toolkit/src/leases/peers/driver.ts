@@ -3,9 +3,7 @@ import { every, oncePerTurn } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
-import { UNSURE } from '../../node/members/view.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import { StoreUse } from '../../runtime/member/messages.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { HolderClock } from '../store/holder-clock.ts'
 import type { History } from './machine/epochs.ts'
@@ -14,9 +12,9 @@ import { Machine } from './machine/machine.ts'
 import type { Message } from './machine/messages.ts'
 import { isHistory } from './machine/validate.ts'
 import { Mailbox } from './mailbox.ts'
+import { ProcessList } from './process-list.ts'
 import {
   ANNOUNCEMENT,
-  instanceOf,
   MERGED,
   nameOf,
   processId,
@@ -25,37 +23,35 @@ import {
   UNKNOWN_INSTANCE,
 } from './protocol.ts'
 
-/** The number of claims that an acceptor remembers, recently expired ones included. */
+/** The maximum number of claims that an acceptor remembers, including recently expired claims. */
 export const MAX_CLAIMS = 2_000_000
 /**
- * The part of the memory share that each kind leaves free. A full log then stops no lock, and the
- * other acceptors have room for all that their leader has decided.
+ * The fraction of the memory share that each kind of state must leave free. So a full claim log does
+ * not stop locks, and the other acceptors have room for every claim that their leader has decided.
  */
 const HEADROOM: Readonly<Record<Growth, number>> = { claim: 1 / 16, copy: 1 / 32, lease: 0 }
 const TICK_MS = 500
 const BUSY_TICK_MS = 100
 
-interface LastKnown {
-  readonly peer: Peer
-  readonly merged: number | undefined
-  readonly hasClaims: boolean
-}
-
-/** Runs the state machine on the node: it feeds it the view, the time and the messages. */
+/**
+ * Connects the vote's state machine, which does no I/O, to the node.
+ *
+ * - Inputs: it passes messages, membership changes and ticks to the machine. Other classes pass
+ *   theirs through `call` and `run`.
+ * - Outputs: it is the machine's `Host`, and so provides the clocks and the process list, and sends
+ *   the machine's messages and announcements.
+ */
 export class Driver implements Feature, Host {
   readonly leaseMs: number
+  readonly processes: ProcessList
+  /** This process's id. It is empty until the machine has been created. */
   self = ''
-  /** The joined processes of releases without epochs, the oldest first. */
-  older: readonly string[] = []
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly holderClock: HolderClock
   private readonly mailbox: Mailbox
   private readonly flushSoon: () => void
-  /** By name: the processes whose failure is provisional. The machine takes them for unreachable. */
-  private readonly provisional = new Map<string, LastKnown>()
   private started: Machine | undefined
-  private cachedPeers: { readonly of: unknown; readonly peers: readonly Peer[] } | undefined
   private cancelTicks: CancelTimer | undefined
   private cancelBusyTick: CancelTimer | undefined
 
@@ -64,12 +60,13 @@ export class Driver implements Feature, Host {
     this.joining = joining
     this.leaseMs = node.leaseMs
     this.holderClock = holderClock
+    this.processes = new ProcessList(node)
     this.mailbox = new Mailbox(node, () => this.relays())
     this.flushSoon = oncePerTurn(node.clock, () => this.flush())
     node.memory.shares.leases.track(() => this.started?.bytes ?? 0)
   }
 
-  /** It exists once the node has its name. */
+  /** The state machine. It is created on first use, because its id needs the node's name. */
   get machine(): Machine {
     if (this.started !== undefined) return this.started
     this.self = processId(this.node.self.name, this.node.instanceId)
@@ -78,60 +75,19 @@ export class Driver implements Feature, Host {
   }
 
   start(): void {
-    const { node } = this
-    const { capabilities, state } = node
+    const { capabilities, clock } = this.node
     capabilities.announce('epochs')
-    this.mailbox.listen((from, messages) =>
-      this.run((machine) => {
-        for (const message of messages) machine.receive(from, message)
-      }),
-    )
-    const announced = (member: string, _id: string, history: History | undefined): void => {
-      if (member !== node.self.name && history) this.call((machine) => machine.learn(history))
-    }
-    state.watch(ANNOUNCEMENT, isHistory, announced)
-    for (const { member, id, value } of state.list(ANNOUNCEMENT)) {
-      if (isHistory(value)) announced(member, id, value)
-    }
-    const reconsider = (): void => this.run((machine) => machine.reconsider())
-    const reconsiderSoon = oncePerTurn(node.clock, reconsider)
-    const listAgain = (): void => {
-      this.cachedPeers = undefined
-      reconsiderSoon()
-    }
-    capabilities.watch('epochs', listAgain)
-    state.watch(STAYS, flag, listAgain)
-    node.view.changes.add(reconsider)
-    const { began, ended, confirmed } = node.view.provisional
-    began.add((name) => {
-      const peer = this.peers().find(({ id }) => nameOf(id) === name)
-      if (peer === undefined) return
-      const { id } = peer
-      this.provisional.set(name, {
-        peer,
-        merged: this.mergedInto(id),
-        hasClaims: this.hasClaims(id),
-      })
-    })
-    ended.add((name) => this.provisional.delete(name))
-    confirmed.add((name, instanceId, how) => {
-      // A goodbye without the instance would also count for the next process of that name.
-      if (instanceId === undefined && how === 'left') return
-      const id = processId(name, instanceId ?? UNKNOWN_INSTANCE)
-      const isReplaced = (state.instanceOf(name) ?? instanceId) !== instanceId
-      this.run((machine) => machine.onDeparture(id, how, isReplaced))
-    })
-    node.goodbyes.verdicts.add((name, instanceId, how) => {
-      if (how === 'left' && instanceId !== undefined) this.noteEnded(name, instanceId)
-    })
-    node.exits.ended.add((name, instanceId, wasAwaited) => {
-      // No verdict follows if a restart has taken the name during the wait.
-      if (wasAwaited) this.noteEnded(name, instanceId)
-    })
-    this.cancelTicks = every(node.clock, TICK_MS, () => this.tick())
+    this.watchMessages()
+    this.watchEpochs()
+    this.watchMembers()
+    this.watchDepartures()
+    this.cancelTicks = every(clock, TICK_MS, () => this.tick())
   }
 
-  /** Gives the machine an input. What it sends goes out with that of the other calls of this turn. */
+  /**
+   * Gives the machine an input. The resulting messages are sent at the end of this turn of the event
+   * loop, together with those of other calls.
+   */
   call<Result>(input: (machine: Machine) => Result): Result {
     const { machine } = this
     machine.wake()
@@ -139,7 +95,7 @@ export class Driver implements Feature, Host {
     return input(machine)
   }
 
-  /** Like `call`, but sends at once, because the application may block before the turn ends. */
+  /** Like `call`, but sends the messages now, in case the application blocks before the turn ends. */
   run<Result>(input: (machine: Machine) => Result): Result {
     const { machine } = this
     machine.wake()
@@ -156,6 +112,7 @@ export class Driver implements Feature, Host {
     return [{ code: 'claims-incomplete', message }]
   }
 
+  /** Sends the machine's queued messages, and schedules an early tick if the machine is busy. */
   flush(): void {
     const { started: machine, node } = this
     if (machine === undefined || node.isClosed) return
@@ -193,16 +150,13 @@ export class Driver implements Feature, Host {
     return share.room > bytes + HEADROOM[kind] * share.maxBytes || share.refuse()
   }
 
-  /** Processes of older releases make up the rest of the minimum, by their own votes. */
+  /** Processes of versions 0.1 and 0.2 vote separately, and so make up part of `minimum`. */
   minimum(): number {
-    this.peers()
-    return Math.max(1, this.node.minimum - this.older.length)
+    return Math.max(1, this.node.minimum - this.processes.older.length)
   }
 
   peers(): readonly Peer[] {
-    const { joined } = this.node.view
-    if (this.cachedPeers?.of !== joined) this.cachedPeers = { of: joined, peers: this.listPeers() }
-    return this.cachedPeers.peers
+    return this.processes.peers
   }
 
   mayHaveMissedOthers(): boolean {
@@ -210,25 +164,11 @@ export class Driver implements Feature, Host {
   }
 
   statusOf(id: string): Status {
-    if (id === this.self) return 'up'
-    const { node } = this
-    const name = nameOf(id)
-    const instanceId = node.state.instanceOf(name)
-    if (instanceId !== undefined && !id.endsWith(instanceId)) return 'absent'
-    if (node.membership.get(name) === undefined) {
-      const former = this.provisional.get(name)?.peer.id
-      const mayRun = former === id || (former && instanceOf(former) === UNKNOWN_INSTANCE)
-      return mayRun ? 'unreachable' : 'absent'
-    }
-    if (node.membership.isStuck(name)) return 'stuck'
-    const isKnown = instanceId !== undefined || instanceOf(id) !== UNKNOWN_INSTANCE
-    return isKnown && node.canReach(name) ? 'up' : 'unreachable'
+    return id === this.self ? 'up' : this.processes.statusOf(id)
   }
 
   hasClaims(id: string): boolean {
-    const member = this.node.membership.peers.find(({ name }) => name === nameOf(id))
-    if (member !== undefined) return member.storeUse === StoreUse.peersWithClaims
-    return this.provisional.get(nameOf(id))?.hasClaims === true
+    return this.processes.hasClaims(id)
   }
 
   send(to: string, message: Message): void {
@@ -244,9 +184,7 @@ export class Driver implements Feature, Host {
   }
 
   mergedInto(id: string): number | undefined {
-    const name = nameOf(id)
-    const lineage = this.node.state.get(name, MERGED) ?? this.provisional.get(name)?.merged
-    return typeof lineage === 'number' ? lineage : undefined
+    return this.processes.mergedInto(id)
   }
 
   recovered(lost: readonly string[]): void {
@@ -256,17 +194,76 @@ export class Driver implements Feature, Host {
     )
   }
 
-  /** A coordinator decides alone. */
+  /** Whether a coordinator decides alone, so that losses in the vote need no warning. */
   private get isUnused(): boolean {
     const { self, state, view } = this.node
     const storeOf = ({ name }: { readonly name: string }): unknown => state.get(name, STORE)
     return storeOf(self) === 'coordinator' && !view.joined.map(storeOf).includes('switching')
   }
 
+  private watchMessages(): void {
+    this.mailbox.listen((from, messages) =>
+      this.run((machine) => {
+        for (const message of messages) machine.receive(from, message)
+      }),
+    )
+  }
+
+  /** Passes the epochs that leaders announce to the machine, including those announced earlier. */
+  private watchEpochs(): void {
+    const { node } = this
+    const announced = (member: string, _id: string, history: History | undefined): void => {
+      if (member !== node.self.name && history) this.call((machine) => machine.learn(history))
+    }
+    node.state.watch(ANNOUNCEMENT, isHistory, announced)
+    for (const { member, id, value } of node.state.list(ANNOUNCEMENT)) {
+      if (isHistory(value)) announced(member, id, value)
+    }
+  }
+
+  /** Keeps the process list current, and lets the machine react to its changes. */
+  private watchMembers(): void {
+    const { capabilities, clock, state, view } = this.node
+    const { processes } = this
+    const reconsider = (): void => this.run((machine) => machine.reconsider())
+    const reconsiderSoon = oncePerTurn(clock, reconsider)
+    const listAgain = (): void => {
+      processes.invalidate()
+      reconsiderSoon()
+    }
+    capabilities.watch('epochs', listAgain)
+    state.watch(STAYS, flag, listAgain)
+    view.changes.add(reconsider)
+    view.provisional.began.add((name) => processes.beginProvisionalFailure(name))
+    view.provisional.ended.add((name) => processes.endProvisionalFailure(name))
+  }
+
+  /** Tells the machine when gossip drops a process for good, and when that process confirms its end. */
+  private watchDepartures(): void {
+    const { exits, goodbyes, state, view } = this.node
+    view.provisional.confirmed.add((name, instanceId, how) => {
+      // Ignore a goodbye from an unknown instance. It would also count for the next process with
+      // that name.
+      if (instanceId === undefined && how === 'left') return
+      const id = processId(name, instanceId ?? UNKNOWN_INSTANCE)
+      const isReplaced = (state.instanceOf(name) ?? instanceId) !== instanceId
+      this.run((machine) => machine.onDeparture(id, how, isReplaced))
+    })
+    goodbyes.verdicts.add((name, instanceId, how) => {
+      if (how === 'left' && instanceId !== undefined) this.noteEnded(name, instanceId)
+    })
+    exits.ended.add((name, instanceId, wasAwaited) => {
+      // `goodbyes.verdicts` stays silent if a restarted process took the name while we waited for the
+      // exit, so report the end from here too.
+      if (wasAwaited) this.noteEnded(name, instanceId)
+    })
+  }
+
   private noteEnded(name: string, instanceId: string): void {
     const { capabilities, membership, self } = this.node
     this.run((machine) => machine.onEnded(processId(name, instanceId)))
-    // Gossip reaches an acceptor that the leaver cannot reach, so the bye has to as well.
+    // Forward the `bye` to the acceptors. An acceptor that the departed process could not reach still
+    // hears its goodbye by gossip, and needs this confirmation to free its leases.
     const acceptors = (this.machine.epochs.current?.acceptors ?? []).map(nameOf)
     const to = acceptors.filter((each) => each !== self.name && capabilities.has(each, 'epochs'))
     membership.passOn({ name, instanceId, to })
@@ -276,27 +273,9 @@ export class Driver implements Feature, Host {
     if (!this.node.isClosed) this.run((machine) => machine.tick())
   }
 
+  /** The reachable acceptors, which can forward messages to a process whose link is down. */
   private relays(): string[] {
     const acceptors = this.machine.epochs.current?.acceptors ?? []
     return acceptors.filter((id) => id !== this.self && this.statusOf(id) === 'up').map(nameOf)
-  }
-
-  /** A member whose state has not arrived may be a process, so it is listed too. */
-  private listPeers(): Peer[] {
-    const { capabilities, view, state, membership, self } = this.node
-    const joined = new Map(view.joined.map((each) => [each.name, each]))
-    const others = membership.peers.map(({ name }) => name).sort()
-    const names = [...new Set([...joined.keys(), ...others, self.name])]
-    const hasEpochs = (name: string): boolean => !capabilities.lacks(name, 'epochs')
-    this.older = names.filter((name) => joined.has(name) && !hasEpochs(name))
-    const isListed = (name: string): boolean => hasEpochs(name) && !this.provisional.has(name)
-    const listed = names.filter(isListed).map((name) => ({
-      id: processId(name, state.instanceOf(name) ?? UNKNOWN_INSTANCE),
-      host: membership.get(name)?.host ?? '',
-      isReady: joined.has(name) && state.get(name, UNSURE) === undefined,
-      isLeaving:
-        (joined.get(name) ?? view.standingOf(name))?.isLeaving === true && !state.get(name, STAYS),
-    }))
-    return [...listed, ...Array.from(this.provisional.values(), ({ peer }) => peer)]
   }
 }

@@ -1,0 +1,120 @@
+import { UNSURE } from '../../node/members/view.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import { StoreUse } from '../../runtime/member/messages.ts'
+import type { Peer, Status } from './machine/host.ts'
+import { instanceOf, MERGED, nameOf, processId, STAYS, UNKNOWN_INSTANCE } from './protocol.ts'
+
+/** A process's announcements from just before gossip reported it as failed. */
+interface LastKnown {
+  readonly peer: Peer
+  readonly merged: number | undefined
+  readonly hasClaims: boolean
+}
+
+interface Lists {
+  /** The value of `view.joined` from which the lists were built. The view replaces it on a change. */
+  readonly joined: unknown
+  readonly peers: readonly Peer[]
+  readonly older: readonly string[]
+}
+
+/**
+ * Describes the cluster's processes in the terms of the vote on claims and leases, based on gossip,
+ * the links and the member state.
+ *
+ * Gossip may report a failure early and then take it back. While a failure is provisional in that
+ * way, the process stays in this list as unreachable, so that a false report cannot cause a recovery.
+ */
+export class ProcessList {
+  private readonly node: ClusterNode
+  /** The processes whose failure is provisional, by name. */
+  private readonly provisional = new Map<string, LastKnown>()
+  private cached: Lists | undefined
+
+  constructor(node: ClusterNode) {
+    this.node = node
+  }
+
+  /**
+   * The processes that take part in the vote, including this one. A member whose state has not
+   * arrived yet may be such a process, so it is included too.
+   */
+  get peers(): readonly Peer[] {
+    return this.lists.peers
+  }
+
+  /** The names of the joined processes of versions 0.1 and 0.2, which have no epochs, oldest first. */
+  get older(): readonly string[] {
+    return this.lists.older
+  }
+
+  /** Discards the cached lists. Call this after a change that the node's view does not reflect. */
+  invalidate(): void {
+    this.cached = undefined
+  }
+
+  /** Keeps a process in the list while its failure is provisional. Its state must still be there. */
+  beginProvisionalFailure(name: string): void {
+    const peer = this.peers.find(({ id }) => nameOf(id) === name)
+    if (peer === undefined) return
+    const { id } = peer
+    this.provisional.set(name, { peer, merged: this.mergedInto(id), hasClaims: this.hasClaims(id) })
+  }
+
+  endProvisionalFailure(name: string): void {
+    this.provisional.delete(name)
+  }
+
+  /** The status of another process. It is `absent` if a restarted process now has its name. */
+  statusOf(id: string): Status {
+    const { node } = this
+    const name = nameOf(id)
+    const instanceId = node.state.instanceOf(name)
+    if (instanceId !== undefined && !id.endsWith(instanceId)) return 'absent'
+    if (node.membership.get(name) === undefined) {
+      const former = this.provisional.get(name)?.peer.id
+      const mayRun = former === id || (former && instanceOf(former) === UNKNOWN_INSTANCE)
+      return mayRun ? 'unreachable' : 'absent'
+    }
+    if (node.membership.isStuck(name)) return 'stuck'
+    const isKnown = instanceId !== undefined || instanceOf(id) !== UNKNOWN_INSTANCE
+    return isKnown && node.canReach(name) ? 'up' : 'unreachable'
+  }
+
+  hasClaims(id: string): boolean {
+    const member = this.node.membership.peers.find(({ name }) => name === nameOf(id))
+    if (member !== undefined) return member.storeUse === StoreUse.peersWithClaims
+    return this.provisional.get(nameOf(id))?.hasClaims === true
+  }
+
+  mergedInto(id: string): number | undefined {
+    const name = nameOf(id)
+    const lineage = this.node.state.get(name, MERGED) ?? this.provisional.get(name)?.merged
+    return typeof lineage === 'number' ? lineage : undefined
+  }
+
+  private get lists(): Lists {
+    const { joined } = this.node.view
+    if (this.cached?.joined !== joined) this.cached = { joined, ...this.buildLists() }
+    return this.cached
+  }
+
+  private buildLists(): Omit<Lists, 'joined'> {
+    const { capabilities, view, state, membership, self } = this.node
+    const joined = new Map(view.joined.map((each) => [each.name, each]))
+    const others = membership.peers.map(({ name }) => name).sort()
+    const names = [...new Set([...joined.keys(), ...others, self.name])]
+    const hasEpochs = (name: string): boolean => !capabilities.lacks(name, 'epochs')
+    const older = names.filter((name) => joined.has(name) && !hasEpochs(name))
+    const isListed = (name: string): boolean => hasEpochs(name) && !this.provisional.has(name)
+    const listed = names.filter(isListed).map((name) => ({
+      id: processId(name, state.instanceOf(name) ?? UNKNOWN_INSTANCE),
+      host: membership.get(name)?.host ?? '',
+      isReady: joined.has(name) && state.get(name, UNSURE) === undefined,
+      isLeaving:
+        (joined.get(name) ?? view.standingOf(name))?.isLeaving === true && !state.get(name, STAYS),
+    }))
+    const failing = Array.from(this.provisional.values(), ({ peer }) => peer)
+    return { peers: [...listed, ...failing], older }
+  }
+}
