@@ -11,15 +11,15 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-it.each(lockScenarios)('no schedule with one fault breaks a rule when $name', async (scenario) => {
+it.each(lockScenarios)('no single fault breaks a lock guarantee when $name', async (scenario) => {
   const { schedules, counterexample } = await searchLocks(scenario, 1)
   expect([counterexample, schedules > 30]).toEqual([undefined, true])
 })
 
-describe('there is a counterexample without the safeguard that', () => {
+describe('the fault search finds a violation after removing the safeguard that', () => {
   it.each([
     {
-      name: 'each request has a new holder',
+      name: 'each lease request has a new holder id',
       where: 'out of turn',
       remove: () =>
         vi.spyOn(Backend.prototype, 'newHolder').mockImplementation(function () {
@@ -32,7 +32,7 @@ describe('there is a counterexample without the safeguard that', () => {
       remove: () => vi.spyOn(Holding.prototype, 'extend').mockReturnValue(undefined),
     },
     {
-      name: 'the peers are asked too during the switch',
+      name: 'the peers are asked too during the switch to a coordinator',
       where: 'switching',
       remove: () => vi.spyOn(StoreSwitch.prototype, 'asksPeers', 'get').mockReturnValue(false),
     },

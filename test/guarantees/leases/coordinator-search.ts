@@ -26,7 +26,7 @@ export interface LockScenario {
 
 export const lockScenarios: readonly LockScenario[] = [
   {
-    name: 'two processes take turns on a coordinator',
+    name: 'two processes take turns with a lock at a coordinator',
     processes: ['coordinator', 'coordinator'],
     calls: [
       [0, 0, 2_500],
@@ -35,7 +35,7 @@ export const lockScenarios: readonly LockScenario[] = [
     ],
   },
   {
-    name: 'a grant on a coordinator comes out of turn',
+    name: 'a coordinator grants a lock out of turn',
     processes: ['coordinator', 'coordinator', 'coordinator'],
     calls: [
       [0, 0, 2_100],
@@ -54,7 +54,7 @@ export const lockScenarios: readonly LockScenario[] = [
     },
   },
   {
-    name: 'two scripts share nothing but a coordinator',
+    name: 'two scripts share a coordinator but do not gossip',
     processes: ['script', 'script'],
     calls: [
       [0, 0, 11_000],

@@ -29,8 +29,8 @@ const fixed = (owner, member, result?: unknown) => (replace) =>
 
 export const safeguards = [
   {
-    name: 'an early verdict is no proof',
-    where: 'two start',
+    name: 'an early failure report does not count as a crash',
+    where: 'two processes start',
     remove: around(
       Process,
       'hasFailed',
@@ -38,13 +38,13 @@ export const safeguards = [
     ),
   },
   {
-    name: 'a silent acceptor is not lost',
+    name: 'a silent acceptor does not count as lost',
     where: 'cut off from all',
     remove: fixed(Proposer, 'hasEverybody', true),
   },
   {
     name: 'a decision needs a quorum',
-    where: 'four restarts',
+    where: 'four processes restarts',
     remove: around(Leader, 'propose', ({ host, epoch }, _, client, _others, _toAll, voteOf) => {
       host.send(client, voteOf({ epoch: epoch.number, client, quorum: 1, voters: [0], route: [] }))
     }),
@@ -57,20 +57,20 @@ export const safeguards = [
     }),
   },
   {
-    name: 'expiry needs a majority',
+    name: 'a lease expires only with a majority',
     where: 'cut off from a holder',
     remove: fixed(Expiry, 'isOver', true),
   },
   {
     name: 'an old grant is not used',
-    where: 'two start',
+    where: 'two processes start',
     remove: (replace) => {
       for (const member of ['isTooOld', 'isTooBusy']) fixed(LeaseClient, member, false)(replace)
     },
   },
   {
-    name: 'a sealed acceptor votes no more',
-    where: 'four leaves',
+    name: 'an acceptor stops voting once it has handed its state to a proposer',
+    where: 'four processes leaves',
     remove: around(Acceptor, 'seal', (acceptor, original, proposal) => {
       const { promised } = acceptor
       const isSealed = original(proposal)
@@ -79,14 +79,14 @@ export const safeguards = [
     }),
   },
   {
-    name: 'a proposer asks about every open proposal',
-    where: 'four leaves',
+    name: 'a proposer needs a majority of every earlier proposal that may have begun',
+    where: 'four processes leaves',
     remove: around(Proposer, 'earlier', ({ parts }, original) =>
       original().filter(({ number }) => number <= parts.epochs.history.current),
     ),
   },
   {
-    name: 'a proposal comes with the history before it',
+    name: 'a proposed epoch is sent with the history of earlier epochs',
     where: 'deploy',
     remove: around(Machine, 'onCollect', (_, original, from, request) =>
       original(from, { ...request, history: { open: [], current: 0, established: 0 } }),
@@ -94,14 +94,14 @@ export const safeguards = [
   },
   {
     name: 'a proposer copies the claims',
-    where: 'four restarts',
+    where: 'four processes restarts',
     remove: around(Replication, 'onPage', (_, original, from, page) =>
       original(from, { ...page, claims: [] }),
     ),
   },
   {
     name: 'a proposer copies the leases',
-    where: 'four restarts',
+    where: 'four processes restarts',
     remove: around(LeaseTable, 'merge', (_, original, now, snapshot) =>
       original(now, snapshot, false),
     ),
@@ -113,7 +113,7 @@ export const safeguards = [
   },
   {
     name: 'a restarted process has a new id',
-    where: 'four restarts',
+    where: 'four processes restarts',
     remove: around(World, 'crash', (world, original, process) => {
       original(process)
       const machine = new Machine(process)
@@ -123,48 +123,48 @@ export const safeguards = [
     }),
   },
   {
-    name: 'an acceptor doubts its state after a stall',
-    where: 'two of three stall',
+    name: 'an acceptor distrusts its own state after a long stall',
+    where: 'two of three processes stall',
     remove: around(Machine, 'wake', ({ liveness }) => liveness.run()),
   },
   {
-    name: 'a process that cannot be reached is waited for',
-    where: 'two of three stall',
+    name: 'a recovery waits for a process that is only unreachable',
+    where: 'two of three processes stall',
     remove: around(PeerLiveness, 'isLost', (liveness, original, id) => {
       const { host, silentSince } = liveness
       return original(id) || host.now() - silentSince.get(id) >= 10_000
     }),
   },
   {
-    name: 'a caller doubts an answer from before its stall',
-    where: 'four restarts',
+    name: 'a caller ignores answers to claims from before its own long stall',
+    where: 'four processes restarts',
     remove: fixed(ClaimClient, 'doubt'),
   },
   {
     name: 'a winner keeps its own claim',
-    where: 'four restarts',
+    where: 'four processes restarts',
     remove: around(ClaimClient, 'onDecision', (client, original, decision) => {
       client.log = { merge: () => undefined }
       original(decision)
     }),
   },
   {
-    name: 'a recovery collects the leases of their holders',
+    name: 'a recovery collects the leases from their holders',
     where: 'of five',
     remove: fixed(Proposer, 'addHolders'),
   },
   {
-    name: 'a recovery under a minimum waits a lease',
+    name: 'a recovery with a minimum waits one lease before it grants',
     where: 'other side',
     remove: fixed(Proposer, 'mustWaitOut', false),
   },
   {
-    name: 'the other side of a split asks for its leases again',
+    name: 'holders request their leases again when a split heals',
     where: 'heals',
     remove: fixed(LeaseClient, 'isForeign', false),
   },
   {
-    name: 'the other side of a split offers its claims',
+    name: 'processes send their claims to the new leader when a split heals',
     where: 'heals',
     remove: fixed(Merging, 'offerLog'),
   },

@@ -1,10 +1,10 @@
 import { cut, cutPair, restart, type Scenario, stall } from './search.ts'
 
 export const scenarios: readonly Scenario[] = [
-  { name: 'two start', size: 2, minimum: 1, claimsAt: [500, 500], endMs: 1_500 },
-  { name: 'three start', size: 3, minimum: 1, claimsAt: [500, 500], endMs: 1_500 },
+  { name: 'two processes start', size: 2, minimum: 1, claimsAt: [500, 500], endMs: 1_500 },
+  { name: 'three processes start', size: 3, minimum: 1, claimsAt: [500, 500], endMs: 1_500 },
   {
-    name: 'the leader of four restarts',
+    name: 'the leader of four processes restarts',
     size: 4,
     minimum: 1,
     events: { 1000: (world) => restart(world, world.processes[0]) },
@@ -20,7 +20,7 @@ export const scenarios: readonly Scenario[] = [
     endMs: 9_000,
   },
   {
-    name: 'the leader is cut off from all',
+    name: 'the leader is cut off from all other processes',
     size: 2,
     minimum: 1,
     events: { 1000: (world) => cut(world, [world.processes[0]], 14_000) },
@@ -28,7 +28,7 @@ export const scenarios: readonly Scenario[] = [
     endMs: 13_000,
   },
   {
-    name: 'two of three stall',
+    name: 'two of three processes stall',
     size: 3,
     minimum: 1,
     events: {
@@ -51,7 +51,7 @@ export const scenarios: readonly Scenario[] = [
     endMs: 17_000,
   },
   {
-    name: 'a split heals',
+    name: 'a network split heals',
     size: 2,
     minimum: 1,
     events: { 1000: (world) => cut(world, [world.processes[0]], 10_000, true) },
@@ -60,7 +60,7 @@ export const scenarios: readonly Scenario[] = [
     endMs: 18_000,
   },
   {
-    name: 'the leader of four leaves',
+    name: 'the leader of four processes leaves',
     size: 4,
     minimum: 1,
     events: { 500: (world) => world.processes[0].leave() },
@@ -68,7 +68,7 @@ export const scenarios: readonly Scenario[] = [
     endMs: 1_500,
   },
   {
-    name: 'three replace one in a deploy',
+    name: 'three processes replace one in a deploy',
     size: 1,
     minimum: 1,
     events: {
@@ -82,7 +82,7 @@ export const scenarios: readonly Scenario[] = [
     endMs: 3_000,
   },
   {
-    name: 'all three acceptors of five exit at once',
+    name: 'all three acceptors of five processes exit at once',
     size: 5,
     minimum: 1,
     events: {

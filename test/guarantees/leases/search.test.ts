@@ -7,12 +7,12 @@ import { faults, replay, search } from './search.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 
-it.each(scenarios)('no schedule with one fault breaks a rule when $name', (scenario) => {
+it.each(scenarios)('no single fault breaks a claim or lock guarantee when $name', (scenario) => {
   const { schedules, counterexample } = search(scenario, 1)
   expect([counterexample, schedules > 50]).toEqual([undefined, true])
 })
 
-it('a caller that has answered a recovery does not win by a late vote of the old epoch', () => {
+it('a caller that has reported its state to a recovery does not win a claim through a late vote from the old epoch', () => {
   const scenario = scenarios.find(({ name }) => name.includes('of five'))
   const at = (step, fault) => [step, faults.findIndex(({ name }) => name === fault)]
   const schedule = [at(51, 'delay of 3 s'), at(75, 'stall of 3 s')]
@@ -25,7 +25,7 @@ it('a caller that has answered a recovery does not win by a late vote of the old
   expect(replay(scenario, schedule).violations).toEqual(['d and e both won the claim'])
 })
 
-describe('there is a counterexample without the safeguard that', () => {
+describe('the fault search finds a violation after removing the safeguard that', () => {
   it.each(safeguards)('$name', ({ where, remove }) => {
     const scenario = scenarios.find(({ name }) => name.includes(where))
     remove(({ prototype }, member, by) => {

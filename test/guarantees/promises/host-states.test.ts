@@ -7,7 +7,7 @@ import { cutLinks, type HostState, STORES, settingIn } from './virtual.ts'
 
 /** `promises.test.ts` has the idle hosts. `except` says why a row does not apply, by its beginning. */
 const states: Record<string, HostState & { except?: Record<string, string> }> = {
-  'all are busy in steps of 200 ms': {
+  'all processes repeatedly block for 200 ms': {
     started: async (all, world) => {
       await world.advance(2_000)
       for (const process of all) {
@@ -16,7 +16,7 @@ const states: Record<string, HostState & { except?: Record<string, string> }> = 
       }
     },
   },
-  'the last is still joining': {
+  'the youngest process is still joining': {
     starting: (process, world) => world.after(5_000, cutLinks(process)),
     started: async (all) => expect(all.at(-1).node.phase).toBe('joining'),
     except: {
@@ -25,7 +25,7 @@ const states: Record<string, HostState & { except?: Record<string, string> }> = 
       'a singleton runs once, and goes to the youngest': 'a joining process is not preferred',
     },
   },
-  'the last is stopping': {
+  'the youngest process is stopping': {
     started: async (all, world) => {
       await world.advance(2_000)
       await all.at(-1).node.drain(1_000)
@@ -40,7 +40,7 @@ const states: Record<string, HostState & { except?: Record<string, string> }> = 
   },
 }
 
-describe.each(STORES)('on %s', (store) => {
+describe.each(STORES)('with %s as the store', (store) => {
   describe.each(Object.entries(states))('while %s', (_title, state) => {
     const exceptions = Object.keys(state.except ?? {})
     const rows = Object.entries(promises).filter(

@@ -46,11 +46,16 @@ async function startSlowly(setting: VirtualSetting, linksAfterMs: number) {
 }
 
 export const nextHolder: Record<string, (setting: VirtualSetting) => Promise<void>> = {
-  'a lock moves a second after the last exit listener of the older of two': lockAfterExit(2, 0),
-  'a lock moves a second after the last exit listener of the oldest of three': lockAfterExit(3, 0),
-  'a lock moves a second after the last exit listener of a younger process': lockAfterExit(3, 1),
+  'a lock moves one second after its holder has exited, if that was the older of two processes':
+    lockAfterExit(2, 0),
+  'a lock moves one second after its holder has exited, if that was the oldest of three processes':
+    lockAfterExit(3, 0),
+  'a lock moves one second after its holder has exited, if that was not the oldest process':
+    lockAfterExit(3, 1),
 
-  'a singleton moves a second after the last exit listener': async (setting) => {
+  'a singleton moves one second after the last exit listener of its holder has ended': async (
+    setting,
+  ) => {
     const { runs } = singletonOn(await setting.start(3))
     await until(setting, () => runs.length === 1)
     const next = until(setting, () => runs.length === 2).then(() => setting.world.now)
@@ -70,17 +75,16 @@ export const nextHolder: Record<string, (setting: VirtualSetting) => Promise<voi
     expectOneMoreSecond((await next) - endedAt)
   },
 
-  'a gossip port that refuses does not end the exit of a holder whose link is open': async (
-    setting,
-  ) => {
-    const [a, , c] = await setting.start(3)
-    await hold(c)
-    const next = a.lock('x', () => setting.world.now)
-    setting.world.after(600, () => setting.processOf(c).stopGossipProxy())
-    expectOneMoreSecond(await waitAfterExit(setting, c, next))
-  },
+  'an exiting holder keeps its lock while its link is open, even if its gossip port refuses':
+    async (setting) => {
+      const [a, , c] = await setting.start(3)
+      await hold(c)
+      const next = a.lock('x', () => setting.world.now)
+      setting.world.after(600, () => setting.processOf(c).stopGossipProxy())
+      expectOneMoreSecond(await waitAfterExit(setting, c, next))
+    },
 
-  'an exit right after the work has ended costs no extra second': async (setting) => {
+  'a lock moves without an extra delay if its holder exits after releasing it': async (setting) => {
     const { world, start, processOf } = setting
     const [a, , c] = await start(3)
     const { release } = await hold(c)
@@ -91,14 +95,16 @@ export const nextHolder: Record<string, (setting: VirtualSetting) => Promise<voi
     expect((await next) - since).toBeLessThan(1_000)
   },
 
-  'a false verdict loses no write under a lock while the links are up': async (setting) => {
+  'a false failure report loses no map write under a lock while the links are up': async (
+    setting,
+  ) => {
     const [a, b] = await setting.start(3)
     setting.world.after(3_500, setting.processOf(a).stopGossipProxy())
     await setting.sleep(500)
     expect([await add(b), await add(a), await add(b)]).toEqual([1, 2, 3])
   },
 
-  'a holder that is still joining reads what the last one wrote': async (setting) => {
+  'a holder that is still joining sees the map writes of the previous holder': async (setting) => {
     const [a] = await setting.start(2)
     await add(a)
     const { cluster, warnings } = await startSlowly(setting, 7_000)

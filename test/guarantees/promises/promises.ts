@@ -62,7 +62,7 @@ export function singletonOn(all: Cluster[]) {
 }
 
 export const promises: Record<string, (setting: Setting) => Promise<void>> = {
-  'a claim has one winner, and refuses the winner too': async ({ start }) => {
+  'a claim has one winner, and a second attempt fails even for that winner': async ({ start }) => {
     const all = await start(3)
     const winners = async () =>
       (await Promise.all(all.map((each) => each.claim('job', anHour)))).filter(Boolean).length
@@ -85,7 +85,7 @@ export const promises: Record<string, (setting: Setting) => Promise<void>> = {
     expect(await c.claim('job', anHour)).toBe(false)
   },
 
-  'a claim that cannot be decided gives false, and is counted': async ({ start, cutOff }) => {
+  'a claim that cannot be decided returns false, and is counted': async ({ start, cutOff }) => {
     const [, , c] = await start(3)
     cutOff(c)
     expect(await c.claim('job', { ...anHour, timeoutMs: 1_000 })).toBe(false)
@@ -99,25 +99,27 @@ export const promises: Record<string, (setting: Setting) => Promise<void>> = {
     expect(await b.lock('outbox', () => b.claim('outbox', anHour))).toBe(true)
   },
 
-  'a lock has one holder, with a growing token, who reads what the last one wrote to a map':
-    async ({ start, sleep }) => {
-      const all = await start(3)
-      const tokens: bigint[] = []
-      const count = (cluster: Cluster) =>
-        cluster.lock('x', async ({ token }) => {
-          const map = cluster.map<number>('counts')
-          const before = map.get('n') ?? 0
-          tokens.push(token)
-          await sleep(5)
-          await map.set('n', before + 1, { acks: 0 })
-          return before
-        })
-      const seen = await Promise.all([...all, ...all, ...all, ...all].map(count))
-      expect(seen.sort((one, other) => one - other)).toEqual([...Array(12).keys()])
-      expect(tokens.every((token, index) => index === 0 || token > tokens[index - 1])).toBe(true)
-    },
+  'each holder of a lock runs alone, gets a higher token, and sees earlier map writes': async ({
+    start,
+    sleep,
+  }) => {
+    const all = await start(3)
+    const tokens: bigint[] = []
+    const count = (cluster: Cluster) =>
+      cluster.lock('x', async ({ token }) => {
+        const map = cluster.map<number>('counts')
+        const before = map.get('n') ?? 0
+        tokens.push(token)
+        await sleep(5)
+        await map.set('n', before + 1, { acks: 0 })
+        return before
+      })
+    const seen = await Promise.all([...all, ...all, ...all, ...all].map(count))
+    expect(seen.sort((one, other) => one - other)).toEqual([...Array(12).keys()])
+    expect(tokens.every((token, index) => index === 0 || token > tokens[index - 1])).toBe(true)
+  },
 
-  'a lock serves its callers in order, also several of one process': async ({
+  'a lock serves its callers in order, even several from the same process': async ({
     start,
     untilQueued,
   }) => {
@@ -134,7 +136,7 @@ export const promises: Record<string, (setting: Setting) => Promise<void>> = {
     expect(order).toEqual(['a2', 'a3', 'b4', 'a5', 'b6'])
   },
 
-  'a lock passes on the error of its work, and is free afterwards': async ({ start }) => {
+  'a lock rejects with the error of its work, and is free afterwards': async ({ start }) => {
     const [a, b] = await start(2)
     const failing = a.lock('x', () => Promise.reject(new Error('broken')))
     await expect(failing).rejects.toThrow('broken')
@@ -150,7 +152,9 @@ export const promises: Record<string, (setting: Setting) => Promise<void>> = {
     await until(setting, () => tryAt(b))
   },
 
-  'a waiter that times out or is aborted never runs, and holds nobody up': async ({ start }) => {
+  'a waiter that times out or is aborted never runs, and delays no other waiter': async ({
+    start,
+  }) => {
     const [a, b, c] = await start(3)
     const { release } = await hold(a)
     const ran: string[] = []
@@ -163,11 +167,12 @@ export const promises: Record<string, (setting: Setting) => Promise<void>> = {
     expect(ran).toEqual(['next'])
   },
 
-  'a nested call times out, and says that its own process holds the lock': async ({ start }) => {
-    const [a] = await start(2)
-    const nested = a.lock('x', () => a.lock('x', () => 'ran', { timeoutMs: 200 }))
-    await expect(nested).rejects.toThrow('This process holds it. Locks are not reentrant')
-  },
+  'a nested call for the same lock times out, and says that its own process holds the lock':
+    async ({ start }) => {
+      const [a] = await start(2)
+      const nested = a.lock('x', () => a.lock('x', () => 'ran', { timeoutMs: 200 }))
+      await expect(nested).rejects.toThrow('This process holds it. Locks are not reentrant')
+    },
 
   'a lock is renewed for as long as its work takes': async ({ start, sleep }) => {
     const [a, b] = await start(2, { leaseMs: 6_000 })
@@ -185,7 +190,11 @@ export const promises: Record<string, (setting: Setting) => Promise<void>> = {
     expect([next, await release()]).toEqual([[true, true], 'ERR_LEASE_LOST'])
   },
 
-  'a longer leaseMs carries a holder through a longer outage': async ({ start, cutOff, sleep }) => {
+  'a longer leaseMs lets a holder keep its lock through a longer outage': async ({
+    start,
+    cutOff,
+    sleep,
+  }) => {
     const [, , c] = await start(3, { leaseMs: 60_000 })
     const { release } = await hold(c)
     const heal = cutOff(c)
@@ -194,7 +203,9 @@ export const promises: Record<string, (setting: Setting) => Promise<void>> = {
     expect(await release()).toBe('released')
   },
 
-  'leave() waits for the holder, and rejects the calls that still wait': async (setting) => {
+  'leave() waits for running lock work, and rejects the lock calls that are still waiting': async (
+    setting,
+  ) => {
     const [a, b] = await setting.start(2)
     const [own, other] = [await hold(a), await hold(b, 'y')]
     const waiting = codeOf(a.lock('y', () => 'ran'))

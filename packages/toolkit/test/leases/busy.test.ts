@@ -3,7 +3,7 @@ import { codesOf, deploy, Runs, recoveriesOf, untilAborted, winners } from './su
 
 const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
 
-describe('processes that block at the same moment', () => {
+describe('processes whose event loops are all blocked at the same moment', () => {
   it.each([
     [2, 3_000],
     [3, 3_000],
@@ -11,7 +11,7 @@ describe('processes that block at the same moment', () => {
     [3, 30_000],
     [7, 6_000],
   ])(
-    'have one winner and one holder among %i after %i ms',
+    'give a claim one winner and a lock one holder, among %i processes blocked for %i ms',
     { tags: 'simulation' },
     async (count, busyMs) => {
       const { world, all } = await deploy(count)
@@ -35,7 +35,7 @@ describe('processes that block at the same moment', () => {
   )
 
   it.each([2, 3])(
-    'learn what the only one of %i that was awake has won',
+    'do not win a claim again that the only running process of %i won meanwhile',
     { tags: 'simulation' },
     async (count) => {
       const { world, all } = await deploy(count)
@@ -53,7 +53,9 @@ describe('processes that block at the same moment', () => {
     },
   )
 
-  it('keep a singleton through steps of 3 s, also with a minimum', { tags: 'slow' }, async () => {
+  it('keep a singleton running through repeated blocks of 3 s, with a minimum of 2', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     const runs = new Runs()
     for (const each of all) runs.add(each)
@@ -65,7 +67,7 @@ describe('processes that block at the same moment', () => {
   })
 })
 
-describe('a holder', () => {
+describe('a lease holder', () => {
   const places = [
     [1, 0],
     [2, 0],
@@ -84,7 +86,7 @@ describe('a holder', () => {
     })
 
   it.each(places)(
-    'among %i, at %i, keeps its lock through steps of 2.5 s',
+    'in a cluster of %i, as process %i, keeps its lock through repeated blocks of 2.5 s',
     { tags: 'simulation' },
     async (count, index) => {
       const { all } = await deploy(count)
@@ -92,13 +94,13 @@ describe('a holder', () => {
     },
   )
 
-  it('keeps its lock through steps of 2.5 s on a coordinator', async () => {
+  it('keeps its lock at a coordinator through repeated blocks of 2.5 s', async () => {
     const { world } = await deploy(0)
     const holder = await world.join({ coordinator: world.coordinator(6_000) })
     expect(await codeOf(busyLock(holder, 2_500))).toBe('held')
   })
 
-  it('with a longer lease than the others keeps its lock through longer steps', {
+  it('keeps its lock through longer blocks if its leaseMs is longer than the other processes use', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -117,7 +119,7 @@ describe('a holder', () => {
     [3, 0, 1],
     [3, 1, 0],
   ])(
-    'among %i keeps its lock while %i is blocked, and claims wait 10 s at most',
+    'in a cluster of %i keeps its lock while process %i is blocked, and its claim waits about 10 s at most',
     { tags: 'simulation' },
     async (count, blocked, index) => {
       const { world, all } = await deploy(count)
@@ -133,7 +135,9 @@ describe('a holder', () => {
     },
   )
 
-  it('is aborted when its machine wakes from suspension', { tags: 'simulation' }, async () => {
+  it('is aborted as soon as its machine resumes from suspension', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     const runs = new Runs()
     for (const each of all) runs.add(each)
@@ -148,7 +152,7 @@ describe('a holder', () => {
     expect([runs.running.length, runs.started.length]).toEqual([1, 2])
   })
 
-  it('keeps lock and singleton while it leaves, until their work has ended', {
+  it('keeps its lock and singleton during a shutdown until their work has ended', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)

@@ -14,7 +14,7 @@ function copy(from: ClaimLog, to: ClaimLog) {
   return count
 }
 
-it('logs agree on the holder of the latest epoch and on the last end, however they are merged', () => {
+it('claim logs merged in any order agree on the holder from the latest epoch and on the latest expiry', () => {
   const log = fc.nat(2)
   const write = fc.record({ log, key: fc.nat(2), seconds: fc.integer({ min: 1, max: 9 }) })
   fc.assert(
@@ -38,7 +38,7 @@ it('logs agree on the holder of the latest epoch and on the last end, however th
   )
 })
 
-it('a log is not sent the claims that it has from a third one', () => {
+it('a claim log is not sent the claims that it has already copied from a third log', () => {
   const [leader, one, other] = ['a', 'b', 'c'].map((id) => new ClaimLog(id))
   for (let index = 0; index < 2_500; index++) leader.write(0, `job ${index}`, 'holder', 1e9, 1)
   expect([copy(leader, one), copy(leader, other)]).toEqual([2_500, 2_500])
@@ -46,7 +46,7 @@ it('a log is not sent the claims that it has from a third one', () => {
   expect([copy(leader, one), copy(one, other)]).toEqual([1, 1])
 })
 
-it('a cursor reads each live claim once, while the log is swept', () => {
+it('paging through a claim log returns each unexpired claim once, even while the log is swept', () => {
   const log = new ClaimLog('self')
   const live: string[] = []
   for (let index = 0; index < 5_500; index++) {

@@ -22,14 +22,14 @@ describe('the peers as a lease store', () => {
 const startThree = (world: Deployment, minimum: number, dnsLagMs: number) =>
   [1, 2, 3].map(() => world.start({ minimum }, { dnsLagMs }))
 
-describe('a claim has one winner', () => {
+describe('a claim never has two winners', () => {
   it.each([
     [1, 0],
     [1, 10_000],
     [2, 10_000],
     [1, 45_000],
   ])(
-    'at a cold start with minimum %i while DNS lags %i ms',
+    'at a cold start with minimum %i while DNS lags by %i ms',
     { tags: 'simulation' },
     async (minimum, dnsLagMs) => {
       const { world } = await deploy(0)
@@ -42,7 +42,7 @@ describe('a claim has one winner', () => {
   )
 
   it.each([0, 1, 2])(
-    'when a firewall forgets the connections of process %i',
+    'when a firewall silently drops the open connections of process %i',
     { tags: 'simulation' },
     async (index) => {
       const { all } = await deploy(3)
@@ -52,7 +52,7 @@ describe('a claim has one winner', () => {
   )
 
   it.each([2, 3, 5])(
-    'while the oldest of %i is blocked, and after that',
+    'while the oldest of %i processes is blocked, or when it resumes',
     { tags: 'simulation' },
     async (count) => {
       const { world, all } = await deploy(count)
@@ -65,7 +65,7 @@ describe('a claim has one winner', () => {
     },
   )
 
-  it('when the oldest is cut off from the links while more processes start', {
+  it('when the links to the oldest process are cut while another process starts', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(2)
@@ -75,7 +75,9 @@ describe('a claim has one winner', () => {
     expect(await winners(all, 'report', { ttlMs: 20_000 })).toBe(1)
   })
 
-  it('at most, if no link port is open, and health says why', { tags: 'simulation' }, async () => {
+  it('when no link port is open, and health() reports the cause', {
+    tags: 'simulation',
+  }, async () => {
     const { world } = await deploy(0)
     const all = startThree(world, 1, 0)
     for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
@@ -86,7 +88,7 @@ describe('a claim has one winner', () => {
   })
 
   it.each([[[0]], [[2]], [[0, 1, 2]]])(
-    'at most, if processes %j advertise a wrong address',
+    'when processes %j advertise a wrong address',
     { tags: 'simulation' },
     async (wrong) => {
       const { world, all } = await deploy(0)
@@ -115,7 +117,7 @@ describe('a claim has one winner', () => {
     expect([await claim, next.cluster.stats().claims.lost]).toEqual([0, 1])
   })
 
-  it('in a long split, with a minimum above half', { tags: 'simulation' }, async () => {
+  it('during a long network split, if minimum is a majority', { tags: 'simulation' }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     world.partition([all[0]])
     expect(await winners(all, 'report', { ttlMs: 40_000 })).toBe(1)
@@ -139,7 +141,7 @@ describe('a claim stays taken', () => {
     },
   )
 
-  it('when the processes crash one after the other', { tags: 'simulation' }, async () => {
+  it('when four of five processes crash one after the other', { tags: 'simulation' }, async () => {
     const { world, all } = await deploy(5)
     await winners(all, 'report')
     for (const each of all.slice(0, 4)) {
@@ -149,7 +151,7 @@ describe('a claim stays taken', () => {
     expect([await winners([all[4]], 'report'), await winners([all[4]], 'new')]).toEqual([0, 1])
   })
 
-  it('when the only process that knows it leaves while its links are cut for a while', async () => {
+  it('when the only process that knows it leaves during a short link outage', async () => {
     const { world, all } = await deploy(2)
     for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
     all[0].machine.resetConnections()
@@ -159,7 +161,7 @@ describe('a claim stays taken', () => {
     expect(await winners([all[1]], 'report')).toBe(0)
   })
 
-  it('when all that know it leave together, while their links are cut for a while', {
+  it('when all processes that know it leave together during a short link outage', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -181,7 +183,7 @@ describe('a claim stays taken', () => {
     expect([await winners([next], 'report'), await winners([next], 'new')]).toEqual([0, 1])
   })
 
-  it('or else the process that leaves with it warns', async () => {
+  it('unless its only copy cannot be handed over, in which case the leaving process warns', async () => {
     const { world, all } = await deploy(2)
     world.partition([all[0]])
     await winners([all[0]], 'report')
@@ -189,7 +191,7 @@ describe('a claim stays taken', () => {
     expect(all[0].warnings).toContainEqual(expect.stringContaining('won again'))
   })
 
-  it('until its time is over', async () => {
+  it('until its ttlMs has passed, and no longer', async () => {
     const { world, all } = await deploy(2)
     expect([await winners(all, 'job', { ttlMs: 500 }), await winners(all, 'job')]).toEqual([1, 0])
     await world.advance(600)
@@ -197,7 +199,7 @@ describe('a claim stays taken', () => {
   })
 })
 
-it('a claim that cannot be decided gives false after timeoutMs, with a warning', async () => {
+it('a claim that cannot be decided returns false after timeoutMs, and logs a warning', async () => {
   const { world, all } = await deploy(1, { minimum: 2 })
   const since = world.now
   expect(await all[0].cluster.claim('job', { ...anHour, timeoutMs: 3_000 })).toBe(false)
@@ -205,7 +207,7 @@ it('a claim that cannot be decided gives false after timeoutMs, with a warning',
   expect(all[0].warnings).toContainEqual(expect.stringMatching(/"job".*`minimum`/))
 })
 
-it('a leaving process counts a job as lost only if another process asks for it', async () => {
+it('a claim in a leaving process counts as lost if another process claims the key, and otherwise warns', async () => {
   const { world, all } = await deploy(3)
   const [worker, web, otherWorker] = all
   await world.during(worker.node.drain(100))
@@ -219,14 +221,14 @@ it('a leaving process counts a job as lost only if another process asks for it',
   expect(await winners([web], 'invoices')).toBe(1)
 })
 
-it('a process that exits while a claim waits says so', async () => {
+it('a process that exits with an undecided claim logs a warning', async () => {
   const { all } = await deploy(1, { minimum: 2 })
   void all[0].cluster.claim('job', anHour)
   all[0].node.stopNow(0)
   expect(all[0].warnings).toContainEqual(expect.stringContaining('exits with 1 undecided claim,'))
 })
 
-it('a claim that outlasts the drain time gives false, with a warning, before leave() resolves', async () => {
+it('a claim that is undecided at the drain deadline returns false and warns before leave() resolves', async () => {
   const { world, all } = await deploy(3, { drainTimeoutMs: 100 })
   world.partition([all[2]])
   const results = []
@@ -236,7 +238,7 @@ it('a claim that outlasts the drain time gives false, with a warning, before lea
   expect(all[2].warnings).toContainEqual(expect.stringMatching(/"job".*has left the cluster/))
 })
 
-it('by default, claims outlast a joining that a retired host holds up', {
+it('claims without timeoutMs keep waiting while an unreachable seed host delays joining', {
   tags: 'simulation',
 }, async () => {
   const { world, all } = await deploy(1)
@@ -248,10 +250,15 @@ it('by default, claims outlast a joining that a retired host holds up', {
   expect([await hasty, new Set(await Promise.all(claims))]).toEqual([false, new Set([true])])
 })
 
-it.each([0, Number.NaN, Number.POSITIVE_INFINITY])('a claim refuses ttlMs %d', async (ttlMs) => {
-  const { all } = await deploy(1)
-  await expect(all[0].cluster.claim('job', { ttlMs })).rejects.toMatchObject({ code: 'ERR_CONFIG' })
-})
+it.each([0, Number.NaN, Number.POSITIVE_INFINITY])(
+  'a claim rejects a ttlMs of %d',
+  async (ttlMs) => {
+    const { all } = await deploy(1)
+    await expect(all[0].cluster.claim('job', { ttlMs })).rejects.toMatchObject({
+      code: 'ERR_CONFIG',
+    })
+  },
+)
 
 it('malformed messages to an acceptor are counted and dropped', async () => {
   const { world, all } = await deploy(2)
@@ -263,7 +270,7 @@ it('malformed messages to an acceptor are counted and dropped', async () => {
   expect([all[0].cluster.stats().malformed, await winners(all, 'job')]).toEqual([12, 1])
 })
 
-it('a claim lasts its time although the wall clock jumped while it was being decided', {
+it('a claim lasts for its whole ttlMs even if the wall clock jumps while it is being decided', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)

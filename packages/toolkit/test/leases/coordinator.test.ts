@@ -38,7 +38,7 @@ function engineIn(world: Deployment) {
   return { coordinator, state }
 }
 
-it('switching a coordinator on by a rolling deploy doubles nothing, and keeps the claims', {
+it('adding a coordinator in a rolling deploy runs no job twice, and keeps the existing claims', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)
@@ -63,7 +63,7 @@ it('switching a coordinator on by a rolling deploy doubles nothing, and keeps th
   expect(await winners([next], 'after')).toBe(1)
 })
 
-it('nobody wins while the coordinator is away, and a split doubles nothing', {
+it('no process wins while the coordinator is down, and a network split runs no job twice', {
   tags: 'slow',
 }, async () => {
   const { world } = await deploy(0)
@@ -82,7 +82,7 @@ it('nobody wins while the coordinator is away, and a split doubles nothing', {
   expect(codesOf(all[0])).not.toContain('coordinator-unavailable')
 })
 
-it('two idle processes with 100 singletons make less than one query a second together', {
+it('two idle processes with 100 singletons send the coordinator less than one query a second', {
   tags: 'slow',
 }, async () => {
   const { world } = await deploy(0)
@@ -97,7 +97,7 @@ it('two idle processes with 100 singletons make less than one query a second tog
   expect(state.queries).toBeLessThan(30)
 })
 
-it('a release is repeated after a short outage, and an idle process reports a long one', async () => {
+it('a lock release is retried after a short coordinator outage, and an idle process reports a long outage', async () => {
   const { world } = await deploy(0)
   const { coordinator, state } = engineIn(world)
   const one = await world.join({ coordinator })
@@ -109,7 +109,7 @@ it('a release is repeated after a short outage, and an idle process reports a lo
   expect(codesOf(one)).toContain('coordinator-unavailable')
 })
 
-it("shows the warning of a coordinator's discovery in health()", async () => {
+it("health() shows the warning of a coordinator's discovery", async () => {
   const { world } = await deploy(1)
   const { coordinator } = engineIn(world)
   const connect: Coordinator['connect'] = async (context) => {

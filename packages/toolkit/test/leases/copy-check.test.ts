@@ -33,8 +33,8 @@ function nameOf(first: VirtualCoordinator) {
   return Object.assign(name, { coordinator: { name: 'the name', connect } })
 }
 
-describe('a copy of a store', () => {
-  it('wins nothing beside its original, from the first claim on, and takes over afterwards', {
+describe('a restored copy of the coordinator database', () => {
+  it('decides nothing while processes use the original, and takes over when they have left', {
     tags: 'slow',
   }, async () => {
     const { world, original, copy } = await inUse()
@@ -61,7 +61,7 @@ describe('a copy of a store', () => {
     expect([runs.running.length, runs.overlaps]).toEqual([1, 0])
   })
 
-  it('is told from another copy once the original has gone', async () => {
+  it("is distinguished from a second copy after the original's processes have left", async () => {
     const { world, original, copy } = await inUse()
     const old = await world.join({ coordinator: original })
     const join = [old.machine.host]
@@ -72,7 +72,7 @@ describe('a copy of a store', () => {
     expect(await winners(both, 'report')).toBe(1)
   })
 
-  it('is noticed after a common start', async () => {
+  it('is detected when processes on the copy and on the original start together', async () => {
     const { world, original, copy } = await inUse()
     const stores = [original, copy()]
     const all = [0, 1, 0, 1].map((index) => world.start({ coordinator: stores[index] }))
@@ -81,7 +81,7 @@ describe('a copy of a store', () => {
     expect(await winners(all, 'report')).toBe(1)
   })
 
-  it('is noticed when a running process is led to it, and forgotten when it is led back', async () => {
+  it('is detected when a running process is redirected to it, and no longer reported after the switch back', async () => {
     const { world, original, copy } = await inUse()
     const name = nameOf(original)
     const both = [await world.join({ coordinator: original })]
@@ -96,7 +96,7 @@ describe('a copy of a store', () => {
   })
 
   it.each([0, 1])(
-    'is noticed at once when process %i moves to it, which then gives way',
+    'is detected at once when process %i fails over to it, and that process stops winning claims',
     { tags: 'slow' },
     async (moving) => {
       const { world, original, copy } = await inUse()
@@ -116,7 +116,9 @@ describe('a copy of a store', () => {
     },
   )
 
-  it('says why it waits while only processes on the copy are left', { tags: 'slow' }, async () => {
+  it('makes a claim warn that it is waiting for the store check, when only processes on the copy are left', {
+    tags: 'slow',
+  }, async () => {
     const { world, original, copy } = await inUse()
     const old = await world.join({ coordinator: original })
     const options = { coordinator: copy(), join: [old.machine.host] }
@@ -129,7 +131,7 @@ describe('a copy of a store', () => {
     expect(second.warnings.at(-1)).toContain('waits to learn whether the others use it too')
   })
 
-  it('is noticed although the oldest process cannot reach the original', async () => {
+  it('is detected even if the oldest process cannot reach the original', async () => {
     const { world, original, copy } = await inUse()
     const oldest = await world.join({ coordinator: original })
     const web = await world.join({ coordinator: original })
@@ -139,8 +141,10 @@ describe('a copy of a store', () => {
   })
 })
 
-describe('one store', () => {
-  it('stays one through a failover that loses the claim of a trial', { tags: 'slow' }, async () => {
+describe('a coordinator database that all processes share', () => {
+  it('is not mistaken for a copy when a failover loses the trial claim of the copy check', {
+    tags: 'slow',
+  }, async () => {
     const { world, original, copy } = await inUse()
     const name = nameOf(original)
     const both = [await world.join({ coordinator: name.coordinator })]
@@ -153,7 +157,7 @@ describe('one store', () => {
     expect(both.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('decides at once after a failover that its processes notice one by one', {
+  it('decides claims without delay after a failover that the processes notice one by one', {
     tags: 'slow',
   }, async () => {
     const { world, original } = await inUse()
@@ -170,7 +174,7 @@ describe('one store', () => {
     expect(both.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('is reported within a minute when it has been emptied', async () => {
+  it('causes a warning within a minute of being emptied', async () => {
     const { world, original } = await inUse()
     const web = await world.join({ coordinator: original })
     original.records.clear()
@@ -178,7 +182,7 @@ describe('one store', () => {
     expect(web.warnings).toEqual([expect.stringContaining('was dropped, emptied or replaced')])
   })
 
-  it('decides for a newcomer while the oldest process cannot reach it', async () => {
+  it('decides the claims of a new process while the oldest process cannot reach it', async () => {
     const { world, original } = await inUse()
     const oldest = await world.join({ coordinator: original })
     original.cut([oldest.runtime])

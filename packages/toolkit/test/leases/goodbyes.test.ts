@@ -33,10 +33,10 @@ async function withNamesake({ world, all }, options = {}) {
   return { paused, holder, leases, goodbyes }
 }
 
-describe('an old goodbye, and a namesake whose clock is behind', () => {
+describe('a process that gossip wrongly reports as left, because of the goodbye of a predecessor with its name,', () => {
   const links = ['intact', 'cut before', 'reset after']
   it.each(links.flatMap((link) => [0, 1].map((waiter) => ({ link, waiter }))))(
-    'its lock is not given away: links $link, waiter $waiter',
+    'does not have its lock given to a waiter (links $link, waiter $waiter)',
     { tags: 'simulation' },
     async ({ link, waiter }) => {
       const { world, all } = await deploy(4)
@@ -55,7 +55,7 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
     },
   )
 
-  it('if it leads two and its links are cut, the other does not recover without it', {
+  it('is not replaced by a recovery when it leads a cluster of two and its links are cut', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -84,7 +84,7 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
     expect(overlaps).toBe(0)
   })
 
-  it('has time to refute it, even if its links have been cut for long', {
+  it('has time to refute the goodbye, even if its links have been down for a long time', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(2)
@@ -101,7 +101,7 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
     expect(recoveriesOf(other)).toEqual([])
   })
 
-  it('it counts towards the minimum again', { tags: 'simulation' }, async () => {
+  it('counts towards minimum again afterwards', { tags: 'simulation' }, async () => {
     const options = { minimum: 2 }
     const { world, all } = await deploy(4, options)
     const { paused, holder, goodbyes } = await withNamesake({ world, all }, options)
@@ -113,7 +113,7 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
   })
 })
 
-describe.each(['stop', 'exit'])('a holder whose links are cut, at its %s', (end) => {
+describe.each(['stop', 'exit'])('a lock holder with its links cut that ends by %s', (end) => {
   async function waitAfterEnd(count, index, arrange) {
     const { world, all } = await deploy(count)
     const [holder, waiter] = [all[index], all[1 - index]]
@@ -134,14 +134,16 @@ describe.each(['stop', 'exit'])('a holder whose links are cut, at its %s', (end)
     [3, 0],
     [3, 1],
   ])(
-    'frees its lock with its goodbye: %i processes, holder %i',
+    'frees its lock through its gossiped goodbye (%i processes, holder %i)',
     { tags: 'simulation' },
     async (count, index) => {
       expect(await waitAfterEnd(count, index)).toBeLessThan(end === 'stop' ? 500 : 2_000)
     },
   )
 
-  it('does so if its first packet is lost', { tags: 'simulation' }, async () => {
+  it('frees its lock even if its first goodbye packet is lost', {
+    tags: 'simulation',
+  }, async () => {
     const loseFirst = (all) => {
       for (const { node } of all) vi.spyOn(node.membership.byes, 'emit').mockReturnValueOnce()
     }
@@ -149,7 +151,7 @@ describe.each(['stop', 'exit'])('a holder whose links are cut, at its %s', (end)
   })
 })
 
-describe('a holder that exits', () => {
+describe('a lease holder that exits', () => {
   it('keeps its lock until its gossip port closes, if its links are cut', {
     tags: 'slow',
   }, async () => {
@@ -169,7 +171,7 @@ describe('a holder that exits', () => {
     ['the peers', deploy],
     ['a coordinator', deployWithCoordinator],
   ])(
-    'keeps its lock at %s if the network resets its link before its end',
+    'keeps its lock at %s until it has ended, even if the network resets its link earlier',
     { tags: 'simulation' },
     async (_, start) => {
       const { world, all } = await start(3)
@@ -185,7 +187,7 @@ describe('a holder that exits', () => {
     },
   )
 
-  it('is not mistaken for its restart, which answers a late ping', {
+  it('frees its lock even if its restarted successor answers a late ping', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3, { leaseMs: 60_000 })
@@ -198,7 +200,7 @@ describe('a holder that exits', () => {
     expect(await leader.cluster.lock('x', () => 'ran', { timeoutMs: 3_500 })).toBe('ran')
   })
 
-  it('has its singleton taken over in time, although a process joins meanwhile', async () => {
+  it('has its singleton taken over promptly, even if another process joins meanwhile', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     const runs = new Runs()
     for (const each of all) {
@@ -212,7 +214,7 @@ describe('a holder that exits', () => {
     expect(runs.started).toHaveLength(2)
   })
 
-  it('frees its lock in time even if only others can reach the leader', async () => {
+  it('frees its lock within 2 s even if it cannot reach the leader itself', async () => {
     const { world, all } = await deploy(4)
     const [leader, waiter, , holder] = all
     holder.cluster.lock('x', forever).catch(() => undefined)
@@ -228,7 +230,7 @@ describe('a holder that exits', () => {
     [3, 0],
     [3, 1],
   ])(
-    'frees its lock within 2 s: %i processes, holder %i',
+    'frees its lock within 2 s (%i processes, holder %i)',
     { tags: 'simulation' },
     async (count, index) => {
       const { world, all } = await deploy(count)
@@ -241,8 +243,18 @@ describe('a holder that exits', () => {
   )
 
   it.each([
-    ['frees its lock when the news of its end is late', 1_000, 2_000, 3_000],
-    ['leaves its lease to run out if that news is lost', 60_000, 5_000, 7_500],
+    [
+      'frees its lock once the others notice its end, even if they notice it late',
+      1_000,
+      2_000,
+      3_000,
+    ],
+    [
+      'keeps its lock until the lease expires if the others never notice its end',
+      60_000,
+      5_000,
+      7_500,
+    ],
   ])('%s', { tags: 'slow' }, async (_title, delayMs, fromMs, toMs) => {
     const { world, all } = await deploy(3)
     const [leader, , holder] = all
@@ -261,7 +273,7 @@ describe('a holder that exits', () => {
   })
 })
 
-it("a goodbye that was taken for a running holder's frees no lock in a later epoch", {
+it("a running holder's lock is not freed by a new leader that wrongly believes the holder has left", {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)

@@ -2,24 +2,27 @@
 import { describe, expect, it } from 'vitest'
 import { anHour, deploy, Runs, untilAborted } from './support.ts'
 
-describe('after a heal', () => {
-  it.each([1, 2, 3, 4])('the singleton runs with the highest token, with seed %i', async (seed) => {
-    const { world, all } = await deploy(2, {}, seed)
-    const runs = new Runs()
-    for (const each of all) runs.add(each)
-    await world.advance(1_000)
-    world.partition([all[1]])
-    await world.advance(12_000)
-    world.heal()
-    await world.advance(60_000)
-    const leases = runs.started.map(({ lease }) => lease)
-    const [holder, ...others] = leases.filter(({ signal }) => !signal.aborted)
-    expect([leases.length > 1, others]).toEqual([true, []])
-    expect(leases.filter(({ token }) => token > holder.token)).toEqual([])
-  })
+describe('after a network split heals', () => {
+  it.each([1, 2, 3, 4])(
+    'only the singleton run with the highest token continues (seed %i)',
+    async (seed) => {
+      const { world, all } = await deploy(2, {}, seed)
+      const runs = new Runs()
+      for (const each of all) runs.add(each)
+      await world.advance(1_000)
+      world.partition([all[1]])
+      await world.advance(12_000)
+      world.heal()
+      await world.advance(60_000)
+      const leases = runs.started.map(({ lease }) => lease)
+      const [holder, ...others] = leases.filter(({ signal }) => !signal.aborted)
+      expect([leases.length > 1, others]).toEqual([true, []])
+      expect(leases.filter(({ token }) => token > holder.token)).toEqual([])
+    },
+  )
 
   it.each([0, 1])(
-    'a holder at %i is aborted if a later holder has come and gone',
+    'a lock holder in process %i is aborted if the other side has since granted and released the same lock',
     async (index) => {
       const { world, all } = await deploy(2)
       const [{ cluster }, other] = [all[index], all[1 - index]]
@@ -36,24 +39,27 @@ describe('after a heal', () => {
     },
   )
 
-  it.each([0, 1])('also if the leader of side %i has been replaced since', async (index) => {
-    const { world, all } = await deploy(2)
-    const [{ cluster }, other] = [all[1 - index], all[index]]
-    world.partition([all[1 - index]])
-    await world.advance(15_000)
-    cluster.lock('ledger', untilAborted).catch(() => undefined)
-    await world.advance(1_000)
-    await other.cluster.lock('ledger', () => undefined)
-    await world.join({ join: [other.machine.host] })
-    await world.advance(10_000)
-    await other.stop()
-    world.heal()
-    await world.advance(60_000)
-    expect(cluster.stats().locks).toMatchObject({ held: 0, lost: 1 })
-  })
+  it.each([0, 1])(
+    'an overtaken lock holder is aborted even if the leader of side %i was replaced during the split',
+    async (index) => {
+      const { world, all } = await deploy(2)
+      const [{ cluster }, other] = [all[1 - index], all[index]]
+      world.partition([all[1 - index]])
+      await world.advance(15_000)
+      cluster.lock('ledger', untilAborted).catch(() => undefined)
+      await world.advance(1_000)
+      await other.cluster.lock('ledger', () => undefined)
+      await world.join({ join: [other.machine.host] })
+      await world.advance(10_000)
+      await other.stop()
+      world.heal()
+      await world.advance(60_000)
+      expect(cluster.stats().locks).toMatchObject({ held: 0, lost: 1 })
+    },
+  )
 
   it.each([-600_000, 600_000])(
-    'tokens go on above those of a clock that is %i ms off',
+    'new tokens exceed those of both sides, even if one clock is off by %i ms',
     async (wallOffsetMs) => {
       const { world, all } = await deploy(0)
       all.push(await world.join(), await world.join({}, { wallOffsetMs }))
@@ -69,7 +75,7 @@ describe('after a heal', () => {
   )
 
   it.each([1, 2, 3])(
-    'the larger side wins none of its own keys again, with seed %i',
+    'the larger side does not win again the claims that it won during the split (seed %i)',
     async (seed) => {
       const { world, all } = await deploy(5, {}, seed)
       world.network.change({ delayMs: [5, 5] })

@@ -12,7 +12,7 @@ async function withInvoice(count: number) {
   return deployed
 }
 
-it('a newcomer waits for the maps of a blocked process, but its claims do not', {
+it('a new process waits for the maps of a blocked process before it takes a lock, but not before a claim', {
   tags: 'slow',
 }, async () => {
   const { world, coordinator, all } = await withInvoice(1)
@@ -25,7 +25,7 @@ it('a newcomer waits for the maps of a blocked process, but its claims do not', 
   expect([await read(newcomer), copyWarnings(newcomer)]).toEqual(['paid', []])
 })
 
-it('a newcomer goes ahead after 10 s with one warning, and holds nobody up meanwhile', async () => {
+it('a new process that cannot copy the maps takes a lock after 10 s with one warning, and blocks no other waiter', async () => {
   const { world, coordinator, all } = await withInvoice(1)
   const newcomer = world.start({ coordinator })
   filterLinks(newcomer)
@@ -39,14 +39,14 @@ it('a newcomer goes ahead after 10 s with one warning, and holds nobody up meanw
   expect(copyWarnings(newcomer)).toHaveLength(1)
 })
 
-it('a newcomer that reaches nobody does not wait', async () => {
+it('a new process that reaches no member takes a lock without waiting for maps', async () => {
   const { world, coordinator, all } = await withInvoice(1)
   world.partition(all)
   const newcomer = await world.join({ coordinator })
   expect(await read(newcomer, { timeoutMs: 100 })).toBeUndefined()
 })
 
-it('a newcomer does not wait out a blocked process once another has supplied the maps', {
+it('a new process does not wait for a blocked process once it has copied the maps from another', {
   tags: 'slow',
 }, async () => {
   const { world, coordinator, all } = await withInvoice(2)
@@ -55,7 +55,7 @@ it('a newcomer does not wait out a blocked process once another has supplied the
   expect(await read(newcomer, { timeoutMs: 5_000 })).toBe('paid')
 })
 
-it('the first process does not wait for the maps of a later one', async () => {
+it('the first process takes a lock without waiting for the maps of a process that starts later', async () => {
   const { world, coordinator, all } = await deployWithCoordinator(1)
   filterLinks(world.start({ coordinator }))
   await world.advance(1_000)

@@ -22,36 +22,39 @@ async function timeToStop(world, all) {
   return world.now - startedAt
 }
 
-describe.each(['addresses', 'DNS'])('With %s, a refused newcomer gets the claims', (discovery) => {
-  const cases = [1, 2].flatMap((size) =>
-    [1_500, 4_950].flatMap((outageMs) =>
-      [false, true].map((switches) => ({ size, outageMs, switches })),
-    ),
-  )
+describe.each(['addresses', 'DNS'])(
+  'With discovery by %s, a new process whose connections are briefly refused',
+  (discovery) => {
+    const cases = [1, 2].flatMap((size) =>
+      [1_500, 4_950].flatMap((outageMs) =>
+        [false, true].map((switches) => ({ size, outageMs, switches })),
+      ),
+    )
 
-  it.each(cases)(
-    'of processes that stop at once: %j',
-    { tags: 'simulation' },
-    async ({ size, outageMs, switches }) => {
-      const { world } = await deploy(0)
-      const options = discovery === 'DNS' ? {} : { join: listOf(size + 1) }
-      const old = await start(world, size, options)
-      expect(await winners(old, 'job')).toBe(1)
-      const coordinator = switches ? world.coordinator() : undefined
-      const newcomer = world.start({ ...options, coordinator }, { host: HOSTS[size] })
-      refuse(world, size === 1 ? old[0] : newcomer, outageMs)
-      await world.during(newcomer.started)
-      expect(newcomer.cluster.health().ready).toBe(true)
-      const early = newcomer.cluster.claim('job', anHour)
-      await timeToStop(world, old)
-      await world.advance(10_000)
-      expect([await early, await winners([newcomer], 'job')]).toEqual([false, 0])
-      expect(await winners([newcomer], 'next')).toBe(1)
-    },
-  )
-})
+    it.each(cases)(
+      'gets the claims of the old processes, even if they stop as soon as it is ready: %j',
+      { tags: 'simulation' },
+      async ({ size, outageMs, switches }) => {
+        const { world } = await deploy(0)
+        const options = discovery === 'DNS' ? {} : { join: listOf(size + 1) }
+        const old = await start(world, size, options)
+        expect(await winners(old, 'job')).toBe(1)
+        const coordinator = switches ? world.coordinator() : undefined
+        const newcomer = world.start({ ...options, coordinator }, { host: HOSTS[size] })
+        refuse(world, size === 1 ? old[0] : newcomer, outageMs)
+        await world.during(newcomer.started)
+        expect(newcomer.cluster.health().ready).toBe(true)
+        const early = newcomer.cluster.claim('job', anHour)
+        await timeToStop(world, old)
+        await world.advance(10_000)
+        expect([await early, await winners([newcomer], 'job')]).toEqual([false, 0])
+        expect(await winners([newcomer], 'next')).toBe(1)
+      },
+    )
+  },
+)
 
-it('A refused newcomer gets the claims at the address of a process that has just left', {
+it('A new process whose connections are briefly refused gets the claims, even at the address of a process that just left', {
   tags: 'simulation',
 }, async () => {
   const { world } = await deploy(0)
@@ -67,7 +70,7 @@ it('A refused newcomer gets the claims at the address of a process that has just
   expect(await winners([newcomer], 'job')).toBe(0)
 })
 
-it('The last process logs nothing if its discovery is gone, and it leaves long after SIGTERM', async () => {
+it('The last process logs no warning if its discovery has been closed and it leaves long after SIGTERM', async () => {
   const { world } = await deploy(0)
   let isClosed = false
   const join = () => (isClosed ? Promise.reject(new Error('The pool has ended.')) : listOf(1))
@@ -80,7 +83,7 @@ it('The last process logs nothing if its discovery is gone, and it leaves long a
   expect(last.warnings).toEqual([])
 })
 
-describe('The wait for a hidden newcomer', () => {
+describe('The wait of the last leaving process for an undiscovered new process', () => {
   async function lastOf(world, options, hasClaim = true) {
     const [first, last] = await start(world, 2, options)
     if (hasClaim) expect(await winners([last], 'job')).toBe(1)
@@ -89,7 +92,7 @@ describe('The wait for a hidden newcomer', () => {
     return last
   }
 
-  it('ends after 7 s if nobody comes, without a warning', async () => {
+  it('ends after 7 s without a warning if no process appears', async () => {
     const { world } = await deploy(0)
     const last = await lastOf(world, { join: listOf(2) })
     const tookMs = await timeToStop(world, [last])
@@ -98,7 +101,7 @@ describe('The wait for a hidden newcomer', () => {
     expect(last.warnings).toEqual([])
   })
 
-  it('ends with drainTimeoutMs', async () => {
+  it('ends at drainTimeoutMs if that is shorter', async () => {
     const { world } = await deploy(0)
     const last = await lastOf(world, { join: listOf(2), drainTimeoutMs: 2_000 })
     const startedAt = world.now
@@ -120,7 +123,7 @@ describe('The wait for a hidden newcomer', () => {
 
   it.each([
     ['there is no claim', () => ({ join: listOf(2) }), false],
-    ['discovery lists nobody else', () => ({}), true],
+    ['discovery lists no other process', () => ({}), true],
     [
       'a coordinator decides',
       (world) => ({ join: listOf(2), coordinator: world.coordinator() }),
@@ -132,7 +135,7 @@ describe('The wait for a hidden newcomer', () => {
     expect(await timeToStop(world, [last])).toBeLessThan(2_000)
   })
 
-  it('is skipped if all stop together', async () => {
+  it('is skipped if all processes stop together', async () => {
     const { world } = await deploy(0)
     const all = await start(world, 3, { join: listOf(3) })
     expect(await winners(all, 'job')).toBe(1)

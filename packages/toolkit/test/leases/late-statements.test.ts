@@ -68,7 +68,7 @@ const cases = Object.keys(kinds).flatMap((kind) =>
 )
 
 it.each(cases)(
-  'a $kind starts soon after a request that was $fate, and keeps its lease (same token: $keepsToken)',
+  'a $kind starts soon and keeps its lease after a store request that was $fate (same token: $keepsToken)',
   { tags: 'slow' },
   async ({ kind, fate, keepsToken }) => {
     const { world } = await deploy(0)
@@ -86,7 +86,7 @@ it.each(cases)(
   },
 )
 
-it('a late release of a grant that came out of turn does not free the next one', {
+it('a delayed release of a lock that was granted out of turn does not free the next grant', {
   tags: 'slow',
 }, async () => {
   const { world } = await deploy(0)

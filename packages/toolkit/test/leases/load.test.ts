@@ -13,21 +13,21 @@ function fill({ node }: VirtualProcess, count: number) {
 describe.each([
   [3, 300],
   [5, 300],
-])('%i processes that are %i ms apart', (count, delayMs) => {
+])('%i processes with a network delay of %i ms', (count, delayMs) => {
   async function slow() {
     const deployed = await deploy(count)
     deployed.world.network.change({ delayMs: [delayMs, delayMs + 5] })
     return deployed
   }
 
-  it('decide on claims that all make at once', async () => {
+  it('give a claim one winner when all of them claim it at once', async () => {
     const { all } = await slow()
     const keys = ['a', 'b', 'c']
     for (const key of keys) expect(await winners(all, key, { ttlMs: 5_000 })).toBe(1)
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('give a free lock to one of those that do not wait', async () => {
+  it('give a free lock to exactly one of their ifAvailable calls', async () => {
     const { world, all } = await slow()
     const work = () => world.advance(2_000).then(() => 'ran')
     for (const name of ['a', 'b']) {
@@ -36,7 +36,7 @@ describe.each([
     }
   })
 
-  it('all get a lock that they wait for', async () => {
+  it('each get a contended lock in turn', async () => {
     const { all } = await slow()
     const calls = all.map(({ cluster, name }) =>
       cluster.lock('job', () => name, { timeoutMs: 25_000 }),
@@ -45,23 +45,26 @@ describe.each([
   })
 })
 
-it.each(['claims', 'maps'])('joining outlasts its timeout while %s still arrive', async (kind) => {
-  const { world, all } = await deploy(1)
-  const map = all[0].cluster.map('large')
-  if (kind === 'claims') fill(all[0], 30_000)
-  else
-    await Promise.all(
-      Array.from({ length: 300 }, (_, key) => map.set(`${key}`, 'x'.repeat(30_000))),
-    )
-  world.network.change({ delayMs: [100, 100] })
-  const since = world.now
-  const next = await world.join({ bootstrapTimeoutMs: 4_000 })
-  await next.cluster.ready({ members: 2 })
-  expect(world.now - since).toBeGreaterThan(4_000)
-  expect([next.cluster.map('large').size, next.warnings]).toEqual([map.size, []])
-})
+it.each(['claims', 'maps'])(
+  'joining continues past bootstrapTimeoutMs while %s are still being copied',
+  async (kind) => {
+    const { world, all } = await deploy(1)
+    const map = all[0].cluster.map('large')
+    if (kind === 'claims') fill(all[0], 30_000)
+    else
+      await Promise.all(
+        Array.from({ length: 300 }, (_, key) => map.set(`${key}`, 'x'.repeat(30_000))),
+      )
+    world.network.change({ delayMs: [100, 100] })
+    const since = world.now
+    const next = await world.join({ bootstrapTimeoutMs: 4_000 })
+    await next.cluster.ready({ members: 2 })
+    expect(world.now - since).toBeGreaterThan(4_000)
+    expect([next.cluster.map('large').size, next.warnings]).toEqual([map.size, []])
+  },
+)
 
-it('a singleton goes on through a rolling deploy that has many claims to copy', async () => {
+it('a singleton keeps running through a rolling deploy that has many claims to copy', async () => {
   const { world, all } = await deploy(3)
   fill(all[0], 30_000)
   await world.advance(2_000)
@@ -75,7 +78,7 @@ it('a singleton goes on through a rolling deploy that has many claims to copy', 
   expect([runs.started.length, runs.running.length]).toEqual([1, 1])
 })
 
-it('a singleton goes on while a second process copies many claims', async () => {
+it('a singleton keeps running while a second process copies many claims', async () => {
   const { world, all } = await deploy(1)
   const runs = new Runs()
   runs.add(all[0])
@@ -90,7 +93,7 @@ describe('a backlog of claims', () => {
   const burst = ({ cluster }: VirtualProcess) =>
     Promise.all(Array.from({ length: 2_000 }, (_, index) => cluster.claim(`job ${index}`, anHour)))
 
-  it('does not make a later claim overstay its timeout', async () => {
+  it('does not make a later claim wait beyond its timeout', async () => {
     const { world, all } = await deploy(2)
     world.network.change({ delayMs: [100, 100] })
     const backlog = burst(all[1])
@@ -100,7 +103,7 @@ describe('a backlog of claims', () => {
     expect(await backlog).not.toContain(false)
   })
 
-  it('is not retried claim by claim while nothing can be decided', async () => {
+  it('does not retry every claim while the cluster cannot decide', async () => {
     const { world, all } = await deploy(1, { minimum: 2 })
     const attempts = vi.spyOn(all[0].node.use(Leasing).backend, 'obstacle', 'get')
     const backlog = burst(all[0])
@@ -111,7 +114,7 @@ describe('a backlog of claims', () => {
   })
 })
 
-it('a newcomer waits for the claims of the only other process while that is blocked', async () => {
+it('a new process waits for the claims of the only other process while that process is blocked', async () => {
   const { world, all } = await deploy(1)
   fill(all[0], 5_000)
   world.network.change({ delayMs: [20, 20] })
@@ -121,7 +124,7 @@ it('a newcomer waits for the claims of the only other process while that is bloc
   expect([await winners([next], 'old 4999'), await winners([next], 'new')]).toEqual([0, 1])
 })
 
-it('renews any number of leases with one small message to each acceptor', async () => {
+it('renewing 1,000 leases causes about as much traffic as renewing one', async () => {
   const { world, all } = await deploy(4)
   const { cluster } = all[3]
   const bytesPerSecond = async () => {

@@ -30,14 +30,14 @@ const message = fc.oneof(
 const seeded = { seed: 1, numRuns: 300 }
 
 describe('a lock frame', () => {
-  it('gives back the messages that it was made of', () => {
+  it('decodes to the messages that were encoded', () => {
     const property = fc.property(fc.array(message, { maxLength: 6 }), (messages) => {
       expect(decodeLockFrame(encodeLockFrame(messages, ends), ends)).toEqual(messages)
     })
     fc.assert(property, seeded)
   })
 
-  it('is dropped whole if it ends within a message', () => {
+  it('is rejected as a whole if it is truncated in the middle of a message', () => {
     const property = fc.property(message, message, fc.nat(), (first, second, cut) => {
       const firstBytes = encodeLockFrame([first], ends).length
       const frame = encodeLockFrame([first, second], ends)
@@ -47,18 +47,18 @@ describe('a lock frame', () => {
     fc.assert(property, seeded)
   })
 
-  it.each([Number.NaN, Number.POSITIVE_INFINITY])('is dropped if a lease lasts %d', (leaseMs) => {
+  it.each([Number.NaN, Number.POSITIVE_INFINITY])('is rejected if its leaseMs is %d', (leaseMs) => {
     const [acquire] = decodeLockFrame(lockFrameTarget.samples[0], ends)
     expect(decodeLockFrame(encodeLockFrame([{ ...acquire, leaseMs }], ends), ends)).toBeUndefined()
   })
 
-  it('gives only valid messages when it is damaged', { tags: 'slow' }, () => {
+  it('never decodes to an invalid message when it is corrupted', { tags: 'slow' }, () => {
     expect(fuzzTarget(lockFrameTarget, 1, 5_000)).toBeUndefined()
   })
 })
 
-describe('locks on the peers', () => {
-  it('travel as frames', { tags: 'slow' }, async () => {
+describe('locks without a coordinator', () => {
+  it('send their messages as binary frames', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(3)
     await world.advance(5_000)
     const sends = all.map(({ node }) => vi.spyOn(node.requests, 'send'))
@@ -68,7 +68,7 @@ describe('locks on the peers', () => {
     expect(envelopes).toEqual([])
   })
 
-  it('stay apart if their names differ only in half of a surrogate pair', {
+  it('are distinct if their names differ only in a lone surrogate', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -79,7 +79,7 @@ describe('locks on the peers', () => {
     expect(results).toEqual([undefined, true])
   })
 
-  it('count a malformed frame, and go on', async () => {
+  it('keep working after a malformed frame, which is counted', async () => {
     const { world, all } = await deploy(2)
     const [leader, other] = all
     expect(other.node.sendDirect(leader.name, leader.node.instanceId, Uint8Array.of(9))).toBe(true)

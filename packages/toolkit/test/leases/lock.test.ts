@@ -4,7 +4,7 @@ import { anHour, deploy, untilAborted } from './support.ts'
 const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
 
 describe('a lock', () => {
-  it('excludes all other calls, goes round fairly, and has growing tokens despite wrong clocks', {
+  it('has one holder at a time, is shared fairly, and has increasing tokens despite a wrong clock', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -33,7 +33,7 @@ describe('a lock', () => {
     expect(world.now - since).toBeLessThan(3_000)
   })
 
-  it('is renewed through a replacement of all acceptors', { tags: 'slow' }, async () => {
+  it('stays held while all acceptors are replaced', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(6)
     const result = await all[5].cluster.lock('job', async () => {
       await Promise.all(all.slice(0, 3).map((each) => each.stop()))
@@ -47,7 +47,7 @@ describe('a lock', () => {
   })
 
   it.each([0, 1])(
-    'lets a waiter in process %i give up without disturbing the next',
+    'lets waiters in process %i give up without affecting the next waiter',
     async (index) => {
       const { world, all } = await deploy(2)
       const { cluster } = all[index]
@@ -66,7 +66,7 @@ describe('a lock', () => {
     },
   )
 
-  it('passes on an error of the work, and is free afterwards', async () => {
+  it('rejects with the error of its work, and is free afterwards', async () => {
     const { all } = await deploy(2)
     await expect(all[0].cluster.lock('job', () => Promise.reject(new Error('no')))).rejects.toThrow(
       'no',
@@ -74,7 +74,9 @@ describe('a lock', () => {
     expect(await all[1].cluster.lock('job', () => 1, { ifAvailable: true })).toBe(1)
   })
 
-  it('is lost by a holder that is cut off, before another gets it', { tags: 'slow' }, async () => {
+  it('aborts a holder that is cut off from the cluster before another process gets it', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     let wasAborted: Promise<boolean> | undefined
     const holding = all[0].cluster.lock('job', (lease) => {
@@ -85,7 +87,9 @@ describe('a lock', () => {
     expect([await codeOf(holding), await wasAborted]).toEqual(['ERR_LEASE_LOST', true])
   })
 
-  it('ends for holder and waiters when their process leaves', { tags: 'slow' }, async () => {
+  it('rejects both its holder and its waiters when their process leaves', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(2)
     const lock = () => codeOf(all[0].cluster.lock('job', untilAborted))
     const calls = [lock(), lock()]
@@ -113,7 +117,7 @@ describe('a lock', () => {
     await stopping
   })
 
-  it('reaches a waiter although another process keeps taking it if available', {
+  it('is granted to a waiter even if another process keeps taking it with ifAvailable', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -125,7 +129,9 @@ describe('a lock', () => {
     await taking
   })
 
-  it('is not held up by work that goes on after its lease was lost', { tags: 'slow' }, async () => {
+  it('is granted to the next caller while work that has lost its lease is still running', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3)
     await all[2].cluster
       .lock('job', async () => {
@@ -139,7 +145,7 @@ describe('a lock', () => {
   })
 })
 
-it('one lock or singleton beyond 5,000 is refused, and the others go on', {
+it('a process refuses the 5,001st lock or singleton, and the earlier ones keep working', {
   tags: 'slow',
 }, async () => {
   const { cluster } = (await deploy(1)).all[0]
@@ -153,7 +159,7 @@ it('one lock or singleton beyond 5,000 is refused, and the others go on', {
 })
 
 it.each([1, 40, 150])(
-  'waiters %i ms apart get a lock in order, also from a new leader',
+  'waiters get a lock in order across a change of leader, with a network delay of %i ms',
   { tags: 'slow' },
   async (delayMs) => {
     const { world, all } = await deploy(6)
@@ -175,7 +181,9 @@ it.each([1, 40, 150])(
   },
 )
 
-it('a free lock takes four socket writes, and a hand-over three', { tags: 'slow' }, async () => {
+it('taking a free lock needs at most four socket writes, and handing over a contended lock about three', {
+  tags: 'slow',
+}, async () => {
   const { all } = await deploy(5)
   const writes = () => all.reduce((sum, { traffic }) => sum + traffic.writes, 0)
   const writesPerTurn = async (contenders) => {

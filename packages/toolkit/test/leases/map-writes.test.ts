@@ -61,9 +61,9 @@ const holders = {
   },
 }
 
-describe.each([false, true])('the next holder (coordinator: %s)', (hasCoordinator) => {
+describe.each([false, true])('the next holder of a lease (coordinator: %s)', (hasCoordinator) => {
   it.each(Object.keys(holders))(
-    'reads what the last %s wrote over a stalled link',
+    'sees the map writes of the previous %s holder, even over a stalled link',
     async (kind) => {
       const { network, first, next, third, warnings, cut } = await setUp({ hasCoordinator })
       await first.map('m').set('deleted', 1, { acks: 4 })
@@ -83,66 +83,77 @@ describe.each([false, true])('the next holder (coordinator: %s)', (hasCoordinato
   )
 })
 
-describe.each([false, true])('a blocked process (coordinator: %s)', (hasCoordinator) => {
-  const large = 'x'.repeat(200_000)
+describe.each([false, true])(
+  'a process with a blocked event loop (coordinator: %s)',
+  (hasCoordinator) => {
+    const large = 'x'.repeat(200_000)
 
-  it('delays one release by a tenth of a second, and later ones hardly at all', async () => {
-    const { network, all, first, warnings, timed } = await setUp({ hasCoordinator })
-    all[4].block(8_000)
-    const write = () => void first.map('m').set('k', 1)
-    const times = [await timed(write), await timed(write)]
-    await network.advance(5_000)
-    times.push(await timed(write))
-    expect([times[0] < 130, times[1] < 30, times[2] < 30, warnings]).toEqual([true, true, true, []])
-  })
+    it('delays the first lock release after a map write by about 100 ms, and later releases hardly at all', async () => {
+      const { network, all, first, warnings, timed } = await setUp({ hasCoordinator })
+      all[4].block(8_000)
+      const write = () => void first.map('m').set('k', 1)
+      const times = [await timed(write), await timed(write)]
+      await network.advance(5_000)
+      times.push(await timed(write))
+      expect([times[0] < 130, times[1] < 30, times[2] < 30, warnings]).toEqual([
+        true,
+        true,
+        true,
+        [],
+      ])
+    })
 
-  it.each(Object.keys(holders))('reads what the last %s wrote, if it is next', async (kind) => {
-    const { network, all, first, next, third, warnings } = await setUp({ hasCoordinator })
-    const write = () => {
-      all[4].block(1_500)
-      void first.map('m').set('large', large, { acks: 0 })
-    }
-    const read = () => next.map('m').has('large')
-    expect(await network.during(holders[kind](first, next, write, read, { network, third }))).toBe(
-      true,
+    it.each(Object.keys(holders))(
+      'sees the map writes of the previous %s holder when it becomes the next holder',
+      async (kind) => {
+        const { network, all, first, next, third, warnings } = await setUp({ hasCoordinator })
+        const write = () => {
+          all[4].block(1_500)
+          void first.map('m').set('large', large, { acks: 0 })
+        }
+        const read = () => next.map('m').has('large')
+        expect(
+          await network.during(holders[kind](first, next, write, read, { network, third })),
+        ).toBe(true)
+        expect(warnings).toEqual([])
+      },
     )
-    expect(warnings).toEqual([])
-  })
 
-  it.each(['crash', 'block'])(
-    'gets the writes from others after a %s of the writer',
-    async (how) => {
-      const { network, all, first, next, warnings, timed } = await setUp({ hasCoordinator })
-      all[4].block(3_000)
-      await timed(() => void first.map('m').set('large', large, { acks: 0 }))
+    it.each(['crash', 'block'])(
+      "fetches a lock holder's map writes from other processes after a %s of the writer",
+      async (how) => {
+        const { network, all, first, next, warnings, timed } = await setUp({ hasCoordinator })
+        all[4].block(3_000)
+        await timed(() => void first.map('m').set('large', large, { acks: 0 }))
+        await network.advance(100)
+        all[3][how](9_000)
+        expect(await next.lock('l', () => next.map('m').has('large'))).toBe(true)
+        expect(warnings).toEqual([])
+      },
+    )
+
+    it('makes a lock release wait for it if it runs an earlier release, or is the only other process', async () => {
+      const { network, all, first, timed } = await setUp({ hasCoordinator })
+      const write = () => void first.map('m').set('k', 1)
+      all[4].node.state.set('write-notices', undefined)
       await network.advance(100)
-      all[3][how](9_000)
-      expect(await next.lock('l', () => next.map('m').has('large'))).toBe(true)
-      expect(warnings).toEqual([])
-    },
-  )
+      all[4].block(1_100)
+      expect(await timed(write)).toBeGreaterThan(900)
+      for (const each of all.slice(0, 3)) await each.stop()
+      all[4].node.capabilities.announce('writeNotices')
+      await network.advance(5_000)
+      expect(
+        await timed(() => {
+          all[4].block(1_000)
+          write()
+        }),
+      ).toBeGreaterThan(900)
+    })
+  },
+)
 
-  it('is waited for if it is of an earlier release, or has the only other copy', async () => {
-    const { network, all, first, timed } = await setUp({ hasCoordinator })
-    const write = () => void first.map('m').set('k', 1)
-    all[4].node.state.set('write-notices', undefined)
-    await network.advance(100)
-    all[4].block(1_100)
-    expect(await timed(write)).toBeGreaterThan(900)
-    for (const each of all.slice(0, 3)) await each.stop()
-    all[4].node.capabilities.announce('writeNotices')
-    await network.advance(5_000)
-    expect(
-      await timed(() => {
-        all[4].block(1_000)
-        write()
-      }),
-    ).toBeGreaterThan(900)
-  })
-})
-
-describe('a release', () => {
-  it('passes on more writes than fit into one message, for longer than 2 s', async () => {
+describe('releasing a lock', () => {
+  it('waits until all map writes are delivered, even if that takes many messages and over 2 s', async () => {
     const { first, next, warnings, timed } = await setUp({ latencyMs: 300 })
     const ms = await timed(() => {
       for (let key = 0; key < 3_000; key++) void first.map('m').set(`k${key}`, key, { acks: 0 })
@@ -151,7 +162,7 @@ describe('a release', () => {
     expect(ms).toBeGreaterThan(3_000)
   })
 
-  it('costs one round trip after a write, and nothing without one', async () => {
+  it('costs one extra round trip after a map write, and none without a write', async () => {
     const { first, timed, cut } = await setUp({ latencyMs: 10 })
     const plainMs = await timed(() => undefined)
     const writingMs = await timed(() => void first.map('m').set('k', 1))
@@ -161,7 +172,7 @@ describe('a release', () => {
     expect((await timed(() => undefined)) - plainMs).toBeLessThan(5)
   })
 
-  it('waits 2 s once for a member that cannot be reached, warns, and waits again later', async () => {
+  it('waits 2 s for an unreachable member only once and warns, but waits again after it has reconnected', async () => {
     const { network, first, next, warnings, timed, cut } = await setUp()
     const write = (value) => () => void first.map('m').set('k', value)
     cut()
@@ -176,7 +187,7 @@ describe('a release', () => {
     expect(next.map('m').get('k')).toBe(3)
   })
 
-  it('does not wait for a member that leaves, or for a key that has expired', async () => {
+  it('does not wait for a leaving member, or for a map key that has expired', async () => {
     const { network, first, next, warnings, timed } = await setUp()
     const ms = await timed(async () => {
       await first.map('m').set('short', 1, { ttlMs: 1 })

@@ -23,8 +23,8 @@ function expectWithinShare(process: VirtualProcess) {
   expect([bytes > maxBytes / 2, bytes <= maxBytes, refused > 0]).toEqual([true, true, true])
 }
 
-describe('when claims fill their share of the memory', () => {
-  it('further ones are refused, locks go on, and expiry makes room', async () => {
+describe('when claims fill their share of the memory budget', () => {
+  it('new claims are refused until old ones expire, and locks keep working', async () => {
     const { world } = await deploy(0)
     const all = [await world.join({}, small), await world.join({}, small)]
     const won = await flood(all[1], 2_000, { ttlMs: 60_000 })
@@ -38,7 +38,7 @@ describe('when claims fill their share of the memory', () => {
   })
 
   it.each(['before', 'after'])(
-    'a smaller heap that joins %s the flood takes only what fits',
+    'a process with a smaller heap that joins %s the flood copies only the claims that fit',
     async (when) => {
       const { world, all } = await deploy(2)
       const early = when === 'before' ? await world.join({}, small) : undefined
@@ -52,7 +52,7 @@ describe('when claims fill their share of the memory', () => {
   )
 })
 
-it('a leader takes no more leases and waiters than fit into its share', async () => {
+it('a leader accepts no more leases and waiters than fit into its memory share', async () => {
   const { world } = await deploy(0)
   const all = [await world.join({}, small), await world.join(), await world.join()]
   const controller = new AbortController()
@@ -68,7 +68,7 @@ it('a leader takes no more leases and waiters than fit into its share', async ()
   controller.abort()
 })
 
-it('a waiter whose release was lost is dropped, although its process waits for another lock', async () => {
+it('the leader drops a waiter whose cancellation was lost, even if its process still waits for another lock', async () => {
   const { world, all } = await deploy(3)
   for (const name of ['a', 'b']) all[0].cluster.lock(name, untilAborted).catch(() => undefined)
   await world.advance(100)
@@ -83,7 +83,7 @@ it('a waiter whose release was lost is dropped, although its process waits for a
   expect(shareOf(all[0]).bytes).toBe(before)
 })
 
-it('nothing is left of processes and locks an hour after they have gone', async () => {
+it('no state of crashed processes or their locks remains after an hour', async () => {
   const { world, all } = await deploy(1)
   for (let round = 0; round < 3; round++) {
     const visitor = await world.join()

@@ -18,7 +18,7 @@ function firewall({ machine }) {
 }
 
 describe('among nine processes', () => {
-  it('the loss of the two oldest costs no lock and needs no recovery', {
+  it('losing the two oldest processes costs no lock and needs no recovery', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(9)
@@ -35,7 +35,7 @@ describe('among nine processes', () => {
     expect(warnings.filter((text) => !unreachable.test(text))).toEqual([])
   })
 
-  it('claims outlast all five acceptors through their winners, with one warning', {
+  it('claims survive the loss of all five acceptors because their winners keep them, with one warning', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(9)
@@ -50,7 +50,7 @@ describe('among nine processes', () => {
   })
 })
 
-it('acceptors are on different hosts where possible', { tags: 'simulation' }, async () => {
+it('acceptors are chosen from different hosts where possible', { tags: 'simulation' }, async () => {
   const { world } = await deploy(0)
   const all = []
   for (const host of [1, 1, 1, 2, 3]) {
@@ -73,7 +73,7 @@ it('acceptors are on different hosts where possible', { tags: 'simulation' }, as
   expect(current.acceptors.map(nameOf)).toEqual(['member-1', 'member-4', 'member-5'])
 })
 
-describe('with a minimum, a process that restarts on the other side of a split', () => {
+describe('with a minimum, a process that restarts on the other side of a network split', () => {
   async function split() {
     const { world, all } = await deploy(3, { minimum: 2 })
     world.partition([all[0], all[1]])
@@ -82,7 +82,7 @@ describe('with a minimum, a process that restarts on the other side of a split',
   }
 
   it.each([0, 500, 3_000])(
-    'makes no second holder %i ms after the crash',
+    'does not cause a second lock holder when it starts %i ms after the crash',
     { tags: 'simulation' },
     async (delayMs) => {
       const { world, all } = await split()
@@ -112,7 +112,7 @@ describe('with a minimum, a process that restarts on the other side of a split',
   })
 })
 
-it('with a minimum, newcomers that never met the others wait for their holder to stop', {
+it('with a minimum, new processes that never met the old ones get a lock only after the old holder has stopped', {
   tags: 'simulation',
 }, async () => {
   const { world, all } = await deploy(2, { minimum: 2 })
@@ -132,7 +132,7 @@ it('with a minimum, newcomers that never met the others wait for their holder to
   expect(await stranger.cluster.lock('ledger', () => first.signal.aborted)).toBe(true)
 })
 
-describe('newcomers that have heard of no epoch warn, and wait out a lease,', () => {
+describe('new processes that know no earlier epoch warn of lost claims, and wait one lease before granting locks,', () => {
   const options = { minimum: 3 }
 
   async function expectRecovery(world, newcomers) {
@@ -155,14 +155,16 @@ describe('newcomers that have heard of no epoch warn, and wait out a lease,', ()
     return { world, last: all[2], newcomers }
   }
 
-  it('if the last acceptor is out of reach, and has no claims', {
+  it('if the last old acceptor is unreachable and has no claims', {
     tags: 'simulation',
   }, async () => {
     const { world, newcomers } = await besideUnknown({ hasClaims: false })
     await expectRecovery(world, [...newcomers, world.start(options)])
   })
 
-  it('but not before it is gone, if it has claims', { tags: 'simulation' }, async () => {
+  it('but only after the last old acceptor has crashed, if that acceptor has claims', {
+    tags: 'simulation',
+  }, async () => {
     const { world, last, newcomers } = await besideUnknown()
     newcomers.push(world.start(options))
     await world.advance(80_000)
@@ -175,14 +177,18 @@ describe('newcomers that have heard of no epoch warn, and wait out a lease,', ()
     expect(newcomers.flatMap(recoveriesOf)).toHaveLength(1)
   })
 
-  it('if it failed before its state arrived', { tags: 'simulation' }, async () => {
+  it('if the last old acceptor failed before its member state arrived', {
+    tags: 'simulation',
+  }, async () => {
     const { world, last, newcomers } = await besideUnknown()
     last.crash()
     await world.advance(70_000)
     await expectRecovery(world, [...newcomers, world.start(options)])
   })
 
-  it('if the one that proposes came after that', { tags: 'simulation' }, async () => {
+  it('if the proposer of the new epoch joined only after the last old acceptor had failed', {
+    tags: 'simulation',
+  }, async () => {
     const { world, last, newcomers } = await besideUnknown()
     last.crash()
     await world.advance(70_000)
@@ -191,7 +197,7 @@ describe('newcomers that have heard of no epoch warn, and wait out a lease,', ()
   })
 })
 
-it('when a split heals, both sides keep their claims and the locks that only one side holds', {
+it('when a network split heals, both sides keep their claims and the locks that only one side holds', {
   tags: 'simulation',
 }, async () => {
   const { world, all } = await deploy(3)
@@ -211,7 +217,7 @@ it('when a split heals, both sides keep their claims and the locks that only one
   expect([locks[0].held + locks[1].held, locks[0].lost + locks[1].lost]).toEqual([3, 1])
 })
 
-it('cut links never shrink a majority, however long they last', {
+it('no claim is decided while all links are cut, however long that lasts', {
   tags: 'simulation',
 }, async () => {
   const { world, all } = await deploy(3)
@@ -223,8 +229,8 @@ it('cut links never shrink a majority, however long they last', {
   expect(await winners(all, 'next report')).toBe(1)
 })
 
-describe('a process that no link reaches', () => {
-  describe.each(['a newcomer', 'an acceptor'])('and was %s', (role) => {
+describe('a process whose links are all blocked', () => {
+  describe.each(['a newcomer', 'an acceptor'])('and that was %s', (role) => {
     async function walled() {
       const { world, all } = await deploy(role === 'a newcomer' ? 2 : 3)
       firewall(all[2] ?? world.start())
@@ -234,7 +240,7 @@ describe('a process that no link reaches', () => {
     }
 
     it.each([0, 1])(
-      'stops no decision after the one at %i is replaced',
+      'does not stop claims after process %i is replaced',
       { tags: 'simulation' },
       async (index) => {
         const { world, all } = await walled()
@@ -250,7 +256,7 @@ describe('a process that no link reaches', () => {
     )
 
     it.each([1, 2])(
-      'stops no decision after %i of the others were blocked',
+      'does not stop claims after %i of the other processes were blocked',
       { tags: 'simulation' },
       async (count) => {
         const { world, all } = await walled()
@@ -260,7 +266,7 @@ describe('a process that no link reaches', () => {
     )
   })
 
-  it('is waited for if it may have the last copy of a claim, also with a minimum', {
+  it('is waited for by a recovery if it may have the last copy of a claim, even with a minimum', {
     tags: 'simulation',
   }, async () => {
     const { world } = await deploy(0)
@@ -282,7 +288,7 @@ describe('a process that no link reaches', () => {
     expect(await winners(newcomers, 'report')).toBe(0)
   })
 
-  it('is waited for if it is the winner of a claim whose acceptors are lost', {
+  it('is waited for by a recovery if it won a claim whose acceptors are all lost', {
     tags: 'simulation',
   }, async () => {
     const { world } = await deploy(0)
@@ -299,7 +305,7 @@ describe('a process that no link reaches', () => {
     expect(await winners(others, 'next report')).toBe(1)
   })
 
-  it('is waited for by newcomers, because it may be deciding alone', {
+  it('is waited for by new processes, because it may be deciding claims on its own', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(1)
@@ -311,7 +317,7 @@ describe('a process that no link reaches', () => {
   })
 })
 
-describe('after the acceptors have left', () => {
+describe('after all acceptors have left', () => {
   async function besideWalled() {
     const { world, all } = await deploy(4)
     const walled = all[3]
@@ -323,7 +329,7 @@ describe('after the acceptors have left', () => {
     return { world, walled }
   }
 
-  it('a process that they could not reach warns that it lacks their claims', {
+  it('a process that they could not reach warns that their claims may be lost', {
     tags: 'simulation',
   }, async () => {
     const { walled } = await besideWalled()
@@ -331,7 +337,9 @@ describe('after the acceptors have left', () => {
     expect(recoveriesOf(walled)).toHaveLength(1)
   })
 
-  it('so does a newcomer that hears of it from that process', { tags: 'simulation' }, async () => {
+  it('a new process warns of lost claims if it learns of the departures from a process that they could not reach', {
+    tags: 'simulation',
+  }, async () => {
     const { world, walled } = await besideWalled()
     vi.spyOn(walled.node.use(Leasing).driver.machine.succession, 'advance').mockReturnValue()
     walled.machine.filteredPorts.clear()
@@ -342,7 +350,7 @@ describe('after the acceptors have left', () => {
     expect(recoveriesOf(newcomer)).toHaveLength(1)
   })
 
-  it('a newcomer does not take one that it has never met for cut off', () => {
+  it('a new process does not assume that an acceptor was cut off just because it never met that acceptor', () => {
     let now = 0
     const liveness = new PeerLiveness({
       now: () => now,
@@ -357,7 +365,7 @@ describe('after the acceptors have left', () => {
   })
 })
 
-it('a survivor whose clock is behind gets no lower token than it has had', {
+it('after a recovery, a process whose clock is behind still gets a higher token than it had before', {
   tags: 'simulation',
 }, async () => {
   const { world, all } = await deploy(3)
@@ -368,7 +376,7 @@ it('a survivor whose clock is behind gets no lower token than it has had', {
   expect(await cluster.lock('ledger', ({ token }) => token)).toBeGreaterThan(before)
 })
 
-it('a failure that gossip reports soon after the last message counts only 5 s after it', async () => {
+it('a failed process counts as lost no sooner than 5 s after its last message, even if gossip reports it earlier', async () => {
   const { world, all } = await deploy(2)
   const { driver } = all[1].node.use(Leasing)
   const leader = driver.machine.epochs.current.acceptors[0]
@@ -385,7 +393,7 @@ it('a failure that gossip reports soon after the last message counts only 5 s af
   expect(world.now - since).toBeGreaterThanOrEqual(5_000)
 })
 
-it('the survivor of two is healthy again before an alert of a minute fires', async () => {
+it('the survivor of two processes is healthy again before a one-minute alert would fire', async () => {
   const { world, all } = await deploy(2)
   all[0].crash()
   await world.advance(15_000)
@@ -394,7 +402,7 @@ it('the survivor of two is healthy again before an alert of a minute fires', asy
   expect(codesOf(all[1])).toEqual([])
 })
 
-it('a process that cannot reach the leader decides by way of another acceptor', {
+it('a process that cannot reach the leader gets claims and locks through another acceptor', {
   tags: 'simulation',
 }, async () => {
   const { world, all } = await deploy(4)
@@ -405,7 +413,9 @@ it('a process that cannot reach the leader decides by way of another acceptor', 
   expect(await all[3].cluster.lock('job', () => 'ran', { timeoutMs: 10_000 })).toBe('ran')
 })
 
-it('idle acceptors send no more than other processes', { tags: 'simulation' }, async () => {
+it('every process of an idle cluster, including the acceptors, sends under 2 kB in 10 s', {
+  tags: 'simulation',
+}, async () => {
   const { world, all } = await deploy(9, { minimum: 3 })
   await winners(all, 'report')
   await world.advance(5_000)
@@ -415,7 +425,7 @@ it('idle acceptors send no more than other processes', { tags: 'simulation' }, a
   expect(Math.max(...sent)).toBeLessThan(2_000)
 })
 
-it('a deploy that stops first and reuses the names needs no recovery', {
+it('a deploy that stops each process before restarting it under the same name needs no recovery', {
   tags: 'simulation',
 }, async () => {
   const { world, all } = await deploy(3, { minimum: 3 })

@@ -25,29 +25,35 @@ async function startFirst(options: JoinClusterOptions = {}) {
   return { world, first, join, dead: all[0].machine.host, elapsedMs: () => world.now - startedAt }
 }
 
-describe('a newcomer that running processes refuse for under 5 s', () => {
-  it.each([1, 3])('wins nothing that %i of them have', { tags: 'slow' }, async (size) => {
-    const { world, all } = await deploy(size)
-    const runs = new Runs()
-    for (const each of all) runs.add(each)
-    await new Promise((got) => void all[0].cluster.lock('x', () => new Promise(() => got(0))))
-    expect(await winners(all, 'old')).toBe(1)
-    reject(world, all)
-    const newcomer = await world.join({}, { clockRate: 1.02 })
-    const { cluster } = newcomer
-    runs.add(newcomer)
-    const results = await Promise.all([
-      cluster.claim('old', anHour),
-      cluster.claim('new', anHour),
-      cluster.lock('x', () => 'held', { ifAvailable: true }),
-    ])
-    await world.advance(10_000)
-    expect(results).toEqual([false, true, undefined])
-    expect([runs.started.length, runs.running.length]).toEqual([1, 1])
-    expect([...all, newcomer].flatMap(recoveriesOf)).toEqual([])
-  })
+describe('a new process whose connections to the running processes are refused for under 5 s', () => {
+  it.each([1, 3])(
+    'wins no claim, lock or singleton that a cluster of %i already holds',
+    { tags: 'slow' },
+    async (size) => {
+      const { world, all } = await deploy(size)
+      const runs = new Runs()
+      for (const each of all) runs.add(each)
+      await new Promise((got) => void all[0].cluster.lock('x', () => new Promise(() => got(0))))
+      expect(await winners(all, 'old')).toBe(1)
+      reject(world, all)
+      const newcomer = await world.join({}, { clockRate: 1.02 })
+      const { cluster } = newcomer
+      runs.add(newcomer)
+      const results = await Promise.all([
+        cluster.claim('old', anHour),
+        cluster.claim('new', anHour),
+        cluster.lock('x', () => 'held', { ifAvailable: true }),
+      ])
+      await world.advance(10_000)
+      expect(results).toEqual([false, true, undefined])
+      expect([runs.started.length, runs.running.length]).toEqual([1, 1])
+      expect([...all, newcomer].flatMap(recoveriesOf)).toEqual([])
+    },
+  )
 
-  it('does not mislead a second one that lists only the first', { tags: 'slow' }, async () => {
+  it('does not let a second new process, which knows only its address, win an existing claim', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(2)
     expect(await winners(all, 'old')).toBe(1)
     reject(world, all)
@@ -57,7 +63,9 @@ describe('a newcomer that running processes refuse for under 5 s', () => {
     expect(second.cluster.stats().claims).toMatchObject({ lost: 1, undecided: 0 })
   })
 
-  it('finds them on fallback ports, although it has a neighbour', { tags: 'slow' }, async () => {
+  it('finds the running processes on their fallback ports, even if it has met another new process', {
+    tags: 'slow',
+  }, async () => {
     const { world } = await deploy(0)
     const old = await world.join({ bind: { port: 7948 }, join: [] })
     const neighbour = { join: [old.machine.host, '10.0.9.8:7946', '10.0.9.9:7946'] }
@@ -68,7 +76,7 @@ describe('a newcomer that running processes refuse for under 5 s', () => {
     expect(await winners(pair, 'old')).toBe(0)
   })
 
-  it('does not take a coordinator that they lack for the only store', {
+  it('does not win an existing claim at a coordinator that the running processes do not use', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(2)
@@ -81,7 +89,7 @@ describe('a newcomer that running processes refuse for under 5 s', () => {
 })
 
 it.each([0, 7_000])(
-  '`minimum` protects a holder that refuses, DNS lag %i',
+  'with `minimum`, new processes get a lock only after its unreachable holder is aborted (DNS lag %i ms)',
   { tags: 'slow' },
   async (dnsLagMs) => {
     const options = { minimum: 2, leaseMs: 20_000 }
@@ -98,7 +106,7 @@ it.each([0, 7_000])(
   },
 )
 
-describe('the first process, beside an address that refuses', () => {
+describe('the first process, when a listed address refuses connections,', () => {
   it('is ready at once, and owns keys', async () => {
     const { first, elapsedMs } = await startFirst()
     expect(elapsedMs()).toBeLessThan(500)
@@ -106,7 +114,7 @@ describe('the first process, beside an address that refuses', () => {
     expect(first.cluster.owner('key')?.name).toBe(first.name)
   })
 
-  it('decides after 6 s, and no call has timed out by then', async () => {
+  it('decides claims and locks after 6 s, without any call timing out meanwhile', async () => {
     const { first, elapsedMs } = await startFirst()
     const { cluster } = first
     const results = await Promise.all([
@@ -121,7 +129,7 @@ describe('the first process, beside an address that refuses', () => {
     expect(elapsedMs()).toBeLessThan(7_000)
   })
 
-  it('counts the timeout of a lock from then on', async () => {
+  it('starts the timeout of a lock only once it can decide', async () => {
     const { first, elapsedMs } = await startFirst()
     void first.cluster.lock('x', () => new Promise(() => undefined))
     const late = first.cluster.lock('x', () => true, { timeoutMs: 2_000 })
@@ -130,21 +138,21 @@ describe('the first process, beside an address that refuses', () => {
     expect(elapsedMs()).toBeLessThan(8_900)
   })
 
-  it('decides as soon as a process has started at that address', async () => {
+  it('decides claims as soon as a process starts at that address', async () => {
     const { world, first, join, dead, elapsedMs } = await startFirst()
     const second = await world.join({ join }, { host: dead })
     expect(await winners([first, second], 'job')).toBe(1)
     expect(elapsedMs()).toBeLessThan(2_000)
   })
 
-  it('waits no longer than bootstrapTimeoutMs', async () => {
+  it('waits no longer than bootstrapTimeoutMs before it decides claims', async () => {
     const { first, elapsedMs } = await startFirst({ bootstrapTimeoutMs: 1_000 })
     expect(await first.cluster.claim('job', anHour)).toBe(true)
     expect(elapsedMs()).toBeLessThan(2_000)
     expect(first.warnings).toEqual([expect.stringContaining('goes on alone')])
   })
 
-  it('does not wait with a coordinator that the application has used before', async () => {
+  it('decides claims at once with a coordinator that the application has used before', async () => {
     const { world } = await deploy(0)
     const coordinator = world.coordinator()
     const former = await world.join({ coordinator }, { dnsLagMs: 3_000 })

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { PeerLiveness } from '../../src/leases/peers/machine/liveness.ts'
 import { RenewalVotes } from '../../src/leases/peers/machine/renewal-votes.ts'
 
-it('the doubtful vote of an acceptor that has gone does not stand in for one that remains', () => {
+it("a renewal with only doubtful votes needs every remaining acceptor, and a departed acceptor's vote is no substitute", () => {
   const statuses = { a: 'up', b: 'up', c: 'unreachable' }
   const host = { holderNow: () => 0, statusOf: (id) => statuses[id] }
   const epoch = { number: 1, lineage: 1, minimum: 1, acceptors: ['a', 'b', 'c'] }

@@ -3,7 +3,7 @@ import { CoordinatedStore } from '../../src/leases/switch/coordinated-store.ts'
 import { Reservations } from '../../src/leases/switch/reservations.ts'
 import { deployWithCoordinator, forever } from './support.ts'
 
-it('the reservations can match a lost lease that is given back with its renewals', async () => {
+it('a lost lease is released as the same object that was renewed, so that its reservation is recognized', async () => {
   const renew = vi.spyOn(CoordinatedStore.prototype, 'renew')
   const release = vi.spyOn(Reservations.prototype, 'release')
   onTestFinished(() => void vi.restoreAllMocks())

@@ -14,7 +14,7 @@ async function running(count: number, minimum = 1, work?: (lease: Lease) => unkn
 }
 
 describe('a singleton', () => {
-  it('moves once in a rolling deploy, without delay and with a larger token', {
+  it('moves only once in a rolling deploy, without delay and with a higher token', {
     tags: 'slow',
   }, async () => {
     const { world, all, runs } = await running(3)
@@ -33,7 +33,7 @@ describe('a singleton', () => {
   })
 
   it.each([2, 3, 7])(
-    'moves to the oldest within 10 s of a power loss among %i',
+    'moves to the oldest process within 10 s after its holder loses power, in a cluster of %i',
     { tags: 'slow' },
     async (count) => {
       const { world, all, runs } = await running(count)
@@ -43,7 +43,7 @@ describe('a singleton', () => {
     },
   )
 
-  it('is aborted on the smaller side of a split before the larger one starts it', {
+  it('is aborted on the smaller side of a network split before the larger side starts it', {
     tags: 'slow',
   }, async () => {
     const { world, all, runs } = await running(5, 3)
@@ -52,7 +52,9 @@ describe('a singleton', () => {
     expect([runs.running, runs.overlaps]).toEqual([[all[1].name], 0])
   })
 
-  it('stays where it is when a newcomer cannot reach the holder', { tags: 'slow' }, async () => {
+  it('keeps running in its holder when a new process cannot reach that holder', {
+    tags: 'slow',
+  }, async () => {
     const { world, all, runs } = await running(2, 2)
     const newcomer = world.start({ minimum: 2 })
     world.partition([all[0]], [newcomer])
@@ -63,7 +65,9 @@ describe('a singleton', () => {
     expect(newcomer.cluster.health().ready).toBe(true)
   })
 
-  it('runs once again after a split without a minimum has healed', { tags: 'slow' }, async () => {
+  it('runs on both sides of a network split without a minimum, and only once after the split heals', {
+    tags: 'slow',
+  }, async () => {
     const { world, all, runs } = await running(3)
     world.partition([all[0]])
     await world.advance(40_000)
@@ -73,7 +77,7 @@ describe('a singleton', () => {
     expect(runs.running).toHaveLength(1)
   })
 
-  it('finds its signal aborted at the first look after a block beyond its lease', async () => {
+  it('has an aborted signal as soon as it is read after a block that outlasted the lease', async () => {
     const { world, all, runs } = await running(1)
     all[0].block(7_000)
     await world.advance(6_900)
@@ -83,7 +87,7 @@ describe('a singleton', () => {
     expect(all[0].warnings).toEqual([expect.stringMatching(/"outbox" is aborted.*not be renewed/)])
   })
 
-  it('waits for a stopped run that does not end until the drain deadline, and warns', {
+  it('waits until the drain deadline for a stopped run that does not end, and then warns and moves', {
     tags: 'slow',
   }, async () => {
     const { world, all, runs, stop } = await running(2, 1, () => new Promise(() => undefined))
@@ -95,7 +99,7 @@ describe('a singleton', () => {
     expect(all[0].warnings).toEqual([expect.stringMatching(/"outbox".*did not end within 25000/)])
   })
 
-  it('settles on a healthy process while the youngest is in a crash loop', {
+  it('settles on a healthy process while the youngest process is in a crash loop', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(4)
@@ -114,14 +118,16 @@ describe('a singleton', () => {
     expect(runs.started.map(({ name }) => name)).toEqual(['member-5', 'member-1'])
   })
 
-  it('starts again after a pause that doubles when it throws', async () => {
+  it('restarts after a pause that doubles each time its function throws', async () => {
     const { world, all } = await running(1, 1, () => Promise.reject(new Error('no')))
     await world.advance(62_000)
     const pauses = all[0].warnings.map((text) => Number(/again in (\d+)/.exec(text)?.[1]) / 1_000)
     expect(pauses).toEqual([1, 2, 4, 8, 16, 30, 30])
   })
 
-  it('is done when it returns, until another process takes over', { tags: 'slow' }, async () => {
+  it('is not restarted after its function returns, until another process takes over', {
+    tags: 'slow',
+  }, async () => {
     const { world, all, runs } = await running(2, 1, () => undefined)
     await world.advance(30_000)
     await all[0].stop()
@@ -129,7 +135,7 @@ describe('a singleton', () => {
     expect(runs.started.map(({ name }) => name)).toEqual(['member-1', 'member-2'])
   })
 
-  it('is replaced by a second registration, which the first stop does not end', async () => {
+  it("is replaced by a second registration, which the first registration's stop function does not end", async () => {
     const events: string[] = []
     const { world, all, stop } = await running(1, 1, async (lease) => {
       await untilAborted(lease)

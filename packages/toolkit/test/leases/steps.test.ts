@@ -19,7 +19,7 @@ function workInSteps(process: VirtualProcess, stepMs: number) {
 }
 
 it.each([0, 700, 1_400, 2_100])(
-  'a holder keeps a lease of 12 s in steps of 40 percent, which begin after %i ms',
+  'a holder keeps a 12 s lease through repeated blocks of 4.8 s that begin after %i ms',
   { tags: 'simulation' },
   async (delayMs) => {
     const { world, all } = await deploy(3, { leaseMs: 12_000 })
@@ -35,7 +35,7 @@ it.each([0, 700, 1_400, 2_100])(
 )
 
 it.each([0, 1])(
-  'a holder keeps its lease in steps of 2.4 s while the acceptor at %i leaves',
+  'a holder keeps its lease through repeated blocks of 2.4 s while acceptor %i leaves',
   { tags: 'simulation' },
   async (index) => {
     const { world, all } = await deploy(7)
@@ -51,11 +51,11 @@ it.each([0, 1])(
   },
 )
 
-describe('a holder with a lease of a minute', () => {
+describe('a lock holder with a lease of one minute', () => {
   const options = { leaseMs: 60_000 }
 
   it.each([0, 1])(
-    'at %i of two never runs beside the other in steps of 25 s',
+    'in process %i of two never overlaps with the next holder, even with blocks of 25 s',
     { tags: 'simulation' },
     async (index) => {
       const { world, all } = await deploy(2, options)
@@ -82,7 +82,7 @@ describe('a holder with a lease of a minute', () => {
     [3, 1],
     [3, 2],
   ])(
-    'keeps it while all of %i take steps of 8 s, with a minimum of %i',
+    'keeps its lease while all %i processes repeatedly block for 8 s, with a minimum of %i',
     { tags: 'simulation' },
     async (count, minimum) => {
       const { world, all } = await deploy(0)
@@ -104,9 +104,9 @@ describe.each([
   [2, 1],
   [3, 0],
   [3, 2],
-])('among %i, the process at %i', (count, index) => {
+])('in a cluster of %i, process %i', (count, index) => {
   it.each([2_400, 2_900, 4_000, 5_500, 8_000])(
-    'holds up the others for 10 s at most in steps of %i ms, and costs them no lease',
+    'delays the other processes by under 10 s and costs them no lease, when it repeatedly blocks for %i ms',
     { tags: 'simulation' },
     async (stepMs) => {
       const { world, all } = await deploy(count)
@@ -126,7 +126,9 @@ describe.each([
     },
   )
 
-  it('gets and keeps a lock in steps of 2.4 s', { tags: 'simulation' }, async () => {
+  it('gets and keeps a lock while it repeatedly blocks for 2.4 s', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(count)
     const end = workInSteps(all[index], 2_400)
     await all[index].turn()
@@ -136,7 +138,7 @@ describe.each([
   })
 })
 
-it('a stall that is long over does not slow down the replacement of a busy leader', {
+it("a follower's stall that ended long ago does not delay the replacement of a busy leader", {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)
@@ -154,14 +156,14 @@ describe.each([
   { leaseMs: 6_000, stepMs: 2_400 },
   { leaseMs: 8_000, stepMs: 3_200 },
   { leaseMs: 15_000, stepMs: 6_000 },
-])('a holder in steps of $stepMs ms', ({ leaseMs, stepMs }) => {
+])('a lock holder that repeatedly blocks for $stepMs ms', ({ leaseMs, stepMs }) => {
   const options = { leaseMs, drainTimeoutMs: Math.max(25_000, 10_000 + 6 * stepMs) }
   const cases = ['a', 'z'].flatMap((prefix) =>
     [2, 3, 5].flatMap((count) => [true, false].map((surges) => ({ prefix, count, surges }))),
   )
 
   it.each(cases)(
-    'keeps its lease while all others are replaced: %o',
+    'keeps its lease while all other processes are replaced: %o',
     { tags: 'simulation' },
     async (given) => {
       const { world, all } = await deploy(given.count, options)
@@ -182,14 +184,14 @@ describe.each([
   )
 })
 
-describe.each(['stop', 'exit'])('after the %s of the only other process', (how) => {
+describe.each(['stop', 'exit'])('after the %s and restart of the only other process', (how) => {
   it.each([
     { leaseMs: 12_000, stepMs: 4_800, index: 0 },
     { leaseMs: 12_000, stepMs: 4_800, index: 1 },
     { leaseMs: 20_000, stepMs: 8_000, index: 0 },
     { leaseMs: 20_000, stepMs: 8_000, index: 1 },
   ])(
-    'and its restart, a busy acceptor keeps its lease: %o',
+    'an acceptor that blocks repeatedly keeps its lease: %o',
     { tags: 'simulation' },
     async ({ leaseMs, stepMs, index }) => {
       const { world, all } = await deploy(2, { leaseMs })
@@ -210,31 +212,34 @@ describe.each(['stop', 'exit'])('after the %s of the only other process', (how) 
   )
 })
 
-describe.each(['stop', 'exit', 'crash'])('in a pair, the %s of the idle process', (how) => {
-  it.each([
-    { leaseMs: 10_000, stepMs: 4_000, index: 0, afterMs: 9_600 },
-    { leaseMs: 20_000, stepMs: 8_000, index: 0, afterMs: 19_200 },
-    { leaseMs: 20_000, stepMs: 8_000, index: 1, afterMs: 44_000 },
-  ])(
-    'costs the busy one no lease: %o',
-    { tags: 'simulation' },
-    async ({ leaseMs, stepMs, index, afterMs }) => {
-      const { world, all } = await deploy(2, { leaseMs })
-      const isAborted = await all[index].cluster.lock('batch', async ({ signal }) => {
-        await world.advance(1_000)
-        const stop = workInSteps(all[index], stepMs)
-        await world.advance(afterMs)
-        await all[1 - index][how]()
-        await world.advance(3 * leaseMs)
-        stop()
-        return signal.aborted
-      })
-      expect(isAborted).toBe(false)
-    },
-  )
-})
+describe.each(['stop', 'exit', 'crash'])(
+  'in a cluster of two, the %s of the idle process',
+  (how) => {
+    it.each([
+      { leaseMs: 10_000, stepMs: 4_000, index: 0, afterMs: 9_600 },
+      { leaseMs: 20_000, stepMs: 8_000, index: 0, afterMs: 19_200 },
+      { leaseMs: 20_000, stepMs: 8_000, index: 1, afterMs: 44_000 },
+    ])(
+      'does not cost the repeatedly blocking process its lease: %o',
+      { tags: 'simulation' },
+      async ({ leaseMs, stepMs, index, afterMs }) => {
+        const { world, all } = await deploy(2, { leaseMs })
+        const isAborted = await all[index].cluster.lock('batch', async ({ signal }) => {
+          await world.advance(1_000)
+          const stop = workInSteps(all[index], stepMs)
+          await world.advance(afterMs)
+          await all[1 - index][how]()
+          await world.advance(3 * leaseMs)
+          stop()
+          return signal.aborted
+        })
+        expect(isAborted).toBe(false)
+      },
+    )
+  },
+)
 
-it('a holder that is lost in each step does not cause a new epoch in each', {
+it('a holder whose blocks are long enough for it to count as lost does not cause a new epoch with every block', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(2, { leaseMs: 60_000 })
@@ -248,7 +253,7 @@ it('a holder that is lost in each step does not cause a new epoch in each', {
   })
 })
 
-describe('work whose lease ran out while it waited for its turn', () => {
+describe('lock work whose lease expired before it could start', () => {
   async function blockBeforeTurn(options, blocks = 1) {
     const { world, all } = await deploy(3)
     const { node, cluster, warnings } = all[2]
@@ -265,7 +270,7 @@ describe('work whose lease ran out while it waited for its turn', () => {
     return [result, work.mock.calls.length, repeats.length]
   }
 
-  it('runs once, under a new lease, with one warning', { tags: 'simulation' }, async () => {
+  it('runs once under a new lease, with one warning', { tags: 'simulation' }, async () => {
     expect(await blockBeforeTurn({}, 3)).toEqual([false, 1, 1])
   })
 
@@ -277,9 +282,9 @@ describe('work whose lease ran out while it waited for its turn', () => {
 describe.each([
   { count: 3, stepMs: 2_400, acceptors: 'stay' },
   { count: 2, stepMs: 1_500, acceptors: 'change' },
-])('while the coordinator is removed and the acceptors $acceptors', ({ count, stepMs }) => {
+])('while a deploy removes the coordinator and the acceptors $acceptors', ({ count, stepMs }) => {
   it.each([0, 600, 1_200, 1_800])(
-    `a holder keeps its lease in steps of ${stepMs} ms, with a delay of %i ms`,
+    `a holder keeps its lease through repeated blocks of ${stepMs} ms (deploy delayed by %i ms)`,
     { tags: 'simulation' },
     async (delayMs) => {
       const { world, all } = await deployWithCoordinator(count)

@@ -17,8 +17,8 @@ async function cutOffTask(options: JoinClusterOptions = {}) {
   return { world, web, task, startedAt }
 }
 
-describe('a coordinator without gossip', () => {
-  it('decides within a second, while the process is still joining', async () => {
+describe('a process with a coordinator that cannot reach the other members', () => {
+  it('decides claims and locks within a second, while it is still joining', async () => {
     const { world, web, task, startedAt } = await cutOffTask()
     expect(await winners([task], 'report')).toBe(1)
     expect(await task.cluster.lock('import', () => 'ran')).toBe('ran')
@@ -26,19 +26,22 @@ describe('a coordinator without gossip', () => {
     expect([task.cluster.health().status, await winners([web], 'report')]).toEqual(['joining', 0])
   })
 
-  it.each([1, 2])('is not held up by the row of a killed process, one of %i', async (count) => {
-    const { world } = await deploy(0)
-    const coordinator = world.coordinator()
-    const killed = await world.join({ coordinator })
-    if (count === 2) await world.join({ coordinator })
-    killed.powerOff()
-    const startedAt = world.now
-    const script = await world.join({ coordinator })
-    expect(await script.cluster.claim('import', anHour)).toBe(true)
-    expect(world.now - startedAt).toBeLessThan(1_000)
-  })
+  it.each([1, 2])(
+    'is not delayed by a killed process that the coordinator still lists, out of %i',
+    async (count) => {
+      const { world } = await deploy(0)
+      const coordinator = world.coordinator()
+      const killed = await world.join({ coordinator })
+      if (count === 2) await world.join({ coordinator })
+      killed.powerOff()
+      const startedAt = world.now
+      const script = await world.join({ coordinator })
+      expect(await script.cluster.claim('import', anHour)).toBe(true)
+      expect(world.now - startedAt).toBeLessThan(1_000)
+    },
+  )
 
-  it('decides within a second if only the link port is closed', async () => {
+  it('decides claims within a second if only the link port is closed', async () => {
     const { world } = await deploy(0)
     const coordinator = world.coordinator()
     const web = await world.join({ coordinator })
@@ -50,13 +53,13 @@ describe('a coordinator without gossip', () => {
     expect(world.now - startedAt).toBeLessThan(1_000)
   })
 
-  it('still needs the minimum', async () => {
+  it('still wins no claim while fewer processes than minimum are present', async () => {
     const { task } = await cutOffTask({ minimum: 2 })
     expect(await task.cluster.claim('report', { ...anHour, timeoutMs: 5_000 })).toBe(false)
     expect(task.warnings).toContainEqual(expect.stringMatching(/"report".*Only 1 of the 2/))
   })
 
-  it('looks for nobody with `join: []`, and does not vouch for the others', async () => {
+  it('wins claims without discovery if it has `join: []`, but does not mark the store as established', async () => {
     const { world } = await deploy(0)
     const coordinator = world.coordinator()
     const connect: typeof coordinator.connect = async (context) => {
@@ -69,7 +72,9 @@ describe('a coordinator without gossip', () => {
     expect(recordOf(coordinator)?.isEstablished).toBe(false)
   })
 
-  it('waits for the peers each time that it is switched on', { tags: 'slow' }, async () => {
+  it('waits for the peers whenever a deploy adds the coordinator, also after a rollback', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(1)
     const coordinator = world.coordinator()
     let [old] = all
@@ -94,7 +99,7 @@ describe('a coordinator without gossip', () => {
     }
   })
 
-  it('is used by a process that waits for it once another has established it', async () => {
+  it('decides claims as soon as another process has marked the store as established', async () => {
     const { world, all } = await deploy(1)
     all[0].powerOff()
     const coordinator = world.coordinator()
@@ -105,13 +110,15 @@ describe('a coordinator without gossip', () => {
   })
 })
 
-describe('processes with different stores', () => {
+describe('processes with different coordinator stores', () => {
   async function twoStores() {
     const { world } = await deploy(0)
     return { world, one: world.coordinator(), two: world.coordinator() }
   }
 
-  it('win nothing twice, and both name the stores', { tags: 'slow' }, async () => {
+  it('win no claim or singleton twice, and both report the two stores in health()', {
+    tags: 'slow',
+  }, async () => {
     const { world, one, two } = await twoStores()
     const runs = new Runs()
     const web = await world.join({ coordinator: two })
@@ -142,7 +149,7 @@ describe('processes with different stores', () => {
   })
 
   it.each([false, true])(
-    'win nothing twice without a link (used before: %s)',
+    'win no claim or singleton twice even without a link between them (store used before: %s)',
     { tags: 'slow' },
     async (isUsed) => {
       const { world, one, two } = await twoStores()
@@ -164,7 +171,7 @@ describe('processes with different stores', () => {
   )
 
   it.each([false, true])(
-    'win once after a common start (engines away: %s)',
+    'give a claim one winner after starting together (stores down at first: %s)',
     { tags: 'slow' },
     async (isAway) => {
       const { world, one, two } = await twoStores()
@@ -177,7 +184,7 @@ describe('processes with different stores', () => {
     },
   )
 
-  it('agree again when the record of their one store was made anew', async () => {
+  it('report no conflict when the difference only comes from a recreated record in the same store', async () => {
     const { world, one } = await twoStores()
     const web = await world.join({ coordinator: one })
     one.records.clear()
@@ -188,10 +195,10 @@ describe('processes with different stores', () => {
 })
 
 // To the newcomer, the former store looks as if it were merely cut off from other users of that store.
-describe('a return after a removal that no user of the coordinator saw', () => {
+describe('a new process with a coordinator, after the coordinator was removed without any of its users noticing,', () => {
   it.each([
-    ['waits for the peers on an empty store', true, 0],
-    ['decides beside the peers on the former store, as the manual warns', false, 1],
+    ['waits for the peers if it uses an empty store', true, 0],
+    ['wins a claim a second time if it uses the former store, as the manual warns', false, 1],
   ])('%s', { tags: 'slow' }, async (_, isEmpty, wins) => {
     const { world } = await deploy(0)
     const former = world.coordinator()

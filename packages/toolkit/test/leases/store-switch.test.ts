@@ -57,7 +57,7 @@ describe('a process that joins without the coordinator', () => {
     { holder: 'is blocked', blockMs: 2_000, answerDelayMs: 0 },
     { holder: 'awaits its grant', blockMs: 0, answerDelayMs: 2_500 },
   ])(
-    'does not share a lock with a holder that $holder',
+    'does not get a lock at the same time as a holder that $holder',
     { tags: 'simulation' },
     async ({ blockMs, answerDelayMs }) => {
       const { world, coordinator, all } = await deployWithCoordinator(3)
@@ -86,7 +86,7 @@ describe('a process that joins without the coordinator', () => {
     }
   }
 
-  it('does not share a lock with a holder that seems to have crashed', {
+  it('does not get a lock at the same time as a holder that only seems to have crashed', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -109,7 +109,9 @@ describe('a process that joins without the coordinator', () => {
   const hearOldGoodbye = ({ node }: VirtualProcess, name: string) =>
     node.membership.hear({ type: 'absent', name, how: 'left' })
 
-  it('still waits for a holder whose namesake said goodbye', { tags: 'simulation' }, async () => {
+  it('still waits for a holder after an old goodbye from an earlier process with the same name', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     await hold(all[2])
     const newcomer = await joinBeside(world, all[2], 2_000)
@@ -118,7 +120,7 @@ describe('a process that joins without the coordinator', () => {
     expect(newcomer.node.use(Leasing).backend.gate.obstacle).toContain(all[2].name)
   })
 
-  it('is told to wait for a holder whose namesake said goodbye, but not for one that left', {
+  it('is told to wait for a holder after an old goodbye with its name, but not for a holder that really left', {
     tags: 'simulation',
   }, async () => {
     const { all } = await deployWithCoordinator(3)
@@ -132,7 +134,7 @@ describe('a process that joins without the coordinator', () => {
     expect(announcedWait(all[0])).toBeGreaterThan(10_000)
   })
 
-  it('nor with one that gossip hides from it, of which it tells later newcomers', {
+  it('does not share a lock with a suspected holder that it never met, and passes the wait on to later processes', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -152,7 +154,7 @@ describe('a process that joins without the coordinator', () => {
   })
 
   it.each([0, 60_000])(
-    'nor, with a minimum, with one that was split off %i ms before',
+    'does not share a lock, with a minimum, with a holder that was split off %i ms earlier',
     { tags: 'simulation' },
     async (beforeMs) => {
       const { world } = await deploy(0)
@@ -168,7 +170,7 @@ describe('a process that joins without the coordinator', () => {
     },
   )
 
-  it('nor with one whose split has outlasted all that saw it begin', {
+  it('does not share a lock with a split-off holder, even after every process that saw the split was replaced', {
     tags: 'simulation',
   }, async () => {
     const { world } = await deploy(0)
@@ -193,7 +195,7 @@ describe('a process that joins without the coordinator', () => {
     [false, 'stop'],
     [false, 'exit'],
   ])(
-    'is recorded, or else reported (database up: %s, %s)',
+    'is recorded at the coordinator, or else a warning is logged (database up: %s, ended by %s)',
     { tags: 'simulation' },
     async (isUp, end) => {
       const { world, coordinator, all } = await deployWithCoordinator(1)
@@ -224,7 +226,7 @@ describe('a process that joins without the coordinator', () => {
     },
   )
 
-  it('does not share a lock if it has no link to any process with the coordinator', {
+  it('does not share a lock even if it has no link to any process with the coordinator', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(1)
@@ -235,7 +237,7 @@ describe('a process that joins without the coordinator', () => {
     expect(await takeOver(newcomers[0], lease, 90_000)).toBe('alone')
   })
 
-  it('is recorded even if it is still joining when the last other process leaves', async () => {
+  it('is recorded at the coordinator even if it is still joining when the last other process leaves', async () => {
     const { world, all } = await deployWithCoordinator(1)
     const { agreement } = all[0].node.use(Leasing).backend.coordinator
     const newcomer = world.start()
@@ -246,7 +248,7 @@ describe('a process that joins without the coordinator', () => {
     expect(agreement.record.isEstablished).toBe(false)
   })
 
-  it('is waited for at a later return, even if no link had reached it', {
+  it('keeps its lock when the coordinator is added again, even if it never had a link to the former processes', {
     tags: 'simulation',
   }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(1)
@@ -260,7 +262,9 @@ describe('a process that joins without the coordinator', () => {
     expect(await takeOver(returning, lease, 20_000)).toBe('ERR_TIMEOUT')
   })
 
-  it('costs the others no lease if no link reaches it', { tags: 'simulation' }, async () => {
+  it('costs the other processes no lease if it has no link to them', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     const lease = await hold(all[0])
     const newcomer = world.start(impatient)
@@ -277,7 +281,7 @@ describe('a process that joins without the coordinator', () => {
       stall: (holder, world) => world.after(500, () => holder.pause(200_000)),
     },
   ])(
-    'waits for the whole of a long lease whose holder $holder',
+    'waits for the full length of a long lease whose holder $holder',
     { tags: 'simulation' },
     async ({ stall }) => {
       const { world, coordinator } = await deployWithCoordinator(2)
@@ -290,7 +294,7 @@ describe('a process that joins without the coordinator', () => {
     },
   )
 
-  it('waits for a holder whose long lease the peers know, but not for its length', {
+  it('gets a lock only after its holder is aborted, if the holder registered a long lease with the peers and was then cut off', {
     tags: 'simulation',
   }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(3, {}, 40_000)
@@ -303,7 +307,7 @@ describe('a process that joins without the coordinator', () => {
     expect(await takeOver(newcomer, lease, 60_000)).toBe('alone')
   })
 
-  it('gives a holder of an older release the time to register its lease', {
+  it('gives a holder of an older release time to register its lease with the peers', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -319,7 +323,7 @@ describe('a process that joins without the coordinator', () => {
     expect(await newcomer.cluster.lock('y', () => 'ran', { timeoutMs: 100 })).toBe('ran')
   })
 
-  it('costs a holder no lease whose name another has reserved for a moment', {
+  it('does not cost a holder its lease when a third process briefly reserves the same name at the peers', {
     tags: 'simulation',
   }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(3)
@@ -335,7 +339,9 @@ describe('a process that joins without the coordinator', () => {
     expect(lease.signal.aborted).toBe(false)
   })
 
-  it('reports its wait for a holder that hangs', { tags: 'simulation' }, async () => {
+  it('reports in health() that it is waiting for a blocked holder', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(4)
     await hold(all[3])
     const newcomer = await joinBeside(world, all[3], 60_000)
@@ -347,7 +353,7 @@ describe('a process that joins without the coordinator', () => {
     expect(codesOf(newcomer)).not.toContain('coordinator-mixed')
   })
 
-  it('does not make the others blame the coordinator if the peers fail', {
+  it('does not make the other processes report a failure of the peers as a coordinator outage', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -359,7 +365,7 @@ describe('a process that joins without the coordinator', () => {
     expect(codesOf(all[2])).not.toContain('coordinator-unavailable')
   })
 
-  it('decides within a second if all is well', { tags: 'simulation' }, async () => {
+  it('gets a lock within a second in a healthy cluster', { tags: 'simulation' }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     const lease = await hold(all[2])
     const { cluster } = await world.join()
@@ -367,7 +373,7 @@ describe('a process that joins without the coordinator', () => {
   })
 
   it.each([4_000, 4_500, 5_000, 5_500, 6_000, 6_500])(
-    'costs no lease %i ms after the coordinator was switched on',
+    'does not cost a holder its lease when it joins %i ms after the switch to the coordinator ended',
     { tags: 'simulation' },
     async (afterMs) => {
       const { world, all } = await deploy(1)
@@ -384,7 +390,7 @@ describe('a process that joins without the coordinator', () => {
     },
   )
 
-  it('does not wait for ever for a holder that hangs', { tags: 'simulation' }, async () => {
+  it('does not wait forever for a blocked holder', { tags: 'simulation' }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     all[2].cluster.lock('x', forever).catch(() => undefined)
     await world.advance(10)
@@ -393,7 +399,7 @@ describe('a process that joins without the coordinator', () => {
   })
 })
 
-it('a process that slept through the switch to a coordinator repeats nothing', {
+it('a process that was paused during the switch to a coordinator does not win its claims or locks again', {
   tags: 'simulation',
 }, async () => {
   const { world } = await deploy(0)
@@ -422,7 +428,7 @@ describe('a process that joins with a coordinator', () => {
     { end: 'powerOff', warnings: 1 },
     { end: 'stop', warnings: 0 },
   ])(
-    'goes on before a recovery, with $warnings warnings after $end',
+    'decides claims without waiting for a recovery, and logs $warnings warnings after $end of the old process',
     { tags: 'simulation' },
     async ({ end, warnings }) => {
       const { world, all } = await deploy(1)
@@ -439,7 +445,7 @@ describe('a process that joins with a coordinator', () => {
   )
 
   it.each([0, 2])(
-    'waits out a longer lease behind a split (%i replaced)',
+    'waits for a longer lease behind a network split to expire (%i processes replaced)',
     { tags: 'simulation' },
     async (replaced) => {
       const { world } = await deploy(0)
@@ -459,7 +465,7 @@ describe('a process that joins with a coordinator', () => {
     },
   )
 
-  it('ends the switch although it keeps a lease for a process of version 0.2', async () => {
+  it('finishes the switch even though it stores a lease for a process of version 0.2', async () => {
     const { world, all } = await deploy(1)
     const { node } = await world.join({ coordinator: world.coordinator() })
     const { driver, backend } = node.use(Leasing)
@@ -469,7 +475,7 @@ describe('a process that joins with a coordinator', () => {
     expect(backend.involvesPeers).toBe(false)
   })
 
-  it('does not win a claim that expired at the peers while its call waited', async () => {
+  it('does not win a claim that the peers had given to another process, even if it expired while the call waited', async () => {
     const { world, all } = await deploy(1)
     const coordinator = world.coordinator()
     const newcomer = await world.join({ coordinator })
@@ -488,7 +494,7 @@ describe('a process that joins with a coordinator', () => {
     { release: 'this release', prepare: () => undefined },
     { release: 'an older release', prepare: makeOlder },
   ])(
-    'wins nothing while no link reaches the processes of $release',
+    'wins no claim or lock while it has no link to the running processes of $release',
     { tags: 'simulation' },
     async ({ prepare }) => {
       const { world, all } = await deploy(2)

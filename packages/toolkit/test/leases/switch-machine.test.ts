@@ -27,9 +27,9 @@ const steps = Object.keys(STATES).flatMap((from) =>
   }),
 )
 
-describe('in every state and with all facts, the switch', () => {
+describe('the store switch, in every state and for all inputs,', () => {
   it.each(['hasVoter', 'hasUncopiedClaims', 'othersSwitch'])(
-    'asks the peers at once if %s',
+    'asks the peers at once if %s is true',
     (fact) => {
       expect(steps.filter((each) => each[fact] && !(each.askedBefore && each.asksPeers))).toEqual(
         [],
@@ -37,16 +37,16 @@ describe('in every state and with all facts, the switch', () => {
     },
   )
 
-  it('lets voters decide only while its leases are registered', () => {
+  it('lets processes without the coordinator decide only while its leases are registered with the peers', () => {
     expect(steps.filter(({ to, isRegistered }) => to === 'registered' && !isRegistered)).toEqual([])
   })
 
-  it('drains after the last voter', () => {
+  it('enters `draining` when the last process without the coordinator is gone', () => {
     const after = steps.filter(({ from, hasVoter }) => from.startsWith('register') && !hasVoter)
     expect(new Set(after.map(({ to }) => to))).toEqual(new Set(['draining']))
   })
 
-  it('never makes others wait merely because they make it wait', () => {
+  it('does not report `switching` merely because other processes report it', () => {
     const idle = steps.filter(
       (each) =>
         each.from === 'following' &&
@@ -58,7 +58,7 @@ describe('in every state and with all facts, the switch', () => {
   })
 })
 
-it('a crash of the last voter ends the switch one lease after the crash is certain', () => {
+it('the store switch ends one lease after the crash of the last process without the coordinator is confirmed', () => {
   const machine = new SwitchMachine(DRAIN_MS)
   const at = (now, facts = {}) => [machine.step(now, facts), machine.state]
   expect(at(0, { hasVoter: true, isRegistered: true })).toEqual([false, 'registered'])
@@ -71,7 +71,7 @@ it('a crash of the last voter ends the switch one lease after the crash is certa
   expect(machine.askedPeersAt).toBe(12_500)
 })
 
-it('a voter waits for a long blocked member as long as its failure is provisional', () => {
+it('a process without the coordinator keeps waiting for a blocked member while its failure is provisional', () => {
   const members = new UnregisteredMembers()
   members.note(0, 'older', { condition: 'blocked', leaseMs: 15_000, newcomerMs: 0 })
   members.fail(20_000, 'older')
@@ -80,7 +80,7 @@ it('a voter waits for a long blocked member as long as its failure is provisiona
   expect(members.awaited(20_000, 0, [])).toBeUndefined()
 })
 
-it('the page on leases has the table of transitions', () => {
+it('the table of transitions in docs/internals/leases.md matches the code', () => {
   const page = readFileSync(
     new URL('../../../../docs/internals/leases.md', import.meta.url),
     'utf8',

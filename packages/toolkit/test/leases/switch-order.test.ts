@@ -32,32 +32,35 @@ const hold = ({ cluster }, work) =>
     cluster.lock('x', (lease) => [got(lease), work(lease)][1]).catch(() => undefined)
   })
 
-describe('a contended lock during a switch of store', () => {
+describe('a contended lock while only some processes have the coordinator', () => {
   it.each([
     { calls: 'aXbYaXb', delayMs: 0 },
     { calls: 'XYXYab', delayMs: 0 },
     { calls: 'aXXXbYYa', delayMs: 0 },
     { calls: 'XYaXXb', delayMs: 150 },
-  ])('serves $calls in order, with a coordinator $delayMs ms away', async ({ calls, delayMs }) => {
-    const { world, coordinator, ...processes } = await halfway()
-    coordinator.disturb(() => ({ delayMs, answerDelayMs: delayMs }))
-    let served = ''
-    const results = []
-    for (const letter of calls) {
-      const { cluster, node } = processes[letter]
-      const work = async () => {
-        served += `(${letter}`
-        await sleep(node.clock, served.length === 2 ? 5_000 : 50)
-        served += ')'
+  ])(
+    'is granted in the order of the calls $calls, with a coordinator $delayMs ms away',
+    async ({ calls, delayMs }) => {
+      const { world, coordinator, ...processes } = await halfway()
+      coordinator.disturb(() => ({ delayMs, answerDelayMs: delayMs }))
+      let served = ''
+      const results = []
+      for (const letter of calls) {
+        const { cluster, node } = processes[letter]
+        const work = async () => {
+          served += `(${letter}`
+          await sleep(node.clock, served.length === 2 ? 5_000 : 50)
+          served += ')'
+        }
+        results.push(cluster.lock('x', work))
+        await world.advance(400)
       }
-      results.push(cluster.lock('x', work))
-      await world.advance(400)
-    }
-    await world.during(Promise.all(results))
-    expect(served).toBe(calls.replace(/./g, '($&)'))
-  })
+      await world.during(Promise.all(results))
+      expect(served).toBe(calls.replace(/./g, '($&)'))
+    },
+  )
 
-  it('goes round all processes, and is hardly ever vacant', async () => {
+  it('is granted to every process in turn, and is hardly ever idle', async () => {
     const { world, a, b, X, Y } = await halfway()
     const turns = contend(a, b, X, Y)
     await world.advance(5_000)
@@ -65,7 +68,7 @@ describe('a contended lock during a switch of store', () => {
     expect(Math.min(...counts)).toBeGreaterThanOrEqual(20)
   })
 
-  it('reaches a process of version 0.5, which only polls', async () => {
+  it('is also granted to a process of version 0.5, which only polls', async () => {
     const { world, coordinator, X, Y } = await halfway()
     const older = await world.join({ coordinator })
     vi.spyOn(older.node.use(Leasing).backend, 'sharesQueue', 'get').mockReturnValue(false)
@@ -74,7 +77,7 @@ describe('a contended lock during a switch of store', () => {
     expect(await older.cluster.lock('x', () => 'ran', { timeoutMs: 500 })).toBe('ran')
   })
 
-  it('is not held up by a call that gave up', async () => {
+  it('is not delayed by a call that has timed out', async () => {
     const { world, a, b, X } = await halfway()
     await world.during(hold(a, () => sleep(a.node.clock, 1_000)))
     const impatient = X.cluster.lock('x', forever, { timeoutMs: 500 })
@@ -85,19 +88,22 @@ describe('a contended lock during a switch of store', () => {
   it.each([
     { trouble: 'refuses', begin: (coordinator) => coordinator.cut() },
     { trouble: 'hangs', begin: (coordinator) => coordinator.disturb(() => ({ delayMs: 60_000 })) },
-  ])('goes on among the others while the coordinator $trouble', async ({ begin }) => {
-    const { world, coordinator, a, b, X } = await halfway()
-    const turns = contend(a, b, X)
-    await world.advance(1_000)
-    begin(coordinator)
-    await world.advance(10_000)
-    turns.length = 0
-    await world.advance(10_000)
-    expect(turns).not.toContain(X)
-    expect(turns.length).toBeGreaterThan(100)
-  })
+  ])(
+    'keeps circulating among the processes without the coordinator while the coordinator $trouble',
+    async ({ begin }) => {
+      const { world, coordinator, a, b, X } = await halfway()
+      const turns = contend(a, b, X)
+      await world.advance(1_000)
+      begin(coordinator)
+      await world.advance(10_000)
+      turns.length = 0
+      await world.advance(10_000)
+      expect(turns).not.toContain(X)
+      expect(turns.length).toBeGreaterThan(100)
+    },
+  )
 
-  it('is not held up by a waiter that gives way to another coordinator', async () => {
+  it('is not delayed by a waiter that cannot win because it uses a different coordinator', async () => {
     const { world, a, b, X } = await halfway()
     const turns = contend(a, b, X)
     await world.advance(1_000)
@@ -112,7 +118,7 @@ describe('a contended lock during a switch of store', () => {
     expect(turns.length).toBeGreaterThan(90)
   })
 
-  it('keeps out the next call of a process whose work has outlasted its lease', async () => {
+  it('is not granted to a process whose earlier work is still running after losing its lease', async () => {
     const { world, X } = await halfway()
     const lease = await world.during(hold(X, forever))
     const next = X.cluster.lock('x', () => 'ran', { timeoutMs: 30_000 }).catch(({ code }) => code)
@@ -121,7 +127,7 @@ describe('a contended lock during a switch of store', () => {
     expect([await world.during(next), lease.signal.aborted]).toEqual(['ERR_TIMEOUT', true])
   })
 
-  it('goes to a waiter once the lease of the last process without the coordinator is over', async () => {
+  it('goes to a waiter only after the lease of the last process without the coordinator has expired', async () => {
     const { world, a, b, X } = await halfway()
     await b.stop()
     await world.during(hold(a, forever))
@@ -132,7 +138,7 @@ describe('a contended lock during a switch of store', () => {
     expect((await next) - crashedAt).toBeGreaterThan(5_400)
   })
 
-  it('stays with a holder that registers late, however many wait for it', async () => {
+  it('stays with a holder that is late to register it with the peers, however many processes wait', async () => {
     const { world, all } = await deployWithCoordinator(8)
     const [holder, ...others] = all
     const lease = await world.during(hold(holder, untilAborted))

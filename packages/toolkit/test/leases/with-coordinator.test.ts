@@ -5,13 +5,13 @@ import { anHour, deploy, deployWithCoordinator, forever, Runs, untilAborted } fr
 
 const median = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1]
 
-describe('leaseMs', () => {
+describe('the lease length with a coordinator', () => {
   it.each([
     { leaseMs: undefined, ownMs: undefined, lastsMs: 8_000 },
     { leaseMs: 30_000, ownMs: undefined, lastsMs: 30_000 },
     { leaseMs: 30_000, ownMs: 12_000, lastsMs: 12_000 },
   ])(
-    'of $leaseMs, and $ownMs at the coordinator, gives $lastsMs',
+    'for leaseMs $leaseMs and a coordinator setting of $ownMs is $lastsMs ms',
     { tags: 'simulation' },
     async (given) => {
       const { world, all } = await deployWithCoordinator(2, { leaseMs: given.leaseMs }, given.ownMs)
@@ -24,7 +24,7 @@ describe('leaseMs', () => {
     },
   )
 
-  it('lets a holder work in steps of 40 % of it', { tags: 'simulation' }, async () => {
+  it('lets a holder repeatedly block for 40 % of it', { tags: 'simulation' }, async () => {
     const { world, all } = await deployWithCoordinator(2, { leaseMs: 30_000 })
     const work = async () => {
       await world.advance(4_000)
@@ -42,7 +42,7 @@ describe('leaseMs', () => {
     { leaseMs: 20_000, ownMs: undefined, outageMs: 10_000, breaksConnection: false },
     { leaseMs: undefined, ownMs: 20_000, outageMs: 10_000, breaksConnection: true },
   ])(
-    'of $leaseMs or $ownMs outlasts an outage of $outageMs ms at any moment',
+    'from leaseMs $leaseMs or a coordinator setting of $ownMs survives an outage of $outageMs ms at any moment',
     { tags: 'simulation' },
     async (given) => {
       const { leaseMs, ownMs, breaksConnection } = given
@@ -60,34 +60,37 @@ describe('leaseMs', () => {
   )
 })
 
-describe('a grant that is old when it is read', () => {
+describe('a grant from the coordinator that is already old when it is read', () => {
   it.each([
     { first: 'the grant', delaysMs: { acquire: 10, claim: 20, renew: 30 } },
     { first: 'the renewal', delaysMs: { renew: 10, acquire: 20, claim: 30 } },
-  ])('costs no lease in long steps, if $first is answered first', async ({ delaysMs }) => {
-    const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs: 8_000 })
-    const [process] = all
-    const leases: Lease[] = []
-    const keep = (lease: Lease) => leases.push(lease) && untilAborted(lease)
-    process.cluster.singleton('s', keep)
-    await world.advance(1_000)
-    coordinator.disturb(({ kind }) => ({ delayMs: delaysMs[kind] }))
-    // From the second step on, a renewal is always on its way.
-    await process.work(3_200)
-    await process.turn()
-    process.cluster.lock('x', keep).catch(() => undefined)
-    await world.settle()
-    // They wait for connections, and take each that becomes free.
-    for (let key = 0; key < 30; key++) void process.cluster.claim(`job ${key}`, anHour)
-    await world.settle()
-    for (let step = 0; step < 6; step++) {
+  ])(
+    'costs a repeatedly blocking process no lease, if $first is answered first',
+    async ({ delaysMs }) => {
+      const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs: 8_000 })
+      const [process] = all
+      const leases: Lease[] = []
+      const keep = (lease: Lease) => leases.push(lease) && untilAborted(lease)
+      process.cluster.singleton('s', keep)
+      await world.advance(1_000)
+      coordinator.disturb(({ kind }) => ({ delayMs: delaysMs[kind] }))
+      // From the second step on, a renewal is always on its way.
       await process.work(3_200)
       await process.turn()
-    }
-    expect(leases.map(({ signal }) => signal.aborted)).toEqual([false, false])
-  })
+      process.cluster.lock('x', keep).catch(() => undefined)
+      await world.settle()
+      // They wait for connections, and take each that becomes free.
+      for (let key = 0; key < 30; key++) void process.cluster.claim(`job ${key}`, anHour)
+      await world.settle()
+      for (let step = 0; step < 6; step++) {
+        await process.work(3_200)
+        await process.turn()
+      }
+      expect(leases.map(({ signal }) => signal.aborted)).toEqual([false, false])
+    },
+  )
 
-  it('leaves one renewal at a time, and the other connections for claims', async () => {
+  it('does not multiply the renewals in flight, so connections stay free for claims', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs: 6_000 })
     const [{ cluster }] = all
     coordinator.disturb(({ kind }) => ({ answerDelayMs: kind === 'acquire' ? 1_600 : 300 }))
@@ -99,9 +102,9 @@ describe('a grant that is old when it is read', () => {
   })
 })
 
-describe('calls get a lock in the order in which they were made', () => {
+describe('a lock at a coordinator', () => {
   it.each(['aaaab', 'ababab', 'aabbaabb', 'abcabccba', 'aabcaacb'])(
-    '%s',
+    'is granted in the order of the calls, made by the processes %s',
     { tags: 'simulation' },
     async (callers) => {
       const { world, all } = await deployWithCoordinator(3)
@@ -117,7 +120,9 @@ describe('calls get a lock in the order in which they were made', () => {
     },
   )
 
-  it('also behind a long queue of short calls', { tags: 'simulation' }, async () => {
+  it('is granted in order even behind a long queue of short calls', {
+    tags: 'simulation',
+  }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     coordinator.disturb(() => ({ delayMs: 15, answerDelayMs: 15 }))
     let turns = 0
@@ -126,7 +131,7 @@ describe('calls get a lock in the order in which they were made', () => {
     expect(await world.during(all[1].cluster.lock('x', () => turns))).toBe(300)
   })
 
-  it('and a process whose work outlasts its lease holds nobody up', async () => {
+  it('is not delayed by a process whose work still runs after losing its lease', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     void all[0].cluster.lock('x', forever)
     await world.advance(100)
@@ -139,8 +144,10 @@ describe('calls get a lock in the order in which they were made', () => {
   })
 })
 
-describe('when a holder exits', () => {
-  it('its lock, singleton and object move within a second', { tags: 'simulation' }, async () => {
+describe('when a lease holder with a coordinator exits', () => {
+  it('its lock, singleton and object move to other processes within 2 s', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(5)
     const runs = new Runs()
     const [holder, waiter] = all
@@ -162,7 +169,7 @@ describe('when a holder exits', () => {
     expect(world.now - before).toBeLessThan(100)
   })
 
-  it('without any other process, the next one gets the lock at once', async () => {
+  it('and no other process runs, the next process gets its lock at once', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(1)
     void all[0].cluster.lock('x', forever)
     await world.advance(100)
@@ -171,7 +178,7 @@ describe('when a holder exits', () => {
     expect(await cluster.lock('x', () => 'ran', { ifAvailable: true })).toBe('ran')
   })
 
-  it('a process that is to release them does so before it leaves', async () => {
+  it('the process that releases its leases does so before leaving itself', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     void all[0].cluster.lock('x', forever)
     await world.advance(2_000)
@@ -184,7 +191,7 @@ describe('when a holder exits', () => {
     expect(await cluster.lock('x', () => 'ran', { ifAvailable: true })).toBe('ran')
   })
 
-  it('it releases them itself if the last other process has just left', async () => {
+  it('it releases its leases itself if the last other process has just left', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     void all[0].cluster.lock('x', forever)
     await world.advance(7_000)
@@ -195,7 +202,7 @@ describe('when a holder exits', () => {
     expect(await cluster.lock('x', () => 'ran', { ifAvailable: true })).toBe('ran')
   })
 
-  it('it does not release them itself while a process runs that gossip does not reach', {
+  it('it does not release its leases itself while the coordinator lists a process that gossip does not reach', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(2)
@@ -209,7 +216,7 @@ describe('when a holder exits', () => {
     expect(await ran).toBeGreaterThan(endedAt + 1_000)
   })
 
-  it('after it has left with its work still running, the lease runs out', async () => {
+  it('through leave() with its work still running, its lease is left to expire', async () => {
     const { world, all } = await deployWithCoordinator(2, { drainTimeoutMs: 1_000 })
     void all[0].cluster.lock('x', forever)
     await world.advance(100)
@@ -220,7 +227,7 @@ describe('when a holder exits', () => {
   })
 })
 
-it('a process with busy locks loses no lease while the coordinator is switched on', {
+it('a process with many busy locks loses no lease during the switch to a coordinator', {
   tags: 'simulation',
 }, async () => {
   const { world } = await deploy(2)
@@ -240,7 +247,7 @@ it('a process with busy locks loses no lease while the coordinator is switched o
   expect(process.warnings).toEqual([])
 })
 
-it('200 contended locks, 30 ms from the store, leave room for claims', {
+it('claims stay fast while 200 contended locks poll a coordinator that is 30 ms away', {
   tags: 'simulation',
 }, async () => {
   const { world, coordinator, all } = await deployWithCoordinator(3)
@@ -285,7 +292,7 @@ it.each([
   },
   { fault: 'ignores', since: 'now', statement: { delayMs: Infinity }, agoMs: 0, mostMs: 1_500 },
 ])(
-  'a singleton passes over a successor that the store $fault, since $since',
+  'a singleton skips a successor whose requests the coordinator $fault (outage since: $since)',
   { tags: 'simulation' },
   async (given) => {
     const { world, coordinator, all } = await deployWithCoordinator(3)

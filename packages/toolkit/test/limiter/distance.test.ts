@@ -16,7 +16,7 @@ async function allowedOf(cluster: Cluster, tries: number) {
   return await Promise.all(users.map(count))
 }
 
-describe.each([80, 400])('at a round trip of %i ms', (roundTripMs) => {
+describe.each([80, 400])('with a network round trip of %i ms', (roundTripMs) => {
   async function regions() {
     const network = createTestNetwork({ latencyMs: roundTripMs / 2 })
     onTestFinished(() => network.close())
@@ -25,7 +25,7 @@ describe.each([80, 400])('at a round trip of %i ms', (roundTripMs) => {
     return { network, all }
   }
 
-  it('a limit is exact from the first take on, also through an adapter', {
+  it('a rate limit is exact from the first request on, also through an adapter', {
     tags: 'slow',
   }, async () => {
     const { all } = await regions()
@@ -37,7 +37,7 @@ describe.each([80, 400])('at a round trip of %i ms', (roundTripMs) => {
     expect(all.map((each) => each.stats().limiters.fallbacks)).toEqual([0, 0, 0])
   })
 
-  it('counts and maps survive a deploy', { tags: 'slow' }, async () => {
+  it('rate limit counts and maps survive a rolling deploy', { tags: 'slow' }, async () => {
     const { network, all } = await regions()
     await allowedOf(all[0], 10)
     await all[0].map('m').set('key', 1)
@@ -52,7 +52,7 @@ describe.each([80, 400])('at a round trip of %i ms', (roundTripMs) => {
   })
 })
 
-it('an owner that keeps answering late shows in health(), and a single pause does not', {
+it('health() reports a rate limit owner that keeps answering late, but not a single pause', {
   tags: 'slow',
 }, async () => {
   const { network, members } = await virtualCluster(2)
@@ -78,7 +78,7 @@ it('an owner that keeps answering late shows in health(), and a single pause doe
   expect(codes()).toEqual([])
 })
 
-it('warns once of a misspelt option', async () => {
+it('cluster.limiter() warns once about an unknown option', async () => {
   const { members, warnings } = await virtualCluster(1)
   const options = { limit: 1, windowMs: 1, blockMs: 5 }
   members[0].limiter('api', options)

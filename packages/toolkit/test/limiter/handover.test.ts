@@ -20,7 +20,7 @@ const blocked = async (cluster: Cluster, count = 200) =>
   (await each(count, (user) => at(cluster).get(user))).filter((one) => one?.remainingPoints === 0)
     .length
 
-it('blocks survive scaling and a rolling deploy, and deleted ones stay deleted', async () => {
+it('rate limit blocks survive scaling and a rolling deploy, and deleted blocks stay deleted', async () => {
   const { network, members } = await virtualCluster(2)
   const [a, b] = members
   await block(a)
@@ -39,7 +39,7 @@ it('blocks survive scaling and a rolling deploy, and deleted ones stay deleted',
   expect((await at(last).get(0))?.msBeforeNext).toBeCloseTo(leftMs, -3)
 })
 
-it('every count is exact while processes join and leave under traffic', async () => {
+it('every rate limit count stays exact while processes join and leave under traffic', async () => {
   const changes = fc.array(fc.boolean(), { minLength: 4, maxLength: 6 })
   await fc.assert(
     fc.asyncProperty(fc.nat(), changes, async (seed, changes) => {
@@ -73,7 +73,7 @@ it('every count is exact while processes join and leave under traffic', async ()
 })
 
 it.each([500, 30_000])(
-  'blocks and deletions reach an owner that was cut off for %i ms',
+  'rate limit blocks and deletions reach a key owner that was cut off for %i ms',
   async (outageMs) => {
     const { network, members } = await virtualCluster(2)
     const [a, b] = members
@@ -87,7 +87,7 @@ it.each([500, 30_000])(
   },
 )
 
-it('a process that cannot hand over its counts warns, and the last one leaves quietly', async () => {
+it('a leaving process warns if it cannot hand over its rate limit counts, but the last process does not', async () => {
   const { network, members, warnings } = await virtualCluster(2)
   const [a, b] = members
   await block(a)
@@ -101,7 +101,7 @@ it('a process that cannot hand over its counts warns, and the last one leaves qu
   ])
 })
 
-it('a join makes the other processes talk to the newcomer, and not to each other', async () => {
+it('when a process joins, the existing processes send no handover announcements to each other', async () => {
   await using world = new Deployment(1)
   const all = []
   while (all.length < 4) all.push(await world.join())
@@ -121,7 +121,7 @@ it('a join makes the other processes talk to the newcomer, and not to each other
   }
 })
 
-it('a take waits no longer because its process closes the link to a blocked owner', async () => {
+it('a take does not wait longer when its process is closing the link to a blocked owner', async () => {
   await using world = new Deployment(1)
   const [caller, owner] = [await world.join(), await world.join()]
   const limiter = caller.cluster.limiter('logins', { limit: 5, windowMs: 60_000 })

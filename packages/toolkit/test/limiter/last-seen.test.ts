@@ -42,7 +42,7 @@ async function start(host, size = 3, machine = {}, options = {}) {
   return { world, all, join, passed, tryAt, useUp }
 }
 
-it('announces its share of a key once, although the takes wait in several requests', async () => {
+it('a process announces at most its own share of a limit, even if its takes wait in several requests', async () => {
   const { all } = await start(hosts['cluster.limiter'], 1)
   const { clock, memory } = all[0].node
   const seen = new LastSeen(clock, memory.shares.limiters)
@@ -54,11 +54,11 @@ it('announces its share of a key once, although the takes wait in several reques
   expect(seen.hold([take, take], 3).takes).toHaveLength(1)
 })
 
-describe.each(Object.entries(hosts))('%s', (name, host) => {
+describe.each(Object.entries(hosts))('a rate limit through %s', (name, host) => {
   /** Longer than a take waits. */
   const stallMs = name.includes('nest') ? 700 : 120
 
-  it('lets less than one more limit through, however often the replicas stall', async () => {
+  it('allows less than twice the limit, however often the processes stall', async () => {
     const { world, all, passed, tryAt } = await start(host)
     for (const round of range(15)) {
       const stalled = all[round % 3]
@@ -71,7 +71,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     expect(Math.max(...passed)).toBeLessThan(2 * LIMIT)
   })
 
-  it('shares one limit among all that count a burst alone', async () => {
+  it('allows one limit in total when several processes count a burst without the owner', async () => {
     const { world, all, passed, tryAt } = await start(host, 7)
     all[0].block(stallMs)
     all[1].block(stallMs)
@@ -81,7 +81,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     expect(new Set(passed)).toEqual(new Set([LIMIT]))
   })
 
-  it('refuses a client that has used up its limit elsewhere, while the owner stalls', async () => {
+  it('refuses a client that has used up its limit in another process, while the owner is stalled', async () => {
     const { world, all, tryAt, useUp } = await start(host)
     await useUp(all[0])
     for (const process of all) {
@@ -91,7 +91,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     }
   })
 
-  it('refuses such a client at a process that has joined since, while the owner stalls', async () => {
+  it('refuses a client that used up its limit before this process joined, while the owner is stalled', async () => {
     const { world, all, join, tryAt, useUp } = await start(host)
     await useUp(all[0])
     const newcomer = await join()
@@ -100,7 +100,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     expect(await tryAt([newcomer])).toBe(0)
   })
 
-  it('keeps refusing through one crash after another, a deploy and another crash', async () => {
+  it('keeps refusing a client through two crashes, a deploy and another crash', async () => {
     const { world, all, join, tryAt, useUp } = await start(host)
     await useUp(all[0])
     all[0].crash()
@@ -116,7 +116,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     }
   })
 
-  it('keeps refusing while the others take the owner for failed, and afterwards', async () => {
+  it('keeps refusing a client while the owner is considered failed, and after it returns', async () => {
     const { world, all, tryAt, useUp } = await start(host)
     await useUp(all[0])
     const heal = world.partition([all[0]], all.slice(1))
@@ -128,7 +128,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     expect(await tryAt(all)).toBe(0)
   })
 
-  it('keeps refusing when a newcomer crashes with the keys that it has taken over', async () => {
+  it('keeps refusing a client when a new process crashes with the keys that it has taken over', async () => {
     const { world, all, join, tryAt, useUp } = await start(host, 1)
     await useUp(all[0])
     const newcomer = await join()
@@ -138,7 +138,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     expect(await tryAt(all)).toBe(0)
   })
 
-  it('goes on from a count below the limit after a crash', async () => {
+  it('continues from the last seen count after the owner crashes', async () => {
     const { world, all, tryAt } = await start(host)
     await tryAt([all[1]], 3)
     all[0].crash()
@@ -146,7 +146,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     expect(await tryAt([all[2]], LIMIT)).toBe(2 * keys.length)
   })
 
-  it('does not bring back a count that was reset, in a stall or after a crash', async () => {
+  it('does not restore a count that was reset, when the owner stalls or crashes', async () => {
     const { world, all, tryAt, useUp } = await start(host)
     await useUp(all[1])
     await tryAt(all)
@@ -160,7 +160,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     expect(await tryAt([all[2]], LIMIT)).toBe((LIMIT - 1) * keys.length)
   })
 
-  it('lets a client in again although the owner crashes right after the reset', async () => {
+  it('admits a client again after a reset, even if the owner crashes right afterwards', async () => {
     const { world, all, tryAt, useUp } = await start(host)
     await useUp(all[1])
     await world.during(Promise.all(keys.map((key) => all[2].limits.reset(key))))
@@ -169,7 +169,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     expect(await tryAt([all[1]], LIMIT)).toBe(LIMIT * keys.length)
   })
 
-  it('counts no take twice when a blocked owner loses its keys and then reads it', async () => {
+  it('counts no request twice when a blocked owner loses its keys and then reads the request', async () => {
     const { world, all, passed, tryAt } = await start(host)
     all[0].block(15_000)
     await tryAt([all[1]])
@@ -179,7 +179,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
   })
 })
 
-describe.each(NEVER_EARLY)('%s, after a stall late in a window', (name) => {
+describe.each(NEVER_EARLY)('%s, after the owner stalled late in a window,', (name) => {
   const inNextWindow = async () => {
     const started = await start((cluster) => hosts[name](cluster, LIMIT, 10_000))
     const { world, all, tryAt } = started
@@ -192,33 +192,39 @@ describe.each(NEVER_EARLY)('%s, after a stall late in a window', (name) => {
   }
 
   it.each([
-    ['counted alone', 1],
-    ['only heard of those takes', 2],
-  ])('allows the whole next limit in a stall, at a process that %s', async (_, index) => {
-    const { all, tryAt } = await inNextWindow()
-    all[0].block(120)
-    expect(await tryAt([all[index]], LIMIT + 1)).toBe(LIMIT * keys.length)
-  })
+    ['counted requests locally', 1],
+    ['only heard of those requests', 2],
+  ])(
+    'allows the full limit of the next window during another stall, in a process that %s',
+    async (_, index) => {
+      const { all, tryAt } = await inNextWindow()
+      all[0].block(120)
+      expect(await tryAt([all[index]], LIMIT + 1)).toBe(LIMIT * keys.length)
+    },
+  )
 
-  it('allows the whole next limit after a deploy', async () => {
+  it('allows the full limit of the next window after a deploy', async () => {
     const { world, all, tryAt } = await inNextWindow()
     await world.during(all[0].stop())
     expect(await tryAt([all[2]], LIMIT + 1)).toBe(LIMIT * keys.length)
   })
 })
 
-it.each(['set', 'extend'])('keeps the end that a later %s gave a window', async (operation) => {
-  const { all } = await start(hosts['cluster.limiter'], 1)
-  const { clock, memory } = all[0].node
-  const seen = new LastSeen(clock, memory.shares.limiters)
-  const take = { key: 'a', operation: 'add', cost: 1, limit: 6, windowMs: 1_000 }
-  seen.countAlone(take, 3)
-  seen.countAlone({ ...take, operation, windowMs: HOUR_MS }, 3)
-  seen.correctGuess('a', 500)
-  expect(seen.talliesFor('a')[0].resetAfterMs).toBeCloseTo(HOUR_MS)
-})
+it.each(['set', 'extend'])(
+  'correcting a guessed window end does not override the end from a later %s',
+  async (operation) => {
+    const { all } = await start(hosts['cluster.limiter'], 1)
+    const { clock, memory } = all[0].node
+    const seen = new LastSeen(clock, memory.shares.limiters)
+    const take = { key: 'a', operation: 'add', cost: 1, limit: 6, windowMs: 1_000 }
+    seen.countAlone(take, 3)
+    seen.countAlone({ ...take, operation, windowMs: HOUR_MS }, 3)
+    seen.correctGuess('a', 500)
+    expect(seen.talliesFor('a')[0].resetAfterMs).toBeCloseTo(HOUR_MS)
+  },
+)
 
-it('tells an owner of the takes that never reached it', async () => {
+it("a process sends a key's owner the count of the takes that never reached it", async () => {
   const { world, all, passed, tryAt } = await start(hosts['express-rate-limit'], 2)
   const { links } = all[1].node
   const { request, canReach } = links
@@ -234,7 +240,7 @@ it('tells an owner of the takes that never reached it', async () => {
   expect(new Set(passed)).toEqual(new Set([LIMIT]))
 })
 
-it('refuses nobody for requests that were refunded, however often the owner stalls', async () => {
+it("refunded requests never count against a client, however often the key's owner stalls", async () => {
   const open = (cluster) => new ExpressStore('refunds', { cluster })
   const { world, all } = await start(open)
   const each = (call) => world.during(Promise.all(keys.map(call)))
@@ -249,11 +255,11 @@ it('refuses nobody for requests that were refunded, however often the owner stal
   }
 })
 
-describe('with a small heap', () => {
+describe('rate limits with a small heap', () => {
   const machine = { heapBytes: 8 * 2 ** 20 }
   const flexible = (cluster) => new RateLimiterHearsay({ cluster, points: LIMIT, duration: 900 })
 
-  it('deleted keys push out no counts, and are not reported as keys', async () => {
+  it('evict no counts because of deleted keys, and do not report those as keys', async () => {
     const { world, all } = await start(flexible, 1, machine)
     const [{ limits, cluster, warnings }] = all
     for (const key of keys) await world.during(limits.penalty(key, LIMIT))
@@ -267,7 +273,7 @@ describe('with a small heap', () => {
     expect([warnings, cluster.health().reasons]).toEqual([[], []])
   })
 
-  it('a flood of new keys pushes out no count that a process has seen', async () => {
+  it('keep the last seen counts during a flood of new keys', async () => {
     const { world, all, tryAt } = await start(hosts['express-rate-limit'], 2, machine)
     await tryAt([all[1]], 3)
     await world.during(Promise.all(range(3_000).map((user) => all[1].limits.passes(user))))
@@ -276,7 +282,7 @@ describe('with a small heap', () => {
     expect(await tryAt([all[1]], LIMIT)).toBe(2 * keys.length)
   })
 
-  it('a flood of new keys does not make a process forget who is refused', async () => {
+  it('keep refusing a client that has used up its limit during a flood of new keys', async () => {
     const { world, all, tryAt, useUp } = await start(hosts['express-rate-limit'], 2, machine)
     await useUp(all[1])
     await world.during(Promise.all(range(3_000).map((user) => all[1].limits.passes(user))))
@@ -290,9 +296,9 @@ describe('with a small heap', () => {
   })
 })
 
-describe.each(Object.entries(hosts))('%s', (name, host) => {
+describe.each(Object.entries(hosts))('a rate limit through %s', (name, host) => {
   it.each(['block', 'pause'])(
-    'keeps refusing after a %s in which the owner has restarted under its name',
+    'keeps refusing a client after a %s during which the owner restarted under the same name',
     async (stall) => {
       const { world, all, join, tryAt, useUp } = await start(host, 2)
       await useUp(all[1])
@@ -312,7 +318,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     },
   )
 
-  it('shares one limit among fewer processes than `minimum`', async () => {
+  it('is still shared when fewer processes than `minimum` are present', async () => {
     const { all, passed, tryAt } = await start(host, 2, {}, { minimum: 3 })
     for (const round of range(2 * LIMIT)) await tryAt([all[round % 2]])
     expect(Math.max(...passed)).toBeLessThanOrEqual(LIMIT)
@@ -320,7 +326,7 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
   })
 })
 
-it("prefers its own former count to late takes, and the owner's word to both", async () => {
+it("a last seen count prefers this process's former count to late takes, and the owner's answer to both", async () => {
   const { all } = await start(hosts['cluster.limiter'], 1)
   const { clock, memory } = all[0].node
   const seen = new LastSeen(clock, memory.shares.limiters)
@@ -333,7 +339,7 @@ it("prefers its own former count to late takes, and the owner's word to both", a
   expect(seen.talliesFor('a')[0].count).toBe(1)
 })
 
-it('does not undo a reset with a count that a leaving process has yet to hand over', async () => {
+it('a rate limit reset is not undone by a count that a leaving process has yet to hand over', async () => {
   const { world, all, tryAt, useUp } = await start(hosts['rate-limiter-flexible'])
   await useUp(all[0])
   all[1].block(1_500)
@@ -344,7 +350,7 @@ it('does not undo a reset with a count that a leaving process has yet to hand ov
   expect(await tryAt([all[0]])).toBe(keys.length)
 })
 
-it("refuses only the used-up keys of a request while the owner's release is unknown", async () => {
+it("while the owner's release is unknown, only the keys that have used up their limits are refused", async () => {
   const { world, all, useUp } = await start(hosts['cluster.limiter'], 2)
   await useUp(all[1])
   all[1].node.use(Limiters).counts.entries.sweep(Number.POSITIVE_INFINITY, keys.length)
@@ -356,7 +362,7 @@ it("refuses only the used-up keys of a request while the owner's release is unkn
   expect(await world.during(Promise.all(tries))).toEqual(expected)
 })
 
-it('keeps its counts to itself below `minimum` beside an earlier release', async () => {
+it('below `minimum` and with an earlier release present, a process keeps all its counts locally', async () => {
   const { all, useUp } = await start(hosts['cluster.limiter'], 2, {}, { minimum: 3 })
   const { peers, counts } = all[0].node.use(Limiters)
   peers.isEarlierRelease = (name) => name === all[1].name
@@ -364,7 +370,7 @@ it('keeps its counts to itself below `minimum` beside an earlier release', async
   expect([counts.size, peers.progress.unsettled]).toEqual([keys.length, []])
 })
 
-describe('a block that was made while the owner stalled', () => {
+describe('a rate limit block that was set while the owner was stalled', () => {
   const flexible = (cluster) => new RateLimiterHearsay({ cluster, points: LIMIT, duration: 900 })
   const begin = async (afterMs) => {
     const { world, all } = await start(flexible)
@@ -380,18 +386,21 @@ describe('a block that was made while the owner stalled', () => {
   // The block waits for a handover, which runs once a second.
   const cases = [1, 2].flatMap((index) => [0, 500].map((afterMs) => [index, afterMs]))
 
-  it.each(cases)('ends with a reset at process %i (after %i ms)', async (index, afterMs) => {
-    const { world, all, each, countsInStall } = await begin(afterMs)
-    all[0].block(120)
-    await each((key) => all[1].limits.block(key, 900))
-    await world.advance(100)
-    await each((key) => all[index].limits.delete(key))
-    await world.advance(100)
-    expect(await countsInStall()).toEqual(new Set([1]))
-  })
+  it.each(cases)(
+    'is cleared by a later reset in process %i (after %i ms)',
+    async (index, afterMs) => {
+      const { world, all, each, countsInStall } = await begin(afterMs)
+      all[0].block(120)
+      await each((key) => all[1].limits.block(key, 900))
+      await world.advance(100)
+      await each((key) => all[index].limits.delete(key))
+      await world.advance(100)
+      expect(await countsInStall()).toEqual(new Set([1]))
+    },
+  )
 
   it.each(cases)(
-    'outlasts an earlier reset at process %i (after %i ms)',
+    'is not cleared by an earlier reset in process %i (after %i ms)',
     async (index, afterMs) => {
       const { world, all, each, countsInStall } = await begin(afterMs)
       all[0].block(150)
@@ -405,23 +414,26 @@ describe('a block that was made while the owner stalled', () => {
   )
 })
 
-it.each(NEVER_EARLY)('%s allows the last request if a link stops at its answer', async (name) => {
-  const { world, all, tryAt } = await start(hosts[name], 2)
-  await tryAt([all[1]], LIMIT - 1)
-  const { links } = all[0].node
-  const { peers } = all[0].node.use(Limiters)
-  // As after a lost TCP segment, only what was written before the answer arrives in time.
-  links.respond = ({ handler }) => {
-    if (handler === peers.handlers.count) links.send = () => undefined
-  }
-  expect(await tryAt([all[1]])).toBe(keys.length)
-  await world.advance(10)
-  expect(await tryAt([all[1]])).toBe(0)
-})
+it.each(NEVER_EARLY)(
+  "%s allows the last request within the limit even if the owner's answer to it is lost",
+  async (name) => {
+    const { world, all, tryAt } = await start(hosts[name], 2)
+    await tryAt([all[1]], LIMIT - 1)
+    const { links } = all[0].node
+    const { peers } = all[0].node.use(Limiters)
+    // As after a lost TCP segment, only what was written before the answer arrives in time.
+    links.respond = ({ handler }) => {
+      if (handler === peers.handlers.count) links.send = () => undefined
+    }
+    expect(await tryAt([all[1]])).toBe(keys.length)
+    await world.advance(10)
+    expect(await tryAt([all[1]])).toBe(0)
+  },
+)
 
 // rate-limiter-flexible blocks such a key, which its owner then refuses by itself.
 describe.each(['express-rate-limit', '@fastify/rate-limit'])(
-  '%s, when a key is used up during a stall',
+  '%s, when a client uses up its limit while the owner is stalled,',
   (name) => {
     const usedUp = async () => {
       const started = await start(hosts[name])
@@ -440,18 +452,18 @@ describe.each(['express-rate-limit', '@fastify/rate-limit'])(
       return started
     }
 
-    it('keeps refusing while the owner reads its backlog', async () => {
+    it('keeps refusing the client while the owner works through its backlog', async () => {
       const { all, tryAt } = await usedUp()
       expect(await tryAt([all[1]], 2)).toBe(0)
     })
 
-    it("goes by the owner's word afterwards", async () => {
+    it("trusts the owner's answers again afterwards", async () => {
       const { all, tryAt } = await usedUp()
       await tryAt([all[1]])
       expect(await tryAt([all[1]])).toBeGreaterThan(0)
     })
 
-    it('allows the whole limit after a reset', async () => {
+    it('allows the full limit after a reset', async () => {
       const { world, all, tryAt } = await usedUp()
       await world.advance(100)
       await world.during(Promise.all(keys.map((key) => all[0].limits.reset(key))))

@@ -56,7 +56,7 @@ const step = fc.record({
 })
 
 describe('a limiter', () => {
-  it('lets exactly the limit through in each window, over all processes', async () => {
+  it('allows exactly the limit in each window, across all processes', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 200 }), async (steps) => {
         const processes = new Processes({ limit: 5, windowMs: 1_000 })
@@ -79,7 +79,7 @@ describe('a limiter', () => {
     )
   })
 
-  it('lets each process take its share while the one that counts does not answer', async () => {
+  it('allows each process its share of the limit while the owner does not answer', async () => {
     const processes = new Processes({ limit: 9, windowMs: 1_000 })
     processes.answers = false
     const allowed = [0, 0, 0, 0]
@@ -91,7 +91,7 @@ describe('a limiter', () => {
     expect(await processes.take(1, 'first time', 5)).toMatchObject({ allowed: true })
   })
 
-  it('asks nobody about a key that was refused until its window ends', async () => {
+  it('refuses a key from its cache, without asking the owner, until the window ends', async () => {
     const processes = new Processes({ limit: 5, windowMs: 1_000 })
     const take = async (cost: number): Promise<readonly [boolean | undefined, number]> => {
       const before = processes.asked
@@ -114,7 +114,7 @@ describe('a limiter', () => {
     ])
   })
 
-  it('asks about a refused key only while it may have missed a reset, once a second', async () => {
+  it('rechecks a refused key with the owner once a second, only while it may have missed a reset', async () => {
     const processes = new Processes({ limit: 1, windowMs: 60_000 })
     await processes.take(0, 'ann')
     const allowed = new Set()
@@ -127,7 +127,7 @@ describe('a limiter', () => {
     expect([allowed, processes.asked]).toEqual([new Set([false]), 2 + 16])
   })
 
-  it('counts keys apart, and long ones too', async () => {
+  it('counts each key separately, including very long keys', async () => {
     const { limiters } = new Processes({ limit: 1, windowMs: 1_000 })
     const long = 'x'.repeat(100_000)
     const allowed = []
@@ -138,24 +138,24 @@ describe('a limiter', () => {
   })
 
   it.each([
-    ['a key that is no text', undefined, 1],
+    ['a key that is not a string', undefined, 1],
     ['a cost above the limit', 'ann', 6],
-    ['a cost of nothing', 'ann', 0],
-    ['a cost that is no number', 'ann', Number.NaN],
-  ])('refuses %s', async (_what, key, cost) => {
+    ['a cost of 0', 'ann', 0],
+    ['a cost of NaN', 'ann', Number.NaN],
+  ])('rejects %s', async (_what, key, cost) => {
     const processes = new Processes({ limit: 5, windowMs: 1_000 })
     await expect(processes.take(1, key as string, cost)).rejects.toThrow(/"logins"/)
   })
 
-  it('refuses rules that are none', () => {
+  it('rejects a missing or invalid limit or windowMs', () => {
     for (const rules of [{}, { limit: 0, windowMs: 1 }, { limit: 5, windowMs: Number.NaN }]) {
       expect(() => new Processes(rules as LimiterOptions)).toThrow('windowMs: 60_000')
     }
   })
 })
 
-describe('refusals', () => {
-  it('are forgotten when their window is over, and have a bound before', () => {
+describe('the cache of refusals', () => {
+  it('has a maximum size, and forgets a refusal when its window ends', () => {
     const clock = { now: () => 0 }
     const refusals = new Refusals(clock, 2)
     const take = { cost: 1, limit: 1, windowMs: 1_000, operation: 'add' }
@@ -169,8 +169,8 @@ describe('refusals', () => {
   })
 })
 
-describe('the table of windows', () => {
-  it('drops what ends first when it is full, and counts that', () => {
+describe('the table of rate limit windows', () => {
+  it('evicts the window that ends first when it is full, and counts the eviction', () => {
     const table = new Expiring(2)
     for (const endsAt of [9_000, 1_000, 2_000]) table.set(0, `${endsAt}`, { endsAt })
     expect([[...table.keys()], table.evicted]).toEqual([['9000', '2000'], 1])
@@ -195,7 +195,7 @@ describe('the table of windows', () => {
   })
 })
 
-describe('takes that travel together', () => {
+describe('the codec for a batch of takes', () => {
   const positive = fc.double({ min: 0.1, max: 1e300, noNaN: true })
   const take = fc.record({
     key: fc.string({ unit: 'binary' }),
@@ -206,7 +206,7 @@ describe('takes that travel together', () => {
     at: fc.option(positive, { nil: undefined }),
   })
 
-  it('are not counted when they are cut off', () => {
+  it('rejects a truncated batch', () => {
     fc.assert(
       fc.property(take, fc.nat(24), (one, cut) => {
         expect(
@@ -216,7 +216,7 @@ describe('takes that travel together', () => {
     )
   })
 
-  it('arrive as they are, in their order, and so do the results', () => {
+  it('preserves the takes and their order, and the results too', () => {
     fc.assert(
       fc.property(fc.array(take), (takes) => {
         expect(decodeCount(wire.takes, encode(wire.numberedTakes, takes, 'view'))).toEqual({
@@ -237,8 +237,8 @@ describe('takes that travel together', () => {
   })
 })
 
-describe('a window', () => {
-  it('lasts as long as its first take said, until it is set', () => {
+describe('a rate limit window', () => {
+  it('keeps the length from its first take, until a `set` starts a new window', () => {
     let now = -100
     const clock = { now: () => now, wallNow: () => now }
     const counts = new Counts(clock, nodeParts(clock).memory.shares.limiters)
@@ -256,7 +256,7 @@ describe('a window', () => {
 })
 
 describe('the limiters of several processes', () => {
-  it('give each of 1,000 clients its limit, and count that in the statistics', {
+  it('allow each of 1,000 clients exactly its limit, and report that in the statistics', {
     tags: 'slow',
   }, async () => {
     const { network, members } = await virtualCluster(4)
@@ -277,7 +277,7 @@ describe('the limiters of several processes', () => {
     expect(sum('keys')).toBe(0)
   })
 
-  it('count at the owner, and go on by themselves after 50 ms without its answer', async () => {
+  it('count at the owner, and fall back to counting locally after 50 ms without an answer', async () => {
     const { network, members } = await virtualCluster(2)
     const other = members.find((each) => !each.owns('l\nx'))
     const limiter = other.limiter('l', { limit: 4, windowMs: 60_000 })
@@ -289,7 +289,7 @@ describe('the limiters of several processes', () => {
     expect(network.now - before).toBeLessThan(70)
   })
 
-  it('keep one limiter for each name, with the latest rules', async () => {
+  it('return the same limiter for the same name, with the latest options', async () => {
     const [cluster] = (await virtualCluster(1)).members
     const limiter = cluster.limiter('l', { limit: 1, windowMs: 1_000 })
     expect(cluster.limiter('l', { limit: 2, windowMs: 1_000 })).toBe(limiter)

@@ -33,30 +33,33 @@ async function start(wallOffsetMs) {
 describe.each([
   ['restore', 'owner'],
   ['notice', 'third'],
-])('a %s that reaches the %s process after a reset', (handler, receiver) => {
-  it.each([
-    { waitMs: 650, wallOffsetMs: 0 },
-    { waitMs: 650, wallOffsetMs: -60_000 },
-    { waitMs: 0, wallOffsetMs: 60_000 },
-    { waitMs: 650, wallOffsetMs: 60_000 },
-  ])('brings no count back (%o)', async ({ waitMs, wallOffsetMs }) => {
-    const started = await start(wallOffsetMs)
-    const { world, owner, sender, reset, passingAt, useUp } = started
-    await useUp()
-    const { peers, seen } = sender.node.use(Limiters)
-    const keys = seen.keys().filter((key) => peers.otherOwner(key) === owner.name)
-    expect(keys).not.toEqual([])
-    const outdated = keys.flatMap((key) => seen.talliesFor(key))
-    await reset()
-    started[receiver].block(waitMs)
-    peers.send([started[receiver].name], peers.handlers[handler], encode(seen.codec, outdated))
-    await world.advance(3_000)
-    expect(await passingAt(owner)).toBe(clients.length)
-  })
-})
+])(
+  'an outdated "%s" message that reaches the %s process after a rate limit reset',
+  (handler, receiver) => {
+    it.each([
+      { waitMs: 650, wallOffsetMs: 0 },
+      { waitMs: 650, wallOffsetMs: -60_000 },
+      { waitMs: 0, wallOffsetMs: 60_000 },
+      { waitMs: 650, wallOffsetMs: 60_000 },
+    ])('does not restore the old count (%o)', async ({ waitMs, wallOffsetMs }) => {
+      const started = await start(wallOffsetMs)
+      const { world, owner, sender, reset, passingAt, useUp } = started
+      await useUp()
+      const { peers, seen } = sender.node.use(Limiters)
+      const keys = seen.keys().filter((key) => peers.otherOwner(key) === owner.name)
+      expect(keys).not.toEqual([])
+      const outdated = keys.flatMap((key) => seen.talliesFor(key))
+      await reset()
+      started[receiver].block(waitMs)
+      peers.send([started[receiver].name], peers.handlers[handler], encode(seen.codec, outdated))
+      await world.advance(3_000)
+      expect(await passingAt(owner)).toBe(clients.length)
+    })
+  },
+)
 
 it.each([-60_000, 0, 60_000])(
-  'keeps a count from after a reset when its owner crashes, with a clock %i ms ahead',
+  "a count from after a reset survives the owner's crash, with a clock that is %i ms ahead",
   async (wallOffsetMs) => {
     const { world, owner, third, reset, passingAt, useUp } = await start(wallOffsetMs)
     await reset()

@@ -66,21 +66,21 @@ async function start(host = hosts.limiter, latencyMs = 2) {
   return { network, members, passes, run, everywhere, atOnce }
 }
 
-describe.each(Object.entries(hosts))('with reserves, %s', (_name, host) => {
-  it('answers most requests without the owner, and allows no more than the limit', async () => {
+describe.each(Object.entries(hosts))('with `exact: false`, %s', (_name, host) => {
+  it('answers most requests without asking the owner, and allows no more than the limit', async () => {
     const { atOnce, everywhere } = await start(host)
     expect(await atOnce('key', 120)).toBeGreaterThan(0.85)
     expect(await everywhere('key')).toBe(LIMIT - 120)
   })
 
-  it('spends nothing of the last window in the next', async () => {
+  it('does not spend a reserve from the previous window in the next window', async () => {
     const { network, everywhere } = await start(host)
     await everywhere('key', 7)
     await network.advance(WINDOW_MS)
     expect(await everywhere('key')).toBe(LIMIT)
   })
 
-  it('refuses with at most a quarter of the limit unused', async () => {
+  it('leaves at most a quarter of the limit unused when it refuses a key', async () => {
     const { passes, run } = await start(host)
     let serial = 0
     const visits = fc.array(fc.tuple(fc.nat(2), fc.nat(25)), { maxLength: 6 })
@@ -96,7 +96,7 @@ describe.each(Object.entries(hosts))('with reserves, %s', (_name, host) => {
   })
 })
 
-it('holds the limit for concurrent takes of any cost', async () => {
+it('with reserves, concurrent takes of any cost never exceed the limit', async () => {
   const { members } = await start()
   let serial = 0
   const takes = fc.array(fc.tuple(fc.nat(2), fc.constantFrom(0.5, 1, 1, 3, 19)), { minLength: 5 })
@@ -113,7 +113,7 @@ it('holds the limit for concurrent takes of any cost', async () => {
   await fc.assert(property, { seed: 1, numRuns: 15 })
 })
 
-it('drops every reserve at a reset, also one that is on its way', async () => {
+it('a rate limit reset discards every reserve, including one that is in flight', async () => {
   const { members, everywhere, passes, network } = await start()
   await everywhere('key', 7)
   await limiterAt(members[0]).reset('key')
@@ -126,14 +126,14 @@ it('drops every reserve at a reset, also one that is on its way', async () => {
   }
 })
 
-it('drops every reserve when rate-limiter-flexible blocks a key', async () => {
+it('blocking a key with rate-limiter-flexible discards every reserve', async () => {
   const { members, everywhere } = await start(hosts.flexible)
   await everywhere('key', 7)
   await flexibleAt(members[0]).block('key', 600)
   expect(await everywhere('key')).toBe(0)
 })
 
-it('spends no reserve under a lower limit, or after its machine was suspended', async () => {
+it('a reserve is not spent after the limit was lowered, or after the machine was suspended', async () => {
   const { network, members, everywhere } = await start()
   await everywhere('key', 7)
   for (const each of members) expect((await limiterAt(each, 5).take('key')).allowed).toBe(false)
@@ -144,7 +144,7 @@ it('spends no reserve under a lower limit, or after its machine was suspended', 
   }
 })
 
-it('counts only the request itself while the owner does not answer', async () => {
+it('while the owner does not answer, a process counts only the request and not the reserve that it asked for', async () => {
   const { network, members, passes, run } = await start()
   for (const other of members.slice(1)) network.pause(other, 1_000)
   const keys = Array.from({ length: 9 }, (_, index) => `key ${index}`)
@@ -156,7 +156,7 @@ it('counts only the request itself while the owner does not answer', async () =>
   for (const key of keys) expect(await run(passes[0], key)).toBeGreaterThan(0.75 * LIMIT)
 })
 
-it('counts reserves in the memory budget until their window ends', async () => {
+it('reserves count against the memory budget until their window ends', async () => {
   const { network, members, everywhere } = await start()
   const bytes = () => members.map((each) => each.stats().memory.shares.limiters.bytes)
   await everywhere('key', 2)
@@ -167,7 +167,7 @@ it('counts reserves in the memory budget until their window ends', async () => {
   expect(bytes()).toEqual([0, 0, 0])
 })
 
-describe("with reserves, Nest's throttler", () => {
+describe("with `exact: false`, NestJS's throttler", () => {
   const [ttlMs, limit] = [10_000, 1_500]
   const throttler = (blockMs) => async (cluster) => {
     const storage = new HearsayThrottlerStorage({ cluster, exact })
@@ -175,7 +175,7 @@ describe("with reserves, Nest's throttler", () => {
     return async (key) => !(await storage.increment(key, ttlMs, limit, blockMs, 'api')).isBlocked
   }
 
-  it('answers most requests without the owner, and refuses at most a quarter early', async () => {
+  it('answers most requests without asking the owner, and leaves at most a quarter of the limit unused', async () => {
     const { atOnce, passes, run } = await start(throttler(ttlMs))
     expect(await atOnce('key', 600)).toBeGreaterThan(0.85)
     const passed = 600 + (await run(passes[0], 'key'))
@@ -183,7 +183,7 @@ describe("with reserves, Nest's throttler", () => {
     expect(passed).toBeLessThanOrEqual(limit)
   })
 
-  it('allows no more than the limit in any stretch of the ttl', async () => {
+  it('allows no more than the limit in any period as long as the ttl', async () => {
     const { network, passes, everywhere } = await start(throttler(0))
     const times = []
     const pass = async (at) => {
@@ -206,7 +206,7 @@ describe("with reserves, Nest's throttler", () => {
     expect(times.length).toBeLessThanOrEqual(limit)
   })
 
-  it('drops the reserves when an operator resets the client', async () => {
+  it('discards its reserves when an operator resets the client', async () => {
     const { members, everywhere } = await start(throttler(0), 0.05)
     await everywhere('key', 2)
     const request = { limiter: 'api', key: 'key', reset: true }

@@ -47,86 +47,93 @@ const CLOCKS = [
   [2, 0, 0],
 ]
 
-describe.each(CLOCKS)('with clocks that are %i, %i and %i hours ahead', (...hours) => {
-  describe.each(['resumes', 'crashes'])('an owner that stalls and %s', (end) => {
-    it.each(ORDERS)('keeps the order of %s and then %s', async (first, second, count) => {
+describe.each(CLOCKS)(
+  'rate limits with wall clocks that are %i, %i and %i hours ahead',
+  (...hours) => {
+    describe.each(['resumes', 'crashes'])('when the owner stalls and %s', (end) => {
+      it.each(ORDERS)('apply %s and then %s in that order', async (first, second, count) => {
+        const { world, all, each } = await start(flexible, hours)
+        const [owner, b, c] = all
+        owner.block(900)
+        await each(async (key) => {
+          // The owner will read this link first.
+          await c.limits.get(key)
+          await calls[first](b.limits, key)
+          await calls[second](c.limits, key)
+        })
+        if (end === 'crashes') owner.crash()
+        await world.advance(10_000)
+        expect(await each(countAt(c))).toEqual([count])
+      })
+    })
+
+    it('keep the requests that were counted locally after a reset, if the owner then crashes', async () => {
       const { world, all, each } = await start(flexible, hours)
-      const [owner, b, c] = all
-      owner.block(900)
-      await each(async (key) => {
-        // The owner will read this link first.
-        await c.limits.get(key)
-        await calls[first](b.limits, key)
-        await calls[second](c.limits, key)
-      })
-      if (end === 'crashes') owner.crash()
+      await each((key) => all[0].limits.delete(key))
+      all[0].block(900)
+      await each((key) => calls['five requests'](all[1].limits, key))
+      all[0].crash()
       await world.advance(10_000)
-      expect(await each(countAt(c))).toEqual([count])
+      expect(await each(countAt(all[2]))).toEqual([LIMIT])
     })
-  })
 
-  it('keeps what was counted alone after a reset, if the owner then crashes', async () => {
-    const { world, all, each } = await start(flexible, hours)
-    await each((key) => all[0].limits.delete(key))
-    all[0].block(900)
-    await each((key) => calls['five requests'](all[1].limits, key))
-    all[0].crash()
-    await world.advance(10_000)
-    expect(await each(countAt(all[2]))).toEqual([LIMIT])
-  })
+    it.each(ORDERS)(
+      'repeat a call whose logical time is too low, so that %s and then %s apply in order',
+      async (first, second, count) => {
+        // Without notices, a process hears the others' numbers only from answers.
+        const { all, each } = await start(flexible, hours, ({ node }) => {
+          node.use(Limiters).peers.send = () => undefined
+        })
+        await each((key) => calls[first](all[1].limits, key))
+        await each((key) => calls[second](all[2].limits, key))
+        expect(await each(countAt(all[0]))).toEqual([count])
+      },
+    )
+  },
+)
 
-  it.each(ORDERS)(
-    'repeats a call that is numbered too low: %s, %s',
-    async (first, second, count) => {
-      // Without notices, a process hears the others' numbers only from answers.
-      const { all, each } = await start(flexible, hours, ({ node }) => {
-        node.use(Limiters).peers.send = () => undefined
-      })
-      await each((key) => calls[first](all[1].limits, key))
-      await each((key) => calls[second](all[2].limits, key))
-      expect(await each(countAt(all[0]))).toEqual([count])
-    },
-  )
-})
+describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible'])(
+  'a rate limit through %s',
+  (name) => {
+    const passing = async (process, key) => {
+      let passed = 0
+      for (let left = LIMIT + 1; left > 0; left--)
+        passed += Number(await process.limits.passes(key))
+      return passed
+    }
 
-describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible'])('%s', (name) => {
-  const passing = async (process, key) => {
-    let passed = 0
-    for (let left = LIMIT + 1; left > 0; left--) passed += Number(await process.limits.passes(key))
-    return passed
-  }
-
-  it('counts the requests after a reset in a stall, and none before it', async () => {
-    const { world, all, each } = await start(hosts[name])
-    const [owner, b, c] = all
-    owner.block(1_800)
-    await each(async (key) => {
-      await passing(c, key)
-      await b.limits.reset(key)
-      expect(await c.limits.passes(key)).toBe(true)
-    })
-    await world.advance(5_000)
-    expect(await each((key) => passing(b, key))).toEqual([LIMIT - 1])
-  })
-
-  it.each([3_000, 30_000])(
-    'lets a client in at a process that was cut off for %i ms during its reset',
-    async (cutMs) => {
+    it('counts only the requests made after a reset, when all of them wait for a stalled owner', async () => {
       const { world, all, each } = await start(hosts[name])
-      const [, b, c] = all
-      expect(await each((key) => passing(c, key))).toEqual([LIMIT])
-      const heal = world.partition([c])
-      await world.advance(cutMs - 1_500)
-      await each((key) => b.limits.reset(key))
-      await world.advance(1_500)
-      heal()
-      await world.advance(40_000)
-      expect(await each((key) => passing(c, key))).toEqual([LIMIT])
-    },
-  )
-})
+      const [owner, b, c] = all
+      owner.block(1_800)
+      await each(async (key) => {
+        await passing(c, key)
+        await b.limits.reset(key)
+        expect(await c.limits.passes(key)).toBe(true)
+      })
+      await world.advance(5_000)
+      expect(await each((key) => passing(b, key))).toEqual([LIMIT - 1])
+    })
 
-it('applies a reset once, although the process that made it crashes with the owner', async () => {
+    it.each([3_000, 30_000])(
+      "admits a client again in a process that was cut off for %i ms during the client's reset",
+      async (cutMs) => {
+        const { world, all, each } = await start(hosts[name])
+        const [, b, c] = all
+        expect(await each((key) => passing(c, key))).toEqual([LIMIT])
+        const heal = world.partition([c])
+        await world.advance(cutMs - 1_500)
+        await each((key) => b.limits.reset(key))
+        await world.advance(1_500)
+        heal()
+        await world.advance(40_000)
+        expect(await each((key) => passing(c, key))).toEqual([LIMIT])
+      },
+    )
+  },
+)
+
+it('a rate limit reset is applied only once, even if the process that made it crashes together with the owner', async () => {
   const { world, all, each } = await start(flexible, [0, 0, 0, 0])
   const [owner, b, c, d] = all
   owner.block(2_000)
@@ -139,7 +146,7 @@ it('applies a reset once, although the process that made it crashes with the own
   expect(await each(countAt(d))).toEqual([LIMIT])
 })
 
-it('lets a client in as soon as `peek` says so, at a process that has missed the reset', async () => {
+it('a process that missed a rate limit reset admits the client as soon as `peek` reports it as allowed', async () => {
   const open = (cluster) => cluster.limiter('logins', { limit: 1, windowMs: HOUR_MS })
   const { all, each } = await start(open)
   const take = async (key) => (await all[2].limits.take(key)).allowed
@@ -149,7 +156,7 @@ it('lets a client in as soon as `peek` says so, at a process that has missed the
   expect(await each(take)).toEqual([true])
 })
 
-it('goes on refusing a key whose count the owner has evicted, also after a link was cut', async () => {
+it('a process keeps refusing a key whose count the owner has evicted, even after rechecking with the owner', async () => {
   const open = (cluster) => cluster.limiter('logins', { limit: 1, windowMs: HOUR_MS })
   const { world, all, each } = await start(open)
   const take = async (key) => (await all[2].limits.take(key)).allowed
@@ -168,7 +175,7 @@ it.each([
   ['block', 'before', ['five requests'], LIMIT + 1],
   ['five requests', 'after', [], LIMIT],
 ])(
-  'keeps %s %s a crash when a process returns that had heard of an earlier reset, and then %j',
+  "the count from %s %s the owner's crash survives the return of a process that knew an earlier reset followed by %j",
   async (call, when, inStall, count) => {
     const { world, all } = await start(flexible, [0, 0, 0, 0])
     const [owner, b, c, away] = all
@@ -194,7 +201,7 @@ it.each([
   },
 )
 
-it('keeps the requests that were counted while the owner, which had reset the key, was cut off', async () => {
+it("requests counted while a key's owner was cut off survive its return, even though it had reset the key before", async () => {
   const { world, all, each } = await start(flexible, [0, 0, 0, 0])
   const [away, b, c] = all
   await each((key) => b.limits.delete(key))
@@ -207,7 +214,7 @@ it('keeps the requests that were counted while the owner, which had reset the ke
   expect(await each(countAt(c))).toEqual([LIMIT])
 })
 
-it('keeps a block from a machine that was suspended during an earlier reset', async () => {
+it('a rate limit block wins over an earlier reset during which the blocking machine was suspended', async () => {
   const { world, all, each } = await start(flexible)
   const [owner, b, c] = all
   await each(countAt(b))
@@ -221,7 +228,7 @@ it('keeps a block from a machine that was suspended during an earlier reset', as
   expect(await each(countAt(b))).toEqual([LIMIT + 1])
 })
 
-it('sends no notice until a limiter is used', async () => {
+it('a process sends no rate limit notice until a limiter is created', async () => {
   const senders = new Set()
   const { all } = await start(
     () => undefined,

@@ -30,11 +30,11 @@ async function setUp(count, { isTracked = false } = {}) {
   return { world, all, rooms }
 }
 
-describe.each([1, 3])('a call that times out, among %i processes', (count) => {
+describe.each([1, 3])('the timeout error of a call to an object, in a cluster of %i,', (count) => {
   it.each([
     ['before the first await', false],
     ['later, if calls are tracked', true],
-  ])('names a cycle of calls that were made %s', async (_, isTracked) => {
+  ])('describes a cycle of calls that were made %s', async (_, isTracked) => {
     const { world, all, rooms } = await setUp(count, { isTracked })
     const [a, b] = [rooms.get('a'), rooms.get('b')]
     const calls = isTracked ? [a.visit('b'), b.visit('a')] : [a.relay('b', 'a')]
@@ -52,7 +52,7 @@ describe.each([1, 3])('a call that times out, among %i processes', (count) => {
     expect(left).toEqual(Array(count).fill(undefined))
   })
 
-  it('names a slow object that was awaited, and no cycle', async () => {
+  it('names the slow object that the method was waiting for, without reporting a cycle', async () => {
     const { rooms } = await setUp(count)
     const { message } = await errorOf(rooms.get('a').visitAtOnce('b', 40_000))
     expect(message).toMatch(
@@ -60,7 +60,7 @@ describe.each([1, 3])('a call that times out, among %i processes', (count) => {
     )
   })
 
-  it('blames no other object if two are slow and only other code calls them', async () => {
+  it('blames no other object when two objects are slow but do not call each other', async () => {
     const { world, all, rooms } = await setUp(count)
     const calls = []
     for (const id of 'abab') {
@@ -69,16 +69,16 @@ describe.each([1, 3])('a call that times out, among %i processes', (count) => {
     }
     for (const { message } of await Promise.all(calls)) expect(message).toMatch(/It may have run.$/)
     const warned = all.flatMap(({ warnings }) => warnings)
-    expect(warned).toEqual(Array(2).fill(expect.stringContaining('30000 ms. Give what')))
+    expect(warned).toEqual(Array(2).fill(expect.stringContaining('30000 ms. Add a timeout')))
   })
 
-  it('does not name a call that has been answered meanwhile', async () => {
+  it('does not mention a nested call that has since been answered', async () => {
     const { rooms } = await setUp(count)
     const { message } = await errorOf(rooms.get('a').visitAtOnce('b', 20_000, 20_000))
     expect(message).toMatch(/It may have run.$/)
   })
 
-  it('does not repeat the guess of a process of 0.7', async () => {
+  it('ignores an uncertain wait that a process of release 0.7 announces', async () => {
     const { world, all, rooms } = await setUp(count)
     const slow = errorOf(rooms.get('a').visitAtOnce('b', 40_000))
     await world.advance(20_000)

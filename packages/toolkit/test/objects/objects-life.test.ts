@@ -52,7 +52,7 @@ async function setUp(count, definition = {}) {
   return { world, all, counters, saved, opened, scripts, errors, open }
 }
 
-describe('the life of an object', () => {
+describe('an object', () => {
   it('aborts life.signal before close, and lease.signal after it but before the next open', async () => {
     const { world, open, scripts } = await setUp(2, { idleMs: 1_000 })
     const { live, stub } = await open()
@@ -68,7 +68,7 @@ describe('the life of an object', () => {
     ])
   })
 
-  it('aborts both signals if open throws, or the lease is lost', async () => {
+  it('has both life.signal and lease.signal aborted if open throws or the lease is lost', async () => {
     const { world, open, scripts, opened, counters } = await setUp(3)
     const { home } = await open()
     home.pause(20_000)
@@ -79,7 +79,7 @@ describe('the life of an object', () => {
     expect(aborted).toEqual([true, true, true, true])
   })
 
-  it('does not idle until every keepOpen has ended, but closes in a deploy', async () => {
+  it('does not close when idle until every keepOpen has ended, but still closes in a deploy', async () => {
     const { world, open, saved } = await setUp(2, { idleMs: 1_000 })
     const { live } = await open()
     const [one, other] = [live.life.keepOpen(), live.life.keepOpen()]
@@ -97,7 +97,7 @@ describe('the life of an object', () => {
     expect([saved.get('a'), again.home.warnings]).toEqual([2, []])
   })
 
-  it('ends by life.close after the running call, and later calls reach the next one in order', async () => {
+  it('closes on life.close() after the running call, and later calls reach the next instance in order', async () => {
     const { world, open, scripts, opened } = await setUp(2)
     const { stub } = await open()
     scripts.end = async (counter) => {
@@ -109,14 +109,14 @@ describe('the life of an object', () => {
     expect(opened).toHaveLength(2)
   })
 
-  it('serves one call if life.close comes during open', async () => {
+  it('serves one call if life.close() is called during open', async () => {
     const { counters, scripts, opened } = await setUp(2)
     scripts.open = ({ life }) => life.close()
     const stub = counters[0].get('a')
     expect([await stub.add(), await stub.add(), opened.length]).toEqual([1, 2, 2])
   })
 
-  it('opens elsewhere if a deploy aborts its open', async () => {
+  it('opens in another process if a deploy aborts its open', async () => {
     const { world, all, scripts, opened } = await setUp(2)
     const caller = await world.join()
     scripts.open = ({ life: { signal } }) =>
@@ -149,7 +149,7 @@ describe('a concurrent object in a deploy', () => {
     expect([await polling, await stub.add()]).toEqual(['again', 2])
   })
 
-  it('is closed although a long poll ignores life.signal, which gets no late answer', async () => {
+  it('is closed even if a long poll ignores life.signal, and that call is rejected', async () => {
     const { world, open, scripts } = await setUp(3, { concurrent: true })
     const { home, stub } = await open()
     scripts.poll = (counter) => new Promise((resolve) => (counter.wake = resolve)).then(counter.add)
@@ -162,7 +162,7 @@ describe('a concurrent object in a deploy', () => {
   })
 
   it.each(['counter', 'serial'])(
-    'takes calls back through a %s, under steady load',
+    'accepts nested calls back through a %s object while it closes under steady load',
     async (type) => {
       const { world, open, scripts } = await setUp(3, { concurrent: true })
       const { home, stub } = await open()
@@ -182,35 +182,41 @@ describe('a concurrent object in a deploy', () => {
     },
   )
 
-  it.each(['counter', 'serial'])('ends a wait in a circle with a %s', async (type) => {
-    const { world, open, scripts } = await setUp(3, { concurrent: true })
-    const { home, away, stub } = await open()
-    scripts.cross = (counter, ...other) => world.advance(300).then(counter.other(...other).add)
-    const other = away.cluster.objects(type).get('b')
-    const calls = Promise.all([other.run('cross', 'a', 'counter'), stub.run('cross', 'b', type)])
-    await world.advance(100)
-    expect(await leaveMs(world, home)).toBeLessThan(1_500)
-    expect([await calls, await stub.add()]).toEqual([[2, 1], 3])
-  })
+  it.each(['counter', 'serial'])(
+    'closes without a deadlock when it and a %s object are waiting for each other',
+    async (type) => {
+      const { world, open, scripts } = await setUp(3, { concurrent: true })
+      const { home, away, stub } = await open()
+      scripts.cross = (counter, ...other) => world.advance(300).then(counter.other(...other).add)
+      const other = away.cluster.objects(type).get('b')
+      const calls = Promise.all([other.run('cross', 'a', 'counter'), stub.run('cross', 'b', type)])
+      await world.advance(100)
+      expect(await leaveMs(world, home)).toBeLessThan(1_500)
+      expect([await calls, await stub.add()]).toEqual([[2, 1], 3])
+    },
+  )
 
-  it.each([1, 3])('takes the calls that its close leads to, and no others (%i)', async (count) => {
-    const { world, open, scripts, saved, errors } = await setUp(count, { concurrent: true })
-    const { home, away } = await open()
-    const back = (counter) => world.advance(500).then(counter.other('a', 'counter').add)
-    scripts.back = back
-    scripts.close = async (counter) => {
-      if (counter.id !== 'a' || saved.has('a')) return
-      await counter.other('a').add()
-      await counter.other('b', 'serial').run('back')
-      await world.advance(500)
-    }
-    const foreign = away.cluster.objects('serial').get('c').run('back')
-    await world.advance(100)
-    expect(await leaveMs(world, home)).toBeLessThan(3_000)
-    expect([await foreign, errors]).toEqual([4, []])
-  })
+  it.each([1, 3])(
+    'accepts only the calls that result from its own close while that runs (%i processes)',
+    async (count) => {
+      const { world, open, scripts, saved, errors } = await setUp(count, { concurrent: true })
+      const { home, away } = await open()
+      const back = (counter) => world.advance(500).then(counter.other('a', 'counter').add)
+      scripts.back = back
+      scripts.close = async (counter) => {
+        if (counter.id !== 'a' || saved.has('a')) return
+        await counter.other('a').add()
+        await counter.other('b', 'serial').run('back')
+        await world.advance(500)
+      }
+      const foreign = away.cluster.objects('serial').get('c').run('back')
+      await world.advance(100)
+      expect(await leaveMs(world, home)).toBeLessThan(3_000)
+      expect([await foreign, errors]).toEqual([4, []])
+    },
+  )
 
-  it('is not kept from closing by other objects that keep calling it', async () => {
+  it('closes even if other objects keep calling it', async () => {
     const { world, all, open, scripts } = await setUp(3, { concurrent: true })
     const { home, away } = await open()
     scripts.slow = (counter) => world.advance(1_000).then(counter.add)
@@ -231,7 +237,7 @@ describe('a concurrent object in a deploy', () => {
 })
 
 describe.each([1, 3])('when all %i processes leave', (count) => {
-  it('a running call and a close reach other objects, open or not', async () => {
+  it('a running method and a close can still call other objects, whether those are open or not', async () => {
     const { world, all, counters, scripts, saved, errors } = await setUp(count)
     scripts.send = async (counter) => {
       await world.advance(3_000)
@@ -247,7 +253,7 @@ describe.each([1, 3])('when all %i processes leave', (count) => {
     expect([errors, world.now - from < 6_000]).toEqual([[], true])
   })
 
-  it('steady calls are refused in time for every confirmed one to be saved', async () => {
+  it('new calls to an object are refused early enough for every confirmed call to be saved', async () => {
     const { world, all, open, scripts, saved } = await setUp(count)
     const { home, stub } = await open('hanging')
     scripts.hang = never
@@ -280,7 +286,7 @@ describe.each(['open', 'run', 'close'])('an object whose "%s" hangs', (where) =>
     return { ...context, stub, first, home: opened[0].home }
   }
 
-  it('is reported once, until it goes on', async () => {
+  it('is reported with one warning, and in health() until it continues', async () => {
     const { world, home, stub, wake } = await hang({})
     expect(await errorOf(stub.add())).toMatchObject({ code: 'ERR_TIMEOUT' })
     await world.advance(20_000)
@@ -292,7 +298,7 @@ describe.each(['open', 'run', 'close'])('an object whose "%s" hangs', (where) =>
     expect(codesOf(home)).toEqual([])
   })
 
-  it('is given up after stuckMs, and gets no close when it goes on', async () => {
+  it('is abandoned after stuckMs, and is not closed if it continues later', async () => {
     const { world, home, stub, wake, opened, saved } = await hang({ stuckMs: 9_000 })
     expect(await stub.add()).toBe(1)
     expect([opened.length, opened[0].lease.signal.aborted]).toEqual([2, true])
@@ -304,7 +310,7 @@ describe.each(['open', 'run', 'close'])('an object whose "%s" hangs', (where) =>
   })
 })
 
-it('rejects the call that is stuck when its object is given up, and moves those behind it', async () => {
+it('abandoning an object after stuckMs rejects the stuck call, and moves the queued calls to the next instance', async () => {
   const { open, scripts } = await setUp(2, { stuckMs: 2_000 })
   const { stub } = await open()
   scripts.hang = never
@@ -314,7 +320,7 @@ it('rejects the call that is stuck when its object is given up, and moves those 
   ])
 })
 
-describe('a process whose open fails', () => {
+describe('a process in which `open` keeps failing', () => {
   const setUpBroken = async () => {
     const context = await setUp(4, { idleMs: 3_600_000 })
     context.scripts.open = ({ home }) =>
@@ -324,19 +330,22 @@ describe('a process whose open fails', () => {
     return { ...context, fails }
   }
 
-  it.each([0, 5_000])('gets less than its share of ids %i ms apart, and no retry', async (ms) => {
-    const { world, fails } = await setUpBroken()
-    let failures = 0
-    for (const id of upTo(ms > 0 ? 14 : 100)) {
-      if (ms > 0) await world.advance(ms)
-      if (!(await fails(id, id))) continue
-      failures++
-      expect(await fails(id, id + 1)).toBe(false)
-    }
-    expect(failures).toSatisfy((count) => count >= 3 && count <= (ms > 0 ? 4 : 10))
-  })
+  it.each([0, 5_000])(
+    'gets less than its share of new objects that open %i ms apart, and no retry of a failed object',
+    async (ms) => {
+      const { world, fails } = await setUpBroken()
+      let failures = 0
+      for (const id of upTo(ms > 0 ? 14 : 100)) {
+        if (ms > 0) await world.advance(ms)
+        if (!(await fails(id, id))) continue
+        failures++
+        expect(await fails(id, id + 1)).toBe(false)
+      }
+      expect(failures).toSatisfy((count) => count >= 3 && count <= (ms > 0 ? 4 : 10))
+    },
+  )
 
-  it('gets objects again once it has healed', async () => {
+  it('gets new objects again once `open` works', async () => {
     const { all, scripts, fails } = await setUpBroken()
     for (const id of upTo(60)) await fails(id, 0)
     scripts.open = undefined
@@ -344,7 +353,7 @@ describe('a process whose open fails', () => {
     expect(all[3].cluster.stats().objects.open).toBeGreaterThan(25)
   })
 
-  it('is not preferred for wrong ids that fail everywhere, whose callers get the cause', async () => {
+  it('stays avoided after an invalid id has failed in every process, and callers get that error', async () => {
     const { all, scripts, fails, counters } = await setUpBroken()
     for (const id of upTo(40)) await fails(id, 0)
     scripts.open = ({ home, id }) =>

@@ -33,18 +33,21 @@ describe('objects under load', () => {
   it.each([
     ['small calls', 11_000, '', {}],
     ['large calls in a small heap', 300, 'x'.repeat(100_000), { heapBytes: 128 * MiB }],
-  ])('serve a quiet object while a hot one gets too many %s', async (_, count, data, machine) => {
-    const { rooms } = await setUp({}, machine)
-    await Promise.all([rooms.get('hot').ping(), rooms.get('quiet').ping()])
-    const flood = Promise.all(upTo(count).map(() => codeOf(rooms.get('hot').hang(data))))
-    expect([await rooms.get('quiet').ping(), await rooms.get('new').ping()]).toEqual([
-      'pong',
-      'pong',
-    ])
-    expect(countOf(await flood, 'ERR_OVERLOAD')).toBeGreaterThanOrEqual(count / 11)
-  })
+  ])(
+    'keep serving other objects while one object gets too many %s',
+    async (_, count, data, machine) => {
+      const { rooms } = await setUp({}, machine)
+      await Promise.all([rooms.get('hot').ping(), rooms.get('quiet').ping()])
+      const flood = Promise.all(upTo(count).map(() => codeOf(rooms.get('hot').hang(data))))
+      expect([await rooms.get('quiet').ping(), await rooms.get('new').ping()]).toEqual([
+        'pong',
+        'pong',
+      ])
+      expect(countOf(await flood, 'ERR_OVERLOAD')).toBeGreaterThanOrEqual(count / 11)
+    },
+  )
 
-  it('count calls that hang after their callers have gone, until the object is given up', async () => {
+  it('count hanging calls against the memory budget after their callers time out, until the object is abandoned', async () => {
     const definition = { concurrent: true, stuckMs: 60_000 }
     const { world, rooms, bytes } = await setUp(definition, { heapBytes: 16 * MiB })
     const flood = () => Promise.all(upTo(400).map(() => codeOf(rooms.get('hot').hang())))
@@ -55,7 +58,7 @@ describe('objects under load', () => {
     expect(bytes()).toEqual([0, 0])
   })
 
-  it('are refused beyond the memory budget, and leave nothing behind', async () => {
+  it('are refused when the memory budget is full, and free all their memory when they close', async () => {
     const { world, rooms, bytes } = await setUp({ idleMs: 5_000 }, { heapBytes: 8 * MiB })
     const codes = []
     for (const id of upTo(150)) codes.push(await codeOf(rooms.get(`r${id}`).ping()))
@@ -64,7 +67,7 @@ describe('objects under load', () => {
     expect([bytes(), await rooms.get('next').ping()]).toEqual([[0, 0], 'pong'])
   })
 
-  it('complete nearly their best rate at ten times their capacity', async () => {
+  it('keep nearly their best throughput at ten times their capacity', async () => {
     const { world, rooms } = await setUp()
     const calls = []
     for (const _ of upTo(700)) {
@@ -75,7 +78,7 @@ describe('objects under load', () => {
   })
 })
 
-describe('the objects of a process that leaves', () => {
+describe('the objects of a leaving process', () => {
   const COUNT = 600
 
   /** `save` gets the number of its object. `pooled` waits up to 2 s for one of ten connections. */
@@ -142,7 +145,7 @@ describe('the objects of a process that leaves', () => {
     { count: 1_700, fromMs: 0, toMs: 2_500, delayMs: 5_000 },
     { count: 3_000, fromMs: 1_000, toMs: 1_050, delayMs: 7_000 },
   ])(
-    'are saved before Docker kills it, if $count independent closes of $fromMs to $toMs ms begin $delayMs ms after the signal',
+    'are saved before Docker kills the process, if $count independent closes of $fromMs to $toMs ms begin $delayMs ms after the signal',
     async ({ count, fromMs, toMs, delayMs }) => {
       const save = (id, { sleep }) => sleep(fromMs + ((id * 7_919) % (toMs - fromMs)))
       const { saved, stopped } = await setUpCarts(save, { sender: {}, count, delayMs })
@@ -155,20 +158,20 @@ describe('the objects of a process that leaves', () => {
     ['8.5 s', (_, { pooled }) => pooled(50)],
     ["more than Docker's 10 s", (_, { pooled }) => pooled(80)],
     ['13 s for the half that has changed', (id, { pooled }) => id % 2 && pooled(150)],
-  ])('are all saved if 1,700 share a pool that needs %s', async (_, save) => {
+  ])('are all saved if 1,700 closes share a connection pool that needs %s', async (_, save) => {
     const { saved, stopped } = await setUpCarts(save, { sender: {}, count: 1_700 })
     await stopped
     expect(saved.length).toBe(1_700)
   })
 
-  it('are all saved if the queue of their pool builds up just before Docker would kill', async () => {
+  it("are all saved if the queue of their connection pool builds up just before Docker's kill", async () => {
     const options = { sender: {}, delayMs: 8_000 }
     const { saved, stopped } = await setUpCarts((_, { pooled }) => pooled(100), options)
     await stopped
     expect(saved.length).toBe(COUNT)
   })
 
-  it('are saved through a pool behind closes that hang', async () => {
+  it('are saved through a connection pool even if earlier closes hang', async () => {
     const { saved, stopped } = await setUpCarts((id, { sleep, pooled }) =>
       id < 150 ? sleep(60_000) : pooled(50),
     )
@@ -176,7 +179,7 @@ describe('the objects of a process that leaves', () => {
     expect(saved).toHaveLength(COUNT - 150)
   })
 
-  it('are not taken for quick ones because the process is blocked while they run', async () => {
+  it('are all saved even if the event loop is blocked during their closes, which makes those look fast', async () => {
     const { world, host, saved, stopped } = await setUpCarts((_, { pooled }) => pooled(100))
     for (const _ of upTo(4)) {
       await world.advance(100)
@@ -186,7 +189,7 @@ describe('the objects of a process that leaves', () => {
     expect(saved).toHaveLength(COUNT)
   })
 
-  it('have all begun to close after half of the drain time', async () => {
+  it('have all begun to close once half of the drain time has passed', async () => {
     let begun = 0
     const { world, stopped } = await setUpCarts((id, { sleep }) => {
       begun++
@@ -199,7 +202,7 @@ describe('the objects of a process that leaves', () => {
     await stopped
   })
 
-  it('close first if a call waits for them', async () => {
+  it('close ahead of their turn if a call is waiting for them', async () => {
     const { world, saved, remote, stopped } = await setUpCarts((_, { pooled }) => pooled(100))
     await world.advance(100)
     expect(await remote.get('599').ping()).toBe('pong')

@@ -111,7 +111,7 @@ describe('an object', () => {
     expect(await Promise.all([room.think('a', 50), room.think('b', 10)])).toEqual([1, 1])
   })
 
-  it('opens at the least loaded process that defines it, and stays there', {
+  it('opens in the least loaded process that defines its type, and stays there', {
     tags: 'slow',
   }, async () => {
     const { world, all, define } = await setUp(2)
@@ -127,7 +127,7 @@ describe('an object', () => {
     expect(new Set(await homes(upTo(20).map((id) => `new ${id}`)))).toEqual(new Set([fresh.name]))
   })
 
-  it('closes when idle, and a call during that waits for the next instance', async () => {
+  it('closes when idle, and a call during the close waits for the next instance', async () => {
     const { world, rooms, events, leases } = await setUp(2, { idleMs: 1_000 })
     const room = rooms[0].get('r')
     await room.think('long', 3_000)
@@ -148,7 +148,7 @@ describe('an object', () => {
     }
   })
 
-  it('is located, and does not idle while a local location is in use', {
+  it('can be located, and does not close when idle while a local location is in use', {
     tags: 'slow',
   }, async () => {
     const { world, open, events } = await setUp(2, { idleMs: 1_000 })
@@ -167,7 +167,7 @@ describe('an object', () => {
     expect([far.signal.aborted, events.length]).toEqual([true, 2])
   })
 
-  it('rejects the waiting calls if open throws, and tries again at the next', {
+  it('rejects the waiting calls if open throws, and tries to open again for the next call', {
     tags: 'slow',
   }, async () => {
     let opens = 0
@@ -185,7 +185,7 @@ describe('an object', () => {
     expect(await rooms[0].get('r').ping()).toBe('pong')
   })
 
-  it('reports an error of close, and opens again', async () => {
+  it('reports an error thrown by close, and can open again', async () => {
     const close = () => Promise.reject(new Error('disk full'))
     const { world, all, rooms } = await setUp(1, { close, idleMs: 100 })
     const errors = []
@@ -196,7 +196,7 @@ describe('an object', () => {
     expect(await rooms[0].get('r').move('b')).toBe(1)
   })
 
-  it('gets no twin from a timeout, and does not run a queued call that was given up', async () => {
+  it('gets no second instance when a call times out, and does not run a queued call that has timed out', async () => {
     const { world, all, rooms, events } = await setUp(2)
     const hasty = all[1].cluster.objects('room', { timeoutMs: 10 }).get('r')
     expect(await errorOf(hasty.move('early'))).toMatchObject(notRun('ERR_TIMEOUT'))
@@ -207,7 +207,7 @@ describe('an object', () => {
     expect([await hasty.list(), events.length]).toEqual([['slow'], 1])
   })
 
-  it('runs outside the async context of its callers, and is traced without data', async () => {
+  it('runs outside the async context of its callers, and its trace events contain no arguments or results', async () => {
     const storage = new AsyncLocalStorage()
     const stores = []
     const look = async () => {
@@ -236,7 +236,7 @@ describe('an object', () => {
 
 describe('objects under faults', () => {
   it.each([1, 2, 3])(
-    'lose and reorder no call in a rolling deploy (%i)',
+    'lose no call and keep the order of calls in a rolling deploy (seed %i)',
     { tags: 'slow' },
     async (seed) => {
       const { world, all, define, events } = await setUp(3)
@@ -264,7 +264,7 @@ describe('objects under faults', () => {
     },
   )
 
-  it('lose no call of a busy caller that is still joining while their process leaves', {
+  it('lose no call from a blocked caller that is still joining while their process leaves', {
     tags: 'slow',
   }, async () => {
     const { world, open } = await setUp(2)
@@ -281,7 +281,7 @@ describe('objects under faults', () => {
     await stopped
   })
 
-  it('open again after a crash, without the unsaved state', { tags: 'slow' }, async () => {
+  it('open again after a crash, without their unsaved state', { tags: 'slow' }, async () => {
     const { world, open } = await setUp(3)
     const { home, remote } = await open()
     const room = remote.get('r')
@@ -294,7 +294,7 @@ describe('objects under faults', () => {
   })
 
   it.each(['block', 'pause', 'suspend'])(
-    'give no answer or close after a long %s',
+    'return no result and skip close after a %s that outlasts their lease',
     { tags: 'slow' },
     async (how) => {
       const { world, open, events, leases } = await setUp(3)
@@ -314,7 +314,7 @@ describe('objects under faults', () => {
     },
   )
 
-  it('stay where they are when all processes block together', async () => {
+  it('stay in their process when all processes block at the same time', async () => {
     const { all, open, events } = await setUp(3)
     const { remote } = await open()
     for (const each of all) each.block(2_400)
@@ -354,8 +354,8 @@ describe('objects under faults', () => {
   })
 })
 
-describe('what reaches an object', () => {
-  it('is only its methods', async () => {
+describe('the interface of an object', () => {
+  it('exposes only methods, and no getters, fields or constructor', async () => {
     const { open } = await setUp(2)
     const room = (await open()).remote.get('r')
     const names = ['constructor', '__proto__', '__defineGetter__', 'trap', 'moves', '']
@@ -373,7 +373,7 @@ describe('what reaches an object', () => {
     })
   })
 
-  it('is nothing that loggers and helpers call on any value', async () => {
+  it('answers toString, valueOf and similar calls locally, without opening the object', async () => {
     const { world, rooms, events } = await setUp(1)
     const room = rooms[0].get('r')
     expect([room.toString(), [room].toLocaleString()]).toEqual(['[room r]', '[room r]'])
@@ -385,7 +385,7 @@ describe('what reaches an object', () => {
     expect(events).toEqual([])
   })
 
-  it('is a copy of the arguments as they were at the call', async () => {
+  it('copies the arguments at the time of the call, and preserves their types', async () => {
     const { rooms } = await setUp(1)
     const room = rooms[0].get('r')
     const move = ['e4']
@@ -398,7 +398,7 @@ describe('what reaches an object', () => {
     expect(await errorOf(room.move(() => 1))).toMatchObject(notRun('ERR_DATA'))
   })
 
-  it('has an id of up to 255 bytes, and a definition that is complete', async () => {
+  it('accepts ids of up to 255 bytes, and rejects invalid ids and incomplete definitions', async () => {
     const { all, rooms } = await setUp(1)
     const { cluster } = all[0]
     for (const id of ['', undefined, 7, {}, 'é'.repeat(128)]) {
@@ -418,7 +418,7 @@ describe('what reaches an object', () => {
     expect(await errorOf(rooms[0].get('r').list())).toMatchObject(notRun('ERR_CLOSED'))
   })
 
-  it('is refused beyond the limits, and nothing else suffers', async () => {
+  it('refuses objects and calls beyond the limits, without affecting locks or other objects', async () => {
     const real = { ...objectLimits }
     onTestFinished(() => void Object.assign(objectLimits, real))
     Object.assign(objectLimits, { objects: 2, calls: 5, queued: 2 })

@@ -30,7 +30,7 @@ async function join(...heapsMib: number[]) {
 }
 
 describe('a large stream', () => {
-  it('has chunks up to the limit, whatever surrounds them and however they are escaped', async () => {
+  it('delivers chunks of the maximum size, even next to other chunks, an error or heavy escaping', async () => {
     const { all } = await join(4_096, 4_096)
     const { chunkBytes } = streamLimits
     const quotes = '"'.repeat(chunkBytes / 2 - 2)
@@ -50,14 +50,17 @@ describe('a large stream', () => {
     ['more than 64 MiB', 4_096, Array(5).fill(13 * MIB), 4],
     ['more than a sixteenth of the heap', 256, Array(4).fill(5 * MIB), 3],
     ['more than 8 MiB in a small heap', 96, Array(9).fill(1_000_000), 8],
-  ])('ends with %s, and leaves room for others', async (_, heapMib, sizes, count) => {
-    const { all } = await join(heapMib)
-    await answers(all[0]).start('chat', () => sizes.map((size) => new Uint8Array(size)))
-    expect(await lengths(all[0])).toEqual([...sizes.slice(0, count), 'ERR_TOO_LARGE'])
-    await answers(all[0]).start('other', () => ['x'])
-  })
+  ])(
+    'ends with ERR_TOO_LARGE on %s, and leaves room for other streams',
+    async (_, heapMib, sizes, count) => {
+      const { all } = await join(heapMib)
+      await answers(all[0]).start('chat', () => sizes.map((size) => new Uint8Array(size)))
+      expect(await lengths(all[0])).toEqual([...sizes.slice(0, count), 'ERR_TOO_LARGE'])
+      await answers(all[0]).start('other', () => ['x'])
+    },
+  )
 
-  it('shares half of the memory with other large ones, and leaves the rest to small ones', async () => {
+  it('shares half of the memory with other large streams, and leaves the rest to small streams', async () => {
     const { all } = await join(256)
     const chunks = Array(3).fill(new Uint8Array(5 * MIB))
     await answers(all[0]).start('first', () => chunks)
@@ -70,7 +73,7 @@ describe('a large stream', () => {
   it.each([
     [2, 4],
     [7, 1],
-  ])('lets readers hold only the chunks of %i MiB that fit: %i', async (mib, count) => {
+  ])('lets only as many readers hold a %i MiB chunk as fit into memory: %i', async (mib, count) => {
     const { all } = await join(128)
     await answers(all[0]).start('chat', () => [new Uint8Array(mib * MIB), 'x'])
     const stream = await answers(all[0]).read('chat')
@@ -84,7 +87,7 @@ describe('a large stream', () => {
     expect(await lengths(all[0])).toEqual([mib * MIB, 1])
   })
 
-  it('moves after the small ones, so that it cannot use up their time', async () => {
+  it('is handed over after the small streams, so that it cannot use up their time', async () => {
     const { world, all } = await join(8_192, 8_192)
     all[1].node.requests.handle(COPY, anything, () => new Promise(() => undefined))
     for (let id = 0; id < 32; id++) await answers(all[0]).start(`${id}`, () => large)
@@ -95,7 +98,7 @@ describe('a large stream', () => {
     expect(all[1].cluster.stats().streams.count).toBe(1)
   })
 
-  it('moves past a process that is too small, and one of an older release', async () => {
+  it('skips successors that have too little memory or run an older release when it is handed over', async () => {
     const { all } = await join(4_096, 4_096, 64, 4_096)
     all[3].node.requests.handle(COPY, anything, () => 0)()
     await answers(all[0]).start('chat', () => large)
@@ -106,14 +109,14 @@ describe('a large stream', () => {
     expect(await lengths(all[2])).toEqual([1, 9 * MIB, 2])
   })
 
-  it('ends with a warning if nobody can take it', async () => {
+  it('is dropped with a warning if no process can take it over', async () => {
     const { all } = await join(4_096, 64)
     await answers(all[0]).start('chat', () => large)
     await all[0].stop()
     expect(all[0].warnings).toEqual([expect.stringContaining('no other process took them')])
   })
 
-  it('leaves nothing behind if its process crashes while it moves', async () => {
+  it('leaves no memory in use at the successor if its process crashes during the handover', async () => {
     const { world, all } = await join(4_096, 4_096)
     await answers(all[0]).start('chat', () => large)
     void all[0].stop()
@@ -124,7 +127,7 @@ describe('a large stream', () => {
   })
 })
 
-describe('slow readers', () => {
+describe('slow readers of a stream', () => {
   const lines = Array.from({ length: 2_000 }, (_, n) => `${n} ✓`.padEnd(200, '.'))
 
   async function setUp(chunks: unknown[], count: number) {
@@ -136,7 +139,7 @@ describe('slow readers', () => {
     return { all, readers, heldBytes: () => all[1].cluster.stats().memory.shares.calls.bytes }
   }
 
-  it('keep their pages within the budget, and still get each chunk once', async () => {
+  it('keep their unread pages within the memory budget, and still get each chunk once', async () => {
     const { readers, heldBytes } = await setUp(lines, 20)
     for (const each of readers) await each.next()
     expect(Math.ceil(heldBytes() / MIB)).toBe(4)
@@ -149,7 +152,7 @@ describe('slow readers', () => {
     expect(heldBytes()).toBe(0)
   })
 
-  it('do not take an evicted last page for the end, and then ask for small pages', async () => {
+  it('do not mistake an evicted last page for the end of the stream, and then request small pages', async () => {
     const { readers, heldBytes } = await setUp(lines.slice(0, 1_000), 20)
     for (const each of readers) await each.next()
     for (const each of readers.slice(1)) await each.return()
@@ -157,13 +160,13 @@ describe('slow readers', () => {
     expect(heldBytes()).toBeLessThan(2_000)
   })
 
-  it('count a page that they share once', async () => {
+  it('count a shared page only once against the memory budget', async () => {
     const { readers, heldBytes } = await setUp(lines, 200)
     await Promise.all(readers.map((each) => each.next()))
     expect(Math.ceil(heldBytes() / MIB)).toBe(1)
   })
 
-  it('are refused when their copies of a chunk fill the budget, unlike quick ones', async () => {
+  it('are refused when their copies of a chunk fill the memory budget, unlike fast readers', async () => {
     const { all, readers } = await setUp(['x'.repeat(100_000), 'y'], 300)
     const quick = await Promise.all(readers.map(() => lengths(all[1])))
     expect(quick).toEqual(Array(300).fill([100_000, 1]))

@@ -35,7 +35,7 @@ const readAll = async (process, id, options = {}) =>
   collect(await answers(process).read(id, options))
 
 describe('a stream', () => {
-  it('gives early, late and resumed readers at any process the same chunks', {
+  it('gives early, late and resumed readers in any process the same chunks', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -53,7 +53,7 @@ describe('a stream', () => {
     expect(all[0].cluster.stats().streams).toMatchObject({ count: 1, producing: 0, started: 1 })
   })
 
-  it('is found at once over a slow network, also beside a process that has crashed', {
+  it('is found right after its start over a slow network, even if another process has crashed', {
     tags: 'slow',
   }, async () => {
     await using network = createTestNetwork({ latencyMs: 100 })
@@ -67,7 +67,7 @@ describe('a stream', () => {
     expect(network.now - since).toBeLessThan(1_000)
   })
 
-  it('carries copies of rich values, and many chunks from a producer that never waits', {
+  it('delivers copies of dates, bytes and bigints, and many chunks from a synchronous producer', {
     tags: 'slow',
   }, async () => {
     const { all } = await deploy(2)
@@ -82,7 +82,7 @@ describe('a stream', () => {
     expect((await readAll(all[1], 'many')).data).toEqual(upTo(5_000))
   })
 
-  it('goes on when a reader leaves or stalls, and through a long silence', {
+  it('continues when a reader aborts or stalls, and through a long pause between chunks', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(2)
@@ -123,7 +123,7 @@ describe('a stream', () => {
     expect(bytes()).toBe(0)
   })
 
-  it('is cancelled from any process, even if the producer ignores its signal', async () => {
+  it('can be cancelled from any process, even if the producer ignores its signal', async () => {
     const { all } = await deploy(3)
     let given = AbortSignal.any([])
     await answers(all[0]).start('chat', async function* ({ signal }) {
@@ -153,7 +153,7 @@ describe('a stream', () => {
     expect(errors).toMatchObject([['quota', { source: 'stream', name: 'answers' }]])
   })
 
-  it('is replaced by a later start, whatever the clocks say', async () => {
+  it('is replaced by a later start, even from a process whose clock is behind', async () => {
     const { world, all } = await deploy(2)
     const behind = await world.join({}, { wallOffsetMs: -3_600_000 })
     await answers(all[0]).start('chat', counting(world, 100))
@@ -166,7 +166,7 @@ describe('a stream', () => {
     expect((await readAll(all[1], 'chat', { after: ids[2] })).data).toEqual(['a', 'b'])
   })
 
-  it('has one survivor when all processes start it at once', async () => {
+  it('exists only once after all processes start it at the same time', async () => {
     const { world, all } = await deploy(3)
     await Promise.all(all.map((each) => answers(each).start('chat', () => [each.name])))
     await world.advance(10)
@@ -192,7 +192,7 @@ describe('streams under faults', () => {
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('are cut short at the drain deadline, which later readers learn too', async () => {
+  it('are aborted at the drain deadline, and later readers get the chunks so far and an error', async () => {
     const { world, all } = await deploy(2, { drainTimeoutMs: 3_050 })
     await answers(all[0]).start('chat', counting(world, 1_000))
     await all[0].stop()
@@ -200,7 +200,7 @@ describe('streams under faults', () => {
     expect(all[0].warnings).toEqual([expect.stringContaining('drainTimeoutMs')])
   })
 
-  it('move past a process that has no streams, as those of older releases', async () => {
+  it('skip a successor that does not support streams, such as an older release', async () => {
     const { all } = await deploy(3)
     for (const name of [FIND, 'hearsay:stream-adopt'])
       all[2].node.requests.handle(name, anything, () => 0)()
@@ -228,7 +228,7 @@ describe('streams under faults', () => {
     expect(world.now - since).toBeLessThan(20_000)
   })
 
-  it('lose nothing while producer and reader are blocked for a while', async () => {
+  it('lose no chunk while the producer and the reader are blocked for a while', async () => {
     const { world, all } = await deploy(2)
     await answers(all[0]).start('chat', counting(world, 20))
     const reading = readAll(all[1], 'chat')
@@ -238,7 +238,7 @@ describe('streams under faults', () => {
     expect(await reading).toMatchObject({ data: upTo(20), end: 'done' })
   })
 
-  it('abort their producer at a crash in a test network', async () => {
+  it('abort their producer when its process crashes in a test network', async () => {
     await using network = createTestNetwork()
     const cluster = await network.join()
     let given = AbortSignal.any([])
@@ -264,19 +264,22 @@ describe('the source of a stream', () => {
     ],
   }
 
-  it.each(Object.keys(sources))('is closed although %s is silent, or comes late', async (kind) => {
-    const { world, all } = await deploy(2)
-    for (const delayMs of [0, 1_000]) {
-      const [source, isClosed] = sources[kind]()
-      await answers(all[0]).start('chat', () => world.advance(delayMs).then(() => source))
-      await world.advance(100)
-      expect([isClosed(), await answers(all[1]).cancel('chat')]).toEqual([false, true])
-      await world.advance(1_000)
-      expect([isClosed(), all[0].warnings]).toEqual([true, []])
-    }
-  })
+  it.each(Object.keys(sources))(
+    'is closed on cancel if it is %s that is silent or is returned late',
+    async (kind) => {
+      const { world, all } = await deploy(2)
+      for (const delayMs of [0, 1_000]) {
+        const [source, isClosed] = sources[kind]()
+        await answers(all[0]).start('chat', () => world.advance(delayMs).then(() => source))
+        await world.advance(100)
+        expect([isClosed(), await answers(all[1]).cancel('chat')]).toEqual([false, true])
+        await world.advance(1_000)
+        expect([isClosed(), all[0].warnings]).toEqual([true, []])
+      }
+    },
+  )
 
-  it('gives readers what it threw as the cause', async () => {
+  it('has the error that it throws passed to readers as the cause', async () => {
     const { all } = await deploy(2)
     const failQuota = () => Promise.reject(Object.assign(new RangeError('quota'), { code: 429 }))
     await answers(all[0]).start('chat', failQuota)
@@ -289,8 +292,13 @@ describe('the source of a stream', () => {
 
 describe('the limits of streams', () => {
   it.each([
-    ['a chunk', [new Uint8Array(streamLimits.chunkBytes + 1)], 0, 'ERR_TOO_LARGE'],
-    ['what is no data', ['x', () => 1], 1, 'ERR_DATA'],
+    [
+      'a chunk that is too large',
+      [new Uint8Array(streamLimits.chunkBytes + 1)],
+      0,
+      'ERR_TOO_LARGE',
+    ],
+    ['a chunk that cannot be encoded', ['x', () => 1], 1, 'ERR_DATA'],
   ])('abort the producer for %s', async (_, chunks, count, code) => {
     const { all } = await deploy(1)
     let given = AbortSignal.any([])
@@ -302,7 +310,9 @@ describe('the limits of streams', () => {
     expect([data.length, end, given.aborted]).toEqual([count, code, true])
   })
 
-  it('spare the other streams of a process that is full', { tags: 'slow' }, async () => {
+  it('end a stream that exceeds the memory budget, without affecting the existing streams', {
+    tags: 'slow',
+  }, async () => {
     const { world } = await deploy(0)
     const all = [await world.join({}, { heapBytes: 2 ** 23 })]
     await answers(all[0]).start('small', () => ['x'])
@@ -312,7 +322,9 @@ describe('the limits of streams', () => {
     expect(await readAll(all[0], 'small')).toMatchObject({ data: ['x'], end: 'done' })
   })
 
-  it('refuse new streams in time for the running ones to finish', { tags: 'slow' }, async () => {
+  it('refuse new streams early enough for the running streams to finish', {
+    tags: 'slow',
+  }, async () => {
     const { world } = await deploy(0)
     const process = await world.join({}, { heapBytes: 2 ** 24 })
     const streams = answers(process, { keepMs: 5_000 })
@@ -331,7 +343,7 @@ describe('the limits of streams', () => {
     expect(process.cluster.stats().streams).toMatchObject({ count: 0, bytes: 0 })
   })
 
-  it('serve other streams and cancel while one has too many readers', {
+  it('keep other streams and cancel() working while one stream has too many readers', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(2)
@@ -352,7 +364,7 @@ describe('the limits of streams', () => {
   it.each([
     [700, 'done'],
     [5_000, 'ERR_OVERLOAD'],
-  ])('let a reader whose pulls are refused for %i ms end with %s', async (durationMs, end) => {
+  ])('end a read whose page requests are refused for %i ms with %s', async (durationMs, end) => {
     const { world, all } = await deploy(2)
     await answers(all[0]).start('chat', () => ['x'])
     const { requests } = all[0].node.memory.shares
@@ -361,7 +373,7 @@ describe('the limits of streams', () => {
     expect((await readAll(all[1], 'chat')).end).toBe(end)
   })
 
-  it('refuse wrong ids, cursors and options, and calls after leaving', async () => {
+  it('reject invalid ids, cursors and options, and calls after leaving', async () => {
     const { all } = await deploy(1)
     const streams = answers(all[0])
     await streams.start('__proto__', () => ['x'])
@@ -387,8 +399,8 @@ describe('the limits of streams', () => {
   })
 })
 
-describe('chunks', () => {
-  it('carry numbers that are not finite', async () => {
+describe('the chunks of a stream', () => {
+  it('can contain NaN and Infinity', async () => {
     const { all } = await deploy(2)
     const chunks = [Number.NaN, { mean: Number.NaN, range: [-Infinity, Infinity], text: '\0fNaN' }]
     await answers(all[0]).start('chat', () => chunks)
