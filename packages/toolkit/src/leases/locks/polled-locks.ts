@@ -136,7 +136,8 @@ export class PolledLocks implements LockOrder {
       const decision = await turn.during(this.polls.add(leaseName))
       if (typeof decision === 'string') {
         request.problem = decision
-        // A process that cannot use its turn must not hold up those that can.
+        // A process that cannot use its turn gives up its place, so that it does not delay the
+        // waiters behind it.
         if (this.backend.isFailing || this.copy.isWaiting) places.stepAside()
       } else if (decision !== undefined) {
         if (!wasBehind || !isBehind() || gaveWayAt === places.moves) {

@@ -20,7 +20,10 @@ export class PollingPlaces {
   moves = 0
   private readonly node: ClusterNode
   private readonly name: string
-  /** The place of each other process's first call, and below of its latest call, by member name. */
+  /**
+   * The place of each other process's first call, by member name. `lastPlaces` has the place of its
+   * latest call.
+   */
   private readonly places = new Map<string, number>()
   private readonly lastPlaces = new Map<string, number>()
   private place = 0

@@ -84,40 +84,42 @@ const always: Guard = () => true
  * rows are needed.
  */
 export const TRANSITIONS: readonly Transition[] = [
-  // Ask the peers while a voter runs. Otherwise the voter could win a name at the peers that this
-  // process holds at the coordinator.
+  // Ask the peers while a process without the coordinator (a voter) runs. Otherwise it could win a
+  // name at the peers that this process holds at the coordinator.
   ['any', (facts) => facts.hasVoter && facts.isRegistered, 'registered'],
   ['any', (facts) => facts.hasVoter, 'registering'],
-  // Keep asking the peers after the last voter has gone. That voter may only be paused, and still
-  // hold a lease. Also, a new voter may act on our `harmless` before gossip has withdrawn it.
+  // Keep asking the peers after the last process without the coordinator has gone. It may only be
+  // paused, and still hold a lease. Also, a new such process may act on our `harmless` before
+  // gossip has withdrawn it.
   ['registering', always, 'draining', 'starts'],
   ['registered', always, 'draining', 'starts'],
-  // Restart the timer while a failure is unconfirmed. A voter that only seems to have crashed would
-  // keep renewing its leases after the timer ends.
+  // Restart the timer while a failure is unconfirmed. A process that only seems to have crashed
+  // would keep renewing its leases at the peers after the timer ends.
   [
     'draining',
     (facts, timerRuns) => timerRuns && facts.hasProvisionalFailure,
     'draining',
     'starts',
   ],
-  // Also wait for known leases of departed processes. The timer lasts one of our leases, but the
-  // voter may have had a longer `leaseMs`.
+  // Also wait for known leases of departed processes. The timer lasts one of our leases, but such a
+  // process may have had a longer `leaseMs`.
   ['draining', (facts, timerRuns) => timerRuns || facts.hasOrphanedLease, 'draining'],
-  // This process may learn of a departed voter's lease late, when the acceptors that knew it leave
-  // and hand it over.
+  // This process may learn of a departed process's lease late, when the acceptors that knew the
+  // lease leave and hand it over.
   ['copying', (facts) => facts.hasOrphanedLease, 'draining'],
   ['following', (facts) => facts.hasOrphanedLease, 'draining'],
-  // Keep asking the peers until their claims are copied, or the coordinator would let a voter's
-  // claim be won again.
+  // Keep asking the peers until their claims are copied, or the coordinator would let those claims
+  // be won again.
   ['any', (facts) => facts.hasUncopiedClaims, 'copying'],
-  // Ask the peers while another process is switching, because it may know a voter or a claim that
-  // we do not.
+  // Ask the peers while another process is switching, because it may know a process without the
+  // coordinator, or a claim, that we do not.
   ['any', (facts) => facts.othersSwitch, 'following'],
   // A new record has no mark either. Without this row, the next row would mistake it for a record
   // whose mark was cleared, and end leases needlessly.
   ['fresh', (facts) => !facts.isMarked, 'fresh'],
-  // Voters on the other side of a network split could get our leases, and only the cleared mark
-  // reveals them. Below `minimum` the peers renew nothing, so asking them ends our leases.
+  // Processes without the coordinator on the other side of a network split could get our leases,
+  // and only the cleared mark reveals them. Below `minimum` the peers renew nothing, so asking them
+  // ends our leases.
   ['any', (facts) => facts.isCutOff, 'following'],
   ['any', always, 'settled'],
 ]
@@ -127,8 +129,8 @@ export class SwitchMachine {
   /** The last time at which this process was in a state that asks the peers. */
   askedPeersAt = Number.NEGATIVE_INFINITY
   /**
-   * True if the coordinator has decided without the peers, so that a voter which returns from a
-   * network split has missed claims.
+   * True if the coordinator has decided without the peers. A process without the coordinator that
+   * returns from a network split has then missed claims.
    */
   hasDecidedAlone = false
   private timerEndsAt = Number.NEGATIVE_INFINITY
@@ -147,7 +149,8 @@ export class SwitchMachine {
   }
 
   /**
-   * Applies one transition. Returns whether the wait for the last voter's leases has just ended.
+   * Applies one transition. Returns true if the wait for the leases of the last process without the
+   * coordinator has just ended.
    */
   step(now: number, facts: Facts): boolean {
     const [, , to, timer] = this.match(now, facts)
@@ -155,8 +158,8 @@ export class SwitchMachine {
     if (this.asksPeers(now, facts)) this.askedPeersAt = now
     if (timer === 'starts') this.timerEndsAt = now + this.drainMs
     if (!STATES[to].asksPeers) this.hasDecidedAlone ||= facts.isReady
-    // This process was the one that was cut off, and the voters continued without it. Telling them
-    // that they have missed claims would stop their claims for no reason.
+    // This process was the one that was cut off, and the processes without the coordinator
+    // continued. Telling them that they have missed claims would stop their claims for no reason.
     else if (facts.isCutOff) this.hasDecidedAlone = false
     this.state = to
     return hasDrained

@@ -21,13 +21,13 @@ const NOTICE_MS = 3_000
 const SPREAD_MS = 5_000
 const TICK_MS = 500
 /**
- * The value of `announcedAt` in a process with a coordinator. It never announces itself as a voter,
- * so no wait counts from an announcement.
+ * The value of `announcedAt` in a process with a coordinator. Such a process never announces that
+ * it relies on the peers, so no wait counts from an announcement.
  */
 const NO_VOTER = Number.NEGATIVE_INFINITY
 /**
- * The value of `announcedAt` until a voter has announced itself. Before that, none of its waits can
- * end.
+ * The value of `announcedAt` until a process has gossiped that it has no coordinator. Before that,
+ * none of its waits can end.
  */
 const NOT_YET = Number.POSITIVE_INFINITY
 
@@ -52,7 +52,7 @@ export class PeersGate implements Gate {
   /** When this process gossiped that it has no coordinator. Its waits count from then. */
   private announcedAt = NO_VOTER
   /**
-   * How long other members have told this voter to wait, for suspected or failed members that it
+   * How long other members have told this process to wait, for suspected or failed members that it
    * does not know itself.
    */
   private reportedWaitMs = 0
@@ -102,8 +102,8 @@ export class PeersGate implements Gate {
       if (hasMissed && clock.now() > this.announcedAt + SPREAD_MS) this.ahead.add(member)
       else this.ahead.delete(member)
     })
-    // Gossip it once this process stores claims. Even a voter that cannot decide may inherit the
-    // last copy of a claim, and the other processes must then wait for it.
+    // As soon as this process stores claims, say so by gossip. Even a process that cannot decide
+    // may inherit the last copy of a claim, and the other processes must then wait for it.
     this.cancelTicks = every(clock, TICK_MS, () => {
       if (this.peers.claims.size === 0) return
       this.announce(StoreUse.peersWithClaims)
@@ -111,7 +111,10 @@ export class PeersGate implements Gate {
     })
   }
 
-  /** The reason why this voter has to wait before it decides, or undefined if it need not wait. */
+  /**
+   * The reason why this process has to wait before it uses the peers' decisions, or undefined if it
+   * need not wait.
+   */
   get obstacle(): string | undefined {
     if (this.announcedAt === NOT_YET) this.update()
     const { clock, view } = this.node
@@ -146,8 +149,9 @@ export class PeersGate implements Gate {
       this.members.note(clock.now(), each.name, this.reportOn(each))
     this.members.sweep(clock.now(), this.announcedAt, view.provisional.names)
     if (this.announcedAt !== NOT_YET) return
-    // Announce only once this voter is able to decide. The announcement makes every process with
-    // the coordinator ask the peers too, which would be wasted before then.
+    // Gossip that this process has no coordinator only once it is able to decide. The announcement
+    // makes every process with the coordinator ask the peers too, which would be wasted before
+    // then.
     const hasJoined = view.standingOf(membership.self.name)?.rank !== undefined
     if (hasJoined && !this.peers.isOutnumbered) this.announce(StoreUse.peers)
   }
@@ -158,8 +162,8 @@ export class PeersGate implements Gate {
   }
 
   /**
-   * Announces how long a new voter has to wait. A voter passes on its own remaining wait too,
-   * because the members that told it may be gone when the next voter arrives.
+   * Announces how long a new process without a coordinator has to wait. This includes our own
+   * remaining wait, because the members that told us may be gone when the next process arrives.
    */
   private announceNewcomerWait(): void {
     const { clock, state } = this.node

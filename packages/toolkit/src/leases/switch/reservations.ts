@@ -74,7 +74,8 @@ export class Reservations {
    * refuse its own holder if another switch began.
    */
   releaseAll(): void {
-    // Not during a renewal, which would find its reservation gone and end the lease.
+    // Skip this while a renewal is in flight. It would find its reservation gone, and end the
+    // lease.
     if (this.renewals === 0) for (const { held } of this.holdings) void this.peers.release(held)
   }
 }

@@ -49,13 +49,14 @@ export class StoreSwitch {
     this.stop = every(clock, TICK_MS, () => this.step())
     view.changes.add(() => this.step())
     state.watch(STORE, text, stepSoon)
-    // Step as soon as gossip shows a voter. If our event loop was blocked, the voter may be gone
-    // again before the view changes, while its lease is still valid.
+    // Step as soon as gossip shows a process without the coordinator. If our event loop was
+    // blocked, that process may be gone again before the view changes, while its lease is still
+    // valid.
     membership.present.add(({ storeUse }) => {
       if (announcesPeers(storeUse)) this.step()
     })
-    // Tell a voter that returns from a network split that it has missed claims. Otherwise it would
-    // win the claims that the coordinator decided meanwhile again.
+    // Tell a process without the coordinator that returns from a network split that it has missed
+    // claims. Otherwise it could win again the claims that the coordinator decided meanwhile.
     membership.on('join', ({ member: { name } }) => {
       if (!this.machine.hasDecidedAlone || minimum === 1) return
       const { storeUse } = membership.peers.find((each) => each.name === name) ?? {}
@@ -114,13 +115,13 @@ export class StoreSwitch {
     const { machine } = this
     const { node, peers, reservations } = this.parts
     if (node.isClosed) return
-    // During startup, step the machine so that it remembers any voter that it sees, but announce
-    // nothing yet.
+    // During startup, step the machine so that it remembers having seen a process without the
+    // coordinator, but announce nothing yet.
     if (!node.isStarted) return void machine.step(node.clock.now(), this.facts(false))
     const wasRegistered = machine.state === 'registered'
     this.copier.advance()
-    // Invariant 3: claims that only crashed voters knew are lost. Warn now, because the recovery
-    // that would warn may never happen.
+    // Claims that only crashed processes knew are lost (invariant 3). Warn now, because the
+    // recovery that would warn may never happen.
     if (machine.step(node.clock.now(), this.facts(reservations.areComplete)))
       peers.warnOfLostClaims()
     const { asksPeers, reports } = STATES[machine.state]
@@ -169,7 +170,8 @@ export class StoreSwitch {
   private get gossipShowsVoter(): boolean {
     const { membership, state, phase } = this.parts.node
     // An older release reports its store only in its member state, which normally arrives while we
-    // join. If it is still missing and the record has no mark, assume a voter.
+    // join. If that is still missing and the store is not established, assume that the member has
+    // no coordinator.
     const isFirstUse = phase !== 'joining' && this.mark === false
     return membership.peers.some(
       ({ name, storeUse }) =>

@@ -80,8 +80,8 @@ export class UnregisteredMembers {
   }
 
   /**
-   * Returns the name of a member that a voter must still wait for. That includes a member whose
-   * crash is unconfirmed, because it may have resumed and be renewing its leases.
+   * Returns the name of a member that this process must still wait for. That includes a member
+   * whose crash is unconfirmed, because it may have resumed and be renewing its leases.
    */
   awaited(now: number, announcedAt: number, provisional: readonly string[]): string | undefined {
     for (const [name, member] of this.byName) {
@@ -109,8 +109,8 @@ export class UnregisteredMembers {
 }
 
 /**
- * When a voter may stop waiting for a member. The wait also counts from the voter's own
- * announcement, so that a stalled member has time to hear of the voter before the voter proceeds.
+ * When a process without a coordinator may stop waiting for a member. The wait also counts from
+ * that process's own announcement, so that a stalled member has time to hear of it.
  */
 function endOfWait({ leaseMs, renewsUntil }: Member, announcedAt: number): number {
   return Math.max(renewsUntil, announcedAt - STUCK_MS) + Math.max(leaseMs, SHORTEST_WAIT_MS)

@@ -79,7 +79,7 @@ export class Progress {
   get unsettled(): readonly string[] {
     this.followView()
     const { view, self } = this.node
-    // Without owners, each process counts for itself.
+    // If there are no owners, each process counts every key itself, so no entries need to move.
     if (this.owners === NOBODY) return NOBODY
     this.cached ??= view.active.flatMap(({ name }) =>
       name === self.name || this.isSettled(name) ? [] : name,

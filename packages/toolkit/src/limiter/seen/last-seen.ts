@@ -95,7 +95,7 @@ export interface HeldShare {
  * continuing from that count.
  */
 export class LastSeen {
-  /** Is called when the end of a key's window had to be guessed. */
+  /** Called when the end of a key's window had to be guessed. */
   onGuess: ((key: string) => void) | undefined
   /**
    * Called after every change that does not come from an owner's answer, because the key's current
@@ -212,8 +212,8 @@ export class LastSeen {
 
   /**
    * Counts a take locally, because its owner did not answer. The processes may not hear from each
-   * other either, so each allows only its share of the limit, although a first take always fits.
-   * Adapters pass no limit, and get no share: their host library sees only the hits that really
+   * other either, so each allows only its share of the limit, although a first take always fits. An
+   * adapter's take without a limit has no share: the host library sees only the hits that really
    * happened, because it may block a client for a long time.
    */
   countAlone(made: Take, processes: number): Counted {

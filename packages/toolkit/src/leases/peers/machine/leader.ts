@@ -185,8 +185,9 @@ export class Leader {
     for (const [name, token] of this.tokens.foreignEntries) {
       const lease = table.get(name)
       if (lease === undefined || lease.token === token) continue
-      // A recent token is sent even if ours is higher. An earlier merge may have raised the token
-      // in the table, and only the holder knows which token its work uses.
+      // If we learned the other side's token recently, send it even if ours is higher. An earlier
+      // merge may have raised the token in the table, and only the holder knows which token its
+      // work uses.
       if (lease.token > token && !this.tokens.isNews(host.now(), name)) continue
       host.send(lease.session.owner, { type: 'check', leases: [[name, lease.ticket, token]] })
     }

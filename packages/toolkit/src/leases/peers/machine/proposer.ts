@@ -224,7 +224,8 @@ export class Proposer {
     // Only the larger group may proceed. Otherwise two groups without a link between them would
     // skip each other.
     if (2 * silent.length >= livingCount) return false
-    // A process that is merely slow may be about to report a lease or a later epoch.
+    // Wait for a process that is only slow, because it may be about to report a lease or a later
+    // epoch.
     if (silent.some(({ id }) => !liveness.isOverdue(id))) return false
     // If a silent process has the only copy of a claim, the new epoch would let that claim be won
     // again.
