@@ -31,8 +31,6 @@ export class Snapshots {
   private readonly clock: Clock
   private present: readonly Member[] = []
   private presentVersion = -1
-  /** The same entries as `present`, in an array that is updated in place. */
-  private sorted: Member[] = []
   private kept: readonly Member[] | undefined
   /** Present members by host and port, from the table with that version. */
   private readonly places = new Map<string, NodeRecord>()
@@ -62,14 +60,15 @@ export class Snapshots {
     const { version } = this.engine
     if (this.kept !== undefined || this.presentVersion === version) return this.present
     const changed = this.engine.takeChanged()
-    if (changed === undefined) {
-      this.sorted = this.list(this.engine.members().filter(({ state }) => !isGone(state)))
-    }
+    const sorted =
+      changed === undefined
+        ? this.list(this.engine.members().filter(({ state }) => !isGone(state)))
+        : [...this.present]
     for (const name of changed ?? []) {
       const known = this.engine.member(name.bytes)
-      setByName(this.sorted, name.text, known && !isGone(known.state) ? this.of(known) : undefined)
+      setByName(sorted, name.text, known && !isGone(known.state) ? this.of(known) : undefined)
     }
-    this.present = Object.freeze(this.sorted.slice())
+    this.present = Object.freeze(sorted)
     this.presentVersion = version
     return this.present
   }
