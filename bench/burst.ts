@@ -6,6 +6,7 @@ import { Report, ratio, readFlags, whole } from './support/report.mjs'
 import { inTurns, mean } from './support/turns.ts'
 
 const TITLE = 'Bursts of messages'
+const LINKED = 'With links'
 const KEY = randomBytes(32).toString('base64')
 const flags = readFlags(TITLE, {
   turns: [8, 'bursts of each kind'],
@@ -14,6 +15,7 @@ const flags = readFlags(TITLE, {
 })
 
 interface Pair {
+  readonly name: string
   readonly sender: Process
   readonly receiver: Process
 }
@@ -24,26 +26,29 @@ interface Cost {
   readonly cpuSeconds: number
 }
 
-async function connect(sender: Process, receiver: Process, hasLinks = false): Promise<Pair> {
+async function connect(name: string, sender: Process, receiver: Process): Promise<Pair> {
   const common = { members: 1, key: KEY, compression: true, counting: true }
   await sender.call('start', { ...common, name: 'sender' })
   const { addresses } = await receiver.call<{ addresses: string[] }>('start', {
     ...common,
     name: 'receiver',
   })
-  if (hasLinks) await Promise.all([sender.call('openLinks'), receiver.call('openLinks')])
+  if (name === LINKED) await Promise.all([sender.call('openLinks'), receiver.call('openLinks')])
   await sender.call('pull', { index: 0, target: addresses[0] })
-  return { sender, receiver }
+  return { name, sender, receiver }
 }
 
-async function burst({ sender, receiver }: Pair, bytes: Buffer): Promise<Cost> {
+async function burst({ name, sender, receiver }: Pair, bytes: Buffer): Promise<Cost> {
   const count = flags.messages
-  const cpuSeconds = async (): Promise<number> => ((await sender.cpuUs()) + (await receiver.cpuUs())) / 1e6
+  const cpuSeconds = async (): Promise<number> =>
+    ((await sender.cpuUs()) + (await receiver.cpuUs())) / 1e6
   const cpuBefore = await cpuSeconds()
   const startedAt = performance.now()
   await sender.call('burst', { node: 'receiver', count, payload: bytes.toString('base64') })
   const received = await receiver.call<{ count: number }>('received', { count, seconds: 20 })
-  if (received.count !== count) throw new Error(`${received.count} of ${count} messages arrived.`)
+  if (received.count !== count) {
+    throw new Error(`${name}: ${received.count} of ${count} messages arrived.`)
+  }
   const seconds = (performance.now() - startedAt) / 1_000
   return { seconds, cpuSeconds: (await cpuSeconds()) - cpuBefore }
 }
@@ -67,10 +72,10 @@ const payloads = {
   '100 bytes of JSON': json(100),
 }
 const pairs = [
-  await connect(await Process.go(), await Process.go()),
-  await connect(await Process.node(flags), await Process.node(flags)),
-  await connect(await Process.node(flags), await Process.node(flags), true),
-  await connect(await Process.go(), await Process.node(flags)),
+  await connect('Go', await Process.go(), await Process.go()),
+  await connect('hearsay', await Process.node(flags), await Process.node(flags)),
+  await connect(LINKED, await Process.node(flags), await Process.node(flags)),
+  await connect('From Go to hearsay', await Process.go(), await Process.node(flags)),
 ]
 const rates: string[][] = []
 const costs: string[][] = []
@@ -86,11 +91,12 @@ try {
     costs.push([title, ...compared(per('cpuSeconds'))])
   }
   const { streams } = await pairs[2].receiver.call<{ streams: number }>('verdicts')
-  if (streams >= flags.messages) throw new Error(`${streams} streams were opened despite the links.`)
+  if (streams >= flags.messages)
+    throw new Error(`${streams} streams were opened despite the links.`)
 } finally {
   await Promise.all(pairs.flatMap(({ sender, receiver }) => [sender.stop(), receiver.stop()]))
 }
-const columns = ['Go', 'hearsay', 'hearsay ÷ Go', 'With links', 'With links ÷ Go']
+const columns = ['Go', 'hearsay', 'hearsay ÷ Go', LINKED, `${LINKED} ÷ Go`]
 report.table(['Messages per second', ...columns, 'From Go to hearsay'], rates)
 report.table(['Messages per CPU second', ...columns], costs)
 report.finish()

@@ -6,7 +6,9 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 
-const { MemberLinks, Memberlist, lan } = await import(pathToFileURL(`${process.argv[2]}/index.js`).href)
+const { MemberLinks, Memberlist, lan } = await import(
+  pathToFileURL(`${process.argv[2]}/index.js`).href
+)
 
 /** Members that answer, and do nothing by themselves. */
 const quietSettings = {
