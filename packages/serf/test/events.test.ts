@@ -67,7 +67,9 @@ describe('a burst of user events', () => {
     expect(a.heard).not.toContain('more')
   })
 
-  test('is accepted by a member that has no peers, or whose peers have left', { tags: 'slow' }, async () => {
+  test('is accepted by a member that has no peers, or whose peers have left', {
+    tags: 'slow',
+  }, async () => {
     const [a, b] = await pair()
     await cluster.finish(b[Symbol.asyncDispose]())
     for (const lone of [a, await member('c')]) {

@@ -104,10 +104,13 @@ test('keys.list() returns as many keys as fit into a response, and says that the
 test.each([
   [1, undefined],
   [0, { host: '127.0.0.1', port: 1 }],
-])('leave() broadcasts %i leave intents if the other process with our name is %j', async (intents, holder) => {
-  const a = await member('a')
-  vi.spyOn(a.memberlist, 'nameTakenBy', 'get').mockReturnValue(holder)
-  const broadcast = vi.spyOn(a.memberlist, 'broadcast')
-  await a.leave()
-  expect(broadcast).toHaveBeenCalledTimes(intents)
-})
+])(
+  'leave() broadcasts %i leave intents if the other process with our name is %j',
+  async (intents, holder) => {
+    const a = await member('a')
+    vi.spyOn(a.memberlist, 'nameTakenBy', 'get').mockReturnValue(holder)
+    const broadcast = vi.spyOn(a.memberlist, 'broadcast')
+    await a.leave()
+    expect(broadcast).toHaveBeenCalledTimes(intents)
+  },
+)

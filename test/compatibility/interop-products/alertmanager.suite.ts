@@ -127,18 +127,15 @@ clusterTest(
   },
 )
 
-clusterTest(
-  'Alertmanager logs no warning while our agent writes keys',
-  async (cluster) => {
-    const alertmanager = await Alertmanager.start(cluster, 'alertmanager')
-    const ours = await cluster.agent('ours', '--join', alertmanager.address)
-    await eventually('two', async () => assert.equal((await alertmanager.peers()).length, 2))
-    await writeForAWhile(ours)
-    cluster.expectFailures()
-    await ours.stop()
-    await eventually('one', async () => assert.equal((await alertmanager.peers()).length, 1))
-  },
-)
+clusterTest('Alertmanager logs no warning while our agent writes keys', async (cluster) => {
+  const alertmanager = await Alertmanager.start(cluster, 'alertmanager')
+  const ours = await cluster.agent('ours', '--join', alertmanager.address)
+  await eventually('two', async () => assert.equal((await alertmanager.peers()).length, 2))
+  await writeForAWhile(ours)
+  cluster.expectFailures()
+  await ours.stop()
+  await eventually('one', async () => assert.equal((await alertmanager.peers()).length, 1))
+})
 
 clusterTest(
   'over TLS, the Alertmanager example reads and creates silences, and our agent joins Alertmanager',

@@ -48,16 +48,19 @@ clusterTest(
   },
 )
 
-clusterTest('every event of a burst from Go Serf is either delivered or counted as missed', async (cluster) => {
-  cluster.expectLine(/queue depth|received old event/)
-  const go = await SerfAgent.startAt(serf, cluster, 'go', '-profile=local')
-  const ours = await member()
-  await ours.join([go.address])
-  let heard = 0
-  ours.on('user', () => heard++)
-  burstAt(go)
-  await until(
-    () => `heard ${heard}, ${JSON.stringify(ours.stats().dropped)}`,
-    () => heard + (ours.stats().dropped['missed-event'] ?? 0) === BURST,
-  )
-})
+clusterTest(
+  'every event of a burst from Go Serf is either delivered or counted as missed',
+  async (cluster) => {
+    cluster.expectLine(/queue depth|received old event/)
+    const go = await SerfAgent.startAt(serf, cluster, 'go', '-profile=local')
+    const ours = await member()
+    await ours.join([go.address])
+    let heard = 0
+    ours.on('user', () => heard++)
+    burstAt(go)
+    await until(
+      () => `heard ${heard}, ${JSON.stringify(ours.stats().dropped)}`,
+      () => heard + (ours.stats().dropped['missed-event'] ?? 0) === BURST,
+    )
+  },
+)

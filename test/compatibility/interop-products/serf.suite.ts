@@ -144,15 +144,18 @@ clusterTest(
   },
 )
 
-clusterTest('a plain Memberlist joins a Serf agent that has the same encryption key', async (cluster) => {
-  const key = Buffer.alloc(32, 9)
-  const agent = await Agent.start(cluster, 'agent', `-encrypt=${key.toString('base64')}`)
-  const node = await cluster.node('node', {
-    settings: versions,
-    meta: tags({ a: 'b' }),
-    keys: [key],
-  })
-  await node.join(agent)
-  await agent.shows('node', { status: 'alive', tags: { a: 'b' } })
-  await node.sees('ping', 'agent')
-})
+clusterTest(
+  'a plain Memberlist joins a Serf agent that has the same encryption key',
+  async (cluster) => {
+    const key = Buffer.alloc(32, 9)
+    const agent = await Agent.start(cluster, 'agent', `-encrypt=${key.toString('base64')}`)
+    const node = await cluster.node('node', {
+      settings: versions,
+      meta: tags({ a: 'b' }),
+      keys: [key],
+    })
+    await node.join(agent)
+    await agent.shows('node', { status: 'alive', tags: { a: 'b' } })
+    await node.sees('ping', 'agent')
+  },
+)
