@@ -13,6 +13,7 @@ import {
   type TypeDocOptions,
 } from 'typedoc'
 import type { PluginOptions } from 'typedoc-plugin-markdown'
+import { gapsInOptions } from './option-texts.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -131,6 +132,8 @@ export async function writeApiReference(out: string = apiFolder): Promise<void> 
   nameDestructuredParameters(project)
   await app.generateOutputs(project)
   if (app.logger.hasErrors()) throw new Error('TypeDoc could not write the API reference.')
+  const gaps = gapsInOptions(project)
+  if (gaps.length > 0) throw new Error(`The API reference is incomplete:\n${gaps.join('\n')}`)
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) await writeApiReference(process.argv[2])
