@@ -12,7 +12,7 @@ const reasons: Readonly<Record<string, string | undefined>> = {
 }
 
 /**
- * Reads a file, a pipe or a device, and stops as soon as it is known to be too large.
+ * Reads a file, a pipe or a device. Stops reading as soon as the input exceeds `maxBytes`.
  * @throws MemberlistError ERR_TOO_LARGE, or ERR_CONFIG with the system's error as its cause
  */
 export function readInputFile(path: string, maxBytes = MiB): Buffer {

@@ -1,4 +1,4 @@
-// Environment variables, files and text as people write them.
+// Tolerant parsers for input that people write by hand: environment variables, files and text.
 
 export { readInputFile, readJsonFile } from './file.ts'
 export { parseJsonInput } from './json.ts'

@@ -1,10 +1,11 @@
 import { MemberlistError } from '@hearsay/memberlist'
 
-/** Code that walks a value recursively has enough stack for this many levels. */
+/** The maximum nesting depth. Recursive code can walk this many levels without a stack overflow. */
 const MAX_JSON_DEPTH = 1_000
 
 /**
- * @param source Names the input in messages.
+ * Parses JSON, and explains a syntax error in one sentence.
+ * @param source The name of the input, for error messages.
  * @throws MemberlistError ERR_CONFIG, with a SyntaxError as its cause if the text is not JSON
  */
 export function parseJsonInput(text: string, source: string): unknown {
@@ -20,7 +21,10 @@ export function parseJsonInput(text: string, source: string): unknown {
   }
 }
 
-/** Names the usual slips of editing by hand. V8's excerpt is left out, since it may hold a key. */
+/**
+ * Explains a syntax error, and recognizes common editing mistakes such as a trailing comma. V8's
+ * excerpt of the text is omitted, because it may contain a secret key.
+ */
 function reasonOf({ message }: SyntaxError, text: string): string {
   let comma = -1
   for (let at = 0; at < text.length; at++) {

@@ -5,8 +5,8 @@ export const KEY_LENGTHS: readonly number[] = [16, 24, 32]
 
 /**
  * Decodes a gossip key from base64 or hexadecimal, and returns undefined for any other text. The
- * caller checks the length. 32 hexadecimal digits could also be 24 bytes in base64. A random 24-byte
- * key looks like that once in 2^49, so they are read as hexadecimal.
+ * caller checks the length. A string of 32 hexadecimal digits is also valid base64 for 24 bytes. We
+ * read it as hexadecimal, because only one random 24-byte key in 2^49 looks like that.
  */
 export function decodeKey(given: string): Uint8Array | undefined {
   const text = given.trim()

@@ -1,7 +1,8 @@
 /**
- * Names, metadata and messages come from the network. What a terminal would obey instead of
- * showing it (escape sequences, line breaks, marks that turn the direction of writing), and what
- * nobody can see, is shown as an escape. The two joiners stay: Persian, Hindi and emoji need them.
+ * Matches characters that are unsafe to print: terminal escape sequences, line breaks, text
+ * direction marks and invisible characters. Names, metadata and messages come from the network, so
+ * we escape these characters. The two zero-width joiners are allowed, because Persian, Hindi and
+ * emoji need them.
  */
 export const unprintable = /(?![\u200c\u200d])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu
 

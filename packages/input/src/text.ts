@@ -2,15 +2,15 @@ import { MemberlistError } from '@hearsay/memberlist'
 import { encodingOf } from '@hearsay/memberlist/internal'
 
 /**
- * Decodes text as people save it: UTF-8 or UTF-16, with or without a byte order mark. Anything else
- * is refused, because a guess would silently change names and values.
+ * Decodes UTF-8 or UTF-16 text, with or without a byte order mark. Other encodings are rejected,
+ * because a wrong guess would silently change names and values.
  */
 export class TextReader {
   private readonly source: string
   private decoder: InstanceType<typeof TextDecoder> | undefined
   private head: Uint8Array = new Uint8Array(0)
 
-  /** @param source Names the input in messages. */
+  /** @param source The name of the input, for error messages. */
   constructor(source: string) {
     this.source = source
   }

@@ -3,8 +3,8 @@ import { parseJoinAddress } from '@hearsay/memberlist/internal'
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * Removes from hearsay's variables what env files and secret stores leave on them: spaces, line
- * ends and quotes. An empty variable counts as not set.
+ * Strips the spaces, line endings and quotes that env files and secret stores often leave around
+ * the values of HEARSAY_ variables. An empty variable counts as not set.
  */
 export function cleanEnvironment(environment: Environment): Environment {
   const entries = Object.entries(environment).flatMap(([name, given]) => {
@@ -21,8 +21,9 @@ export function isServiceLink(name: string, text: string): boolean {
 }
 
 /**
- * Splits at commas, semicolons and white space. Items may be quoted, as in a JSON list. A URL's
- * password stays whole, since an error could not recognize and hide a part of it.
+ * Splits a list at commas, semicolons and white space. Items may be quoted, as in a JSON list. A
+ * password in a URL is never split, because error messages could not recognize and mask a fragment
+ * of it.
  */
 export function splitList(text: string): string[] {
   const items = text
@@ -31,14 +32,18 @@ export function splitList(text: string): string[] {
   return (items ?? []).map(unquoted).filter((item) => item !== '')
 }
 
-/** `[]`, which says "none" where an empty variable would count as not set. */
+/**
+ * Whether the text is `[]`. Users write this for an empty list, since an empty variable counts as
+ * not set.
+ */
 export function isEmptyList(text: string): boolean {
   return /^\[\s*\]$/.test(text)
 }
 
 /**
- * Splits `K=V` pairs. A value may have spaces and semicolons, so those separate only where that
- * leaves nothing but simple pairs. Text that is not made of pairs stays whole.
+ * Splits a list of `K=V` pairs. Values may contain spaces and semicolons, so these characters act
+ * as separators only if every resulting item is a simple pair. Text that does not consist of pairs
+ * is returned as one item.
  */
 export function splitPairs(text: string): string[] {
   const items = splitList(text)
@@ -51,7 +56,10 @@ export function withoutScheme(address: string): string {
   return address.replace(/^(?:tcp|udp):\/\/([^/]*)\/?$/i, '$1')
 }
 
-/** Gives the address as `join` takes it, or undefined if no name server could ever make it valid. */
+/**
+ * Normalizes an address for `join`. Returns undefined if it is neither an IP address nor a valid
+ * host name.
+ */
 export function cleanJoinAddress(text: string): string | undefined {
   const address = withoutScheme(text.trim())
   try {

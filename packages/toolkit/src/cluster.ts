@@ -40,10 +40,16 @@ import { NamedStreams, type Streams, type StreamsOptions } from './streams/strea
 import type { Topic } from './topics/topic.ts'
 import { Topics } from './topics/topics.ts'
 
-/** These features serve other processes, so they exist before the application first uses them. */
+/**
+ * These features answer requests from other processes, so they are created at once instead of on
+ * first use.
+ */
 const features = [Leasing, Limiters, Maps, Ownership, Presences, Streaming, Inspector]
 
-/** Only hearsay creates clusters, so the node stays out of the public types. */
+/**
+ * Creates a `Cluster`. The constructor is private, which keeps `ClusterNode` out of the public
+ * types.
+ */
 export let createCluster: (node: ClusterNode) => Cluster
 
 /** This process as a member of the cluster. `joinCluster` returns it. */
@@ -65,26 +71,29 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * All present processes, this one included, sorted by name. The same array until something
-   * changes.
+   * All current members, including this process, sorted by name. The same array is returned until
+   * the membership changes.
    */
   get members(): readonly Member[] {
     return this.node.membership.members
   }
 
-  /** How long the main thread is blocked, or was last, in ms. 0 means that it keeps up. */
+  /**
+   * The duration of the main thread's current or most recent block, in ms. It is 0 while the thread
+   * keeps up.
+   */
   get lagMs(): number {
     return this.node.lag.ms
   }
 
-  /** Figures on what this process does in the cluster. */
+  /** Returns statistics on this process's activity in the cluster. */
   stats(): ClusterStats {
     return this.node.use(Inspector).statistics.read()
   }
 
   /**
    * Asks every process which locks, singletons and objects it holds, and lists the last runs of the
-   * adapters' jobs. The answer has names and times, and no payloads.
+   * adapters' jobs. The result contains names and times, but no payloads.
    * @throws HearsayError ERR_CONFIG, ERR_CLOSED
    */
   overview(options?: OverviewOptions): Promise<Overview> {
@@ -96,12 +105,16 @@ export class Cluster implements AsyncDisposable {
     return this.node.health()
   }
 
-  /** `rebalance` means that keys may have new owners: check again what this process `owns`. */
+  /**
+   * `rebalance` means that keys may have new owners. Call `owns` again for the keys that you use.
+   */
   on(event: 'rebalance', listener: () => unknown, options?: ListenerOptions): Stop
   on(event: MemberEvent, listener: MemberListener, options?: ListenerOptions): Stop
   /** `health` reports each change of the status, or of the reasons for it. */
   on(event: 'health', listener: (health: Health) => unknown, options?: ListenerOptions): Stop
-  /** `error` receives what listeners and singletons throw. Without a listener it is logged. */
+  /**
+   * `error` receives errors thrown by listeners and singletons. Without a listener they are logged.
+   */
   on(
     event: 'error',
     listener: (error: unknown, origin: ErrorOrigin) => unknown,
@@ -124,39 +137,39 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Resolves once this many processes have joined, this one included. What they
-   * subscribed to and handle since then, before they awaited anything else, can be reached from here.
-   * Agents and other programs do not count.
+   * Resolves once the given number of processes have joined, including this one. By then, this
+   * process can reach the subscriptions and handlers that each of them registered right after
+   * joining, before its next `await`. Agents and other programs do not count.
    * @throws HearsayError ERR_TIMEOUT, ERR_CLOSED
    */
   ready(wanted: ReadyOptions): Promise<void> {
     return untilReady(this.node, wanted)
   }
 
-  /** A topic, to tell everyone something. The same name gives the same object. */
+  /** Returns a publish/subscribe topic. The same name returns the same object. */
   topic<Data = unknown>(name: string): Topic<Data> {
     checkName(name)
     return this.node.use(Topics).get(name)
   }
 
   /**
-   * Answers requests that others `ask` by this name. A second handler of a name replaces the
-   * first.
+   * Registers a handler for the requests that processes send to this name with `ask`. A second
+   * handler with the same name replaces the first.
    */
   handle<Data, Result>(name: string, handler: Handler<Data, Result>): Stop {
     return this.node.use(Handlers).handle(name, handler)
   }
 
-  /** Asks a handler that takes no data. */
+  /** Sends a request without data to a handler, and returns its result. */
   ask<Asked extends Handler<undefined> = Handler<unknown>>(
     to: Target,
     name: string,
   ): Promise<Awaited<ReturnType<Asked>>>
   /**
-   * Asks another process or this one, and returns the result of its handler. The handler never runs
-   * twice.
-   * @throws HearsayError ERR_MEMBER_GONE, ERR_UNKNOWN_MEMBER, ERR_NO_HANDLER, ERR_HANDLER, ERR_OVERLOAD, ERR_TIMEOUT,
-   * ERR_ABORTED, ERR_DATA, ERR_CLOSED
+   * Sends a request to another process or to this one, and returns the result of its handler. The
+   * handler never runs twice for one request.
+   * @throws HearsayError ERR_MEMBER_GONE, ERR_UNKNOWN_MEMBER, ERR_NO_HANDLER, ERR_HANDLER,
+   * ERR_OVERLOAD, ERR_TIMEOUT, ERR_ABORTED, ERR_DATA, ERR_CLOSED
    */
   ask<Asked extends Handler = Handler<unknown>>(
     to: Target,
@@ -169,9 +182,10 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * The process that owns a key. All processes give the same answer without sending a message, and
-   * few keys move when one joins or leaves. For a moment after that, answers may differ, so this is
-   * not a lock. With `handles`, only processes that have that handler are considered.
+   * Returns the process that owns a key. All processes compute the same owner without sending a
+   * message, and few keys move when a process joins or leaves. Right after such a change, processes
+   * may briefly disagree, so ownership is not a lock. With `handles`, only processes that have that
+   * handler are considered.
    */
   owner(key: string, options: OwnerOptions = {}): Member | undefined {
     return this.node.use(Ownership).owner(key, options)
@@ -182,8 +196,9 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * The owner of a key and the next in rank, up to `count`: for copies that must survive a crash. When
-   * one of them leaves, the next one moves up, and the others stay.
+   * Returns up to `count` processes for a key, in order of rank with the owner first. Use it to
+   * place copies that must survive a crash. When one of these processes leaves, the next in rank
+   * moves up and the rest stay in the list.
    */
   owners(key: string, count: number, options: OwnerOptions = {}): readonly Member[] {
     return this.node.use(Ownership).owners(key, count, options)
@@ -202,10 +217,11 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Keeps `run` running at exactly one of the processes that call this. It stays there until that
-   * process leaves or cannot renew its lease. Then `signal` aborts, and another process takes
-   * over. If `run` throws, it starts again after a pause. If it returns, it is done until another
-   * process takes over. A second registration of a name replaces the first.
+   * Keeps `run` running on exactly one of the processes that call this method. It stays on that
+   * process until the process leaves or cannot renew its lease. Then `signal` aborts, and another
+   * process takes over. If `run` throws, it is restarted after a pause. If it returns, it does not
+   * run again until another process takes over. A second registration with the same name replaces
+   * the first.
    * @throws HearsayError ERR_OVERLOAD, ERR_CLOSED
    */
   singleton(name: string, run: Run): StopSingleton {
@@ -237,8 +253,9 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * One live object for each id in the whole cluster, whose methods every process can call. With
-   * `open`, such objects can live in this process. Without it, this process only calls them.
+   * Returns a collection of live objects. Each id has one object in the whole cluster, and every
+   * process can call its methods. If you pass `open`, this process can host the objects. Otherwise
+   * it only calls them.
    * @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_CLOSED
    */
   objects<Live extends object>(name: string, definition: ObjectDefinition<Live>): Objects<Live>
@@ -256,7 +273,10 @@ export class Cluster implements AsyncDisposable {
     return new NamedStreams(this.node, this.node.use(Streaming), name, options)
   }
 
-  /** Who is online, at any process. The same name gives the same object. */
+  /**
+   * Tracks which users or other keys are online across all processes. The same name returns the
+   * same object.
+   */
   presence<Meta = unknown>(name: string, options: PresenceOptions = {}): Presence<Meta> {
     checkName(name)
     checkOptionsOf('presence', options, 'graceMs', 'onDemand')
@@ -276,10 +296,11 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Ends the process gracefully at `SIGTERM` or `SIGINT`: it turns unready, closes these servers,
-   * finishes its requests and jobs, disconnects its clients, leaves the cluster and exits. That takes
-   * up to `delayMs` plus `drainTimeoutMs`. Call it before the servers get their first connection.
-   * Pass a Fastify application itself, so that its `onClose` hooks run.
+   * Shuts the process down gracefully on `SIGTERM` or `SIGINT`. The process reports that it is not
+   * ready, closes the given servers, finishes its requests and jobs, disconnects its clients,
+   * leaves the cluster and exits. That takes up to `delayMs` plus `drainTimeoutMs`. Call this
+   * before the servers get their first connection. With Fastify, pass the application itself, so
+   * that its `onClose` hooks run.
    * @throws HearsayError ERR_CONFIG, ERR_CLOSED
    */
   shutDownOnSignal(
@@ -290,9 +311,10 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Sends what is queued, hands over state, says goodbye and closes everything. It takes longer than
-   * a moment only while work finishes or state moves, up to `drainTimeoutMs`. That includes the
-   * search for a process that takes the last copy of the claims. It never rejects.
+   * Leaves the cluster: sends queued messages, hands over state, notifies the other members and
+   * closes all connections. This is quick unless work has to finish or state has to move, which may
+   * take up to `drainTimeoutMs`. That limit includes the search for a process that can take over
+   * the last copy of the claims. The promise never rejects.
    */
   leave(): Promise<void> {
     return this.node.stop()

@@ -1,4 +1,5 @@
-// Exports for our own packages: the agent uses topics and requests as every process does.
+// Exports for hearsay's own packages. The agent needs them to use topics and requests like any
+// other process.
 import type { Memberlist } from '@hearsay/memberlist'
 import { type Cluster, createCluster } from './cluster.ts'
 import { type Logger, silent } from './config/settings.ts'
@@ -27,18 +28,22 @@ export { AddressJoiner } from './runtime/member/address-joiner.ts'
 export { Servers } from './runtime/servers/servers.ts'
 
 export interface ConnectOptions {
-  /** TCP port for links. Default: gossip port + 1000, else a free one. */
+  /** The TCP port for links. Default: the gossip port + 1000, or a free port if that is taken. */
   readonly linkPort?: number | undefined
-  /** The link port that others use, if it is mapped. */
+  /** The link port that peers connect to, if the port is mapped. */
   readonly advertiseLinkPort?: number | undefined
   readonly logger?: Logger
-  /** With false, it does not copy the others' state, such as their handlers and who is online. */
+  /**
+   * If false, the node does not replicate the state of other processes, such as their handlers and
+   * presence.
+   */
   readonly copiesState?: boolean
 }
 
 /**
- * Opens a node on a member that the caller runs, joins and leaves. Its features are not started, so
- * it publishes and sends requests, but owns no keys, has no maps and takes no part in claims.
+ * Opens a cluster node on top of an existing member, whose lifecycle the caller manages. The node's
+ * features are not started. It can publish and send requests, but owns no keys, has no maps and
+ * takes no part in claims.
  * @throws HearsayError ERR_START, with nothing left open
  */
 export async function connectCluster(

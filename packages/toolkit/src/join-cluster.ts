@@ -3,15 +3,15 @@ import type { Cluster } from './cluster.ts'
 import type { JoinClusterOptions } from './config/settings.ts'
 
 /**
- * The clusters of this process by requested name. They are kept on the process, not in this module,
- * because Next.js and hot reload may load the module more than once.
+ * The key of this process's clusters, which are indexed by requested name. They are stored on
+ * `globalThis`, because Next.js and hot reload may load this module more than once.
  */
 const key = Symbol.for('hearsay.clusters')
-/** The latest one that has left, or could not join. */
+/** The key of the most recent cluster that has left or failed to join. */
 const endedKey = Symbol.for('hearsay.ended')
 interface Joined {
   readonly cluster: Promise<Cluster>
-  /** The options of the call that created it. */
+  /** The options of the `joinCluster` call that created the cluster. */
   readonly options: JoinClusterOptions
 }
 const shared = globalThis as { [key]?: Map<string, Joined>; [endedKey]?: Joined }
@@ -39,7 +39,7 @@ export async function joinCluster(options: JoinClusterOptions = {}): Promise<Clu
     return await known.cluster
   }
   const forget = (): void => {
-    // While it was leaving, another one may have taken its place.
+    // A new cluster with the same name may have replaced this one while it was leaving.
     if (clusters.get(name) !== joined) return
     clusters.delete(name)
     shared[endedKey] = joined
@@ -52,8 +52,9 @@ export async function joinCluster(options: JoinClusterOptions = {}): Promise<Clu
 }
 
 /**
- * The cluster for an adapter. It joins only if the application has not: after `leave()` it is the
- * cluster that has left, and a join that failed is repeated with its options.
+ * Returns the cluster that an adapter should use, and joins only if the application has not. After
+ * `leave()`, it returns the cluster that has left. If the application's join failed, it retries
+ * with the same options.
  */
 export async function currentCluster(): Promise<Cluster> {
   const ended = shared[endedKey]
@@ -69,7 +70,10 @@ function find(name: string): Joined | undefined {
   return name === '' ? [...clusters.values()].at(0) : clusters.get(name)
 }
 
-/** Copies the plain data of the options, which are read only after the rest has been loaded. */
+/**
+ * Deep-copies the plain data in the options. They are read only after a dynamic import, and the
+ * caller could change them meanwhile.
+ */
 function captured(value: unknown, copies: Map<unknown, object>): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return value
@@ -86,8 +90,8 @@ function captured(value: unknown, copies: Map<unknown, object>): unknown {
 }
 
 /**
- * Warns if a later call has other options: they have no effect. The first call may have been an
- * adapter's.
+ * Warns if a later `joinCluster` call passes different options, because they are ignored. The first
+ * call may have come from an adapter.
  */
 function warnOfOthers(options: JoinClusterOptions, first: JoinClusterOptions): void {
   const [given, before] = [options, first].map((each) =>
@@ -103,7 +107,7 @@ function warnOfOthers(options: JoinClusterOptions, first: JoinClusterOptions): v
   )
 }
 
-/** Loaded by the first call, so that importing this package costs next to nothing. */
+/** Loads the implementation on first use, so that importing this package is cheap. */
 async function open(options: JoinClusterOptions, forget: () => void): Promise<Cluster> {
   const { startOnNodejs } = await import('./start-on-nodejs.ts')
   return await startOnNodejs(options, forget)

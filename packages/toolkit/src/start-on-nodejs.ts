@@ -15,11 +15,12 @@ import { startOnRuntime } from './start-on-runtime.ts'
 
 /**
  * Starts a cluster on Node's own runtime.
- * @param leaving is called when it begins to leave
- * @throws HearsayError as `joinCluster`
+ * @param leaving called when the cluster begins to leave
+ * @throws HearsayError with the same codes as `joinCluster`
  */
 export function startOnNodejs(options: JoinClusterOptions, leaving: () => void): Promise<Cluster> {
-  // The first call often comes from a request, whose context the sockets would keep for good.
+  // Leave the caller's async context. The first call often comes from a request, whose context the
+  // sockets would otherwise keep forever.
   return detached(() => open(options, leaving))
 }
 
@@ -30,17 +31,20 @@ async function open(options: JoinClusterOptions, leaving: () => void): Promise<C
   const isTest = settings.discovery.by === 'nobody' && settings.discovery.isTest === true
   const problem = settings.keys.length > 0 && !isTest ? outdatedRuntime() : undefined
   if (problem !== undefined) {
-    // No release could start on such a Deno. Elsewhere a lone process works, and must go on working.
+    // No release could ever start on such an old Deno, so we may throw. On other runtimes a single
+    // process works, so we only warn.
     if (lacksBroadcastChannel) throw new HearsayError('ERR_START', problem)
     settings.logger.warn(problem)
   }
-  // With a worker, this thread does not need the code of the gossip protocol.
+  // Import the same-thread member lazily, because with a worker the main thread does not need the
+  // gossip code.
   const runtime = nodeRuntime(
     settings.thread ? onWorker : (await import('./runtime/member/this-thread.ts')).onThisThread,
   )
   const { cluster, node, started } = startOnRuntime(settings, runtime)
   node.stopping.add(leaving)
-  // The process may be asked to end while it joins, when others know it already, and while it leaves.
+  // Watch for the end of the process from now until the node has closed. A signal may arrive while
+  // it is joining, when peers already know it, or while it is leaving.
   node.closed.add(watchProcessEnd(node, node.use(Shutdown), settings.signals))
   if (!isTest) node.stopping.add(watchOtherThreads(settings.app, settings.logger))
   await started

@@ -45,13 +45,15 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
   const leasing = node.use(Leasing)
   const { backend } = leasing
   node.add(new Reachability(node))
-  // On one machine, another application merely looks for a process that had our port before.
+  // Skip this warning for local discovery. There, another application is only looking for a process
+  // that had our port before.
   if (discovery.by !== 'machine' && discovery.by !== 'nobody') {
     node.membership.otherApps.add((host) => {
       logger.warn(`${host} belongs to another \`app\`. Give both the same one, or keep them apart.`)
     })
   }
-  // The other sources list every process, so a new one finds those that are about to leave.
+  // Only these sources need a search for a successor. The others list every process, so a new
+  // process finds the leaving ones itself.
   if (discovery.by === 'addresses' || discovery.by === 'function') {
     node.add(new SuccessorSearch(node, discovery.by === 'addresses' ? discovery.addresses : []))
   }

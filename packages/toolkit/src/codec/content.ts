@@ -3,7 +3,10 @@ import { type Content, linkLimits, type OutgoingContent, PARSED } from '@hearsay
 import { HearsayError } from '../common/errors.ts'
 import { encodeOne, encodeValue, JSON_VALUES } from './values.ts'
 
-/** Longer JSON is turned into bytes, so that it waits for its response outside the heap. */
+/**
+ * Longer JSON text is converted to bytes, so that a pending request is stored outside the
+ * JavaScript heap.
+ */
 const MOST_TEXT = 1_024
 const UNDEFINED = encodeOne(undefined)
 const NO_BYTES = new Uint8Array(0)
@@ -22,7 +25,10 @@ export function encodeContent(value: unknown): OutgoingContent {
     : checked({ form, data: Buffer.from(`[${text}]`) })
 }
 
-/** What the links would make of the content, for a request to this process. */
+/**
+ * Converts outgoing content to the form in which a link would deliver it. Used when a process asks
+ * itself.
+ */
 export function asReceived({ form, data }: OutgoingContent): Content {
   if (typeof data !== 'string') return { form, data }
   return { form: PARSED, data: NO_BYTES, value: JSON.parse(data) }

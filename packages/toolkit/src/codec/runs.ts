@@ -11,14 +11,20 @@ import {
   type Piece,
 } from './values.ts'
 
-/** Messages of one form, which are encoded, sent and decoded together. */
+/**
+ * Builds a run: consecutive messages with the same encoding (`form`) that are sent and decoded as
+ * one batch.
+ */
 export class RunBuilder implements Messages {
   form = JSON_VALUES
   count = 0
-  /** Complete only after `finish`. While bytes are collected, it has the first message. */
+  /**
+   * The encoded run, which is complete only after `finish`. Until then, a run of byte arrays has
+   * only its first message here.
+   */
   data: Uint8Array | string = ''
   unbatch: Publication['unbatch']
-  /** All byte arrays, once there are two. */
+  /** Collects the run's byte arrays as soon as there is more than one. */
   private list: ByteWriter | undefined
 
   get isFull(): boolean {
@@ -26,13 +32,19 @@ export class RunBuilder implements Messages {
     return length >= linkLimits.runBytes || this.form === MARKED_JSON
   }
 
-  /** A large piece gets a run of its own, since a frame has little room beyond the largest message. */
+  /**
+   * Whether the message can be added to this run. A large message gets its own run, because a frame
+   * is only slightly larger than the largest message.
+   */
   takes(piece: Piece): boolean {
     const { length } = 'text' in piece ? piece.text : piece.data
     return piece.form === this.form && length < linkLimits.runBytes
   }
 
-  /** Copies the application's bytes, unless they fill the run: then it must be sent at once. */
+  /**
+   * Appends a message. The application's bytes are copied, unless they fill the run on their own.
+   * In that case the caller must send the run immediately.
+   */
   add(piece: Piece): void {
     const { data } = this
     if (typeof data !== 'string') {
@@ -54,12 +66,15 @@ export class RunBuilder implements Messages {
   }
 }
 
-/** Whether these are bytes of the application that a run would use without a copy. */
+/** Whether the message is a byte array so large that `RunBuilder.add` uses it without copying. */
 export function fillsRun(piece: Piece): boolean {
   return piece.form === BYTES && piece.data.length >= linkLimits.runBytes
 }
 
-/** For peers that speak version 1 of the links, which has runs only of plain JSON. */
+/**
+ * Splits a run into single messages, for peers on link protocol version 1, which batches only plain
+ * JSON.
+ */
 function unbatch({ count, form, data }: Messages): ReturnType<typeof encodeOne>[] {
   return (decodeValues({ count, form, data }) ?? []).map(encodeOne)
 }

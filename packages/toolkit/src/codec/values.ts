@@ -23,24 +23,27 @@ export const MARKED_JSON = 2
 export const BYTES_LIST = 3
 const MARKED_VALUES = 4
 
-/** A value, ready to be sent. */
+/** An encoded value that is ready to be sent. */
 export type Encoded =
   | { readonly form: typeof JSON_VALUES; readonly text: string }
   | { readonly form: typeof BYTES | typeof MARKED_JSON; readonly data: Uint8Array }
 
-/** A value, ready to become part of a run. With the form `BYTES`, `data` is the value, not a copy. */
+/**
+ * An encoded value that can be added to a run of messages. In the form `BYTES`, `data` is the
+ * application's own array, not a copy.
+ */
 export type Piece = Encoded | { readonly form: typeof MARKED_VALUES; readonly text: string }
 
-/** The deepest nesting. A deeper value probably contains itself. */
+/** The maximum nesting depth. A deeper value probably has a circular reference. */
 const MAX_DEPTH = 1_000
 const MARK = '\0'
 const HIDDEN = 'is an iterator, or an instance without public fields or toJSON'
-/** JSON would turn these into empty objects. */
+/** `JSON.stringify` would turn instances of these classes into empty objects. */
 const emptied = [Map, Set, WeakMap, WeakSet, Promise, RegExp, Error, ArrayBuffer]
 
 /**
- * @param anyNumber whether NaN and the infinities are sent, and not refused
- * @throws HearsayError ERR_DATA: the value cannot be sent. The message says what, and where.
+ * @param anyNumber whether to encode NaN and the infinities instead of rejecting them
+ * @throws HearsayError ERR_DATA if the value cannot be sent. The message names the offending field.
  */
 export function encodeValue(value: unknown, anyNumber = false): Encoded {
   const piece = encodePiece(value, anyNumber)
@@ -67,7 +70,7 @@ function withAttachments(text: string, attached: readonly Uint8Array[]): Encoded
   return { form: MARKED_JSON, data: writer.take() }
 }
 
-/** The values of a run in order. Undefined if the data does not come from `encodeValue`. */
+/** Decodes the values of a run, in order. Returns undefined if the data is malformed. */
 export function decodeValues(messages: Messages): unknown[] | undefined {
   const { form, count } = messages
   if (form === JSON_VALUES || form === MARKED_VALUES) return decodeJson(messages)
@@ -89,7 +92,7 @@ function textIn(data: Uint8Array | string): string {
   return (Buffer.isBuffer(data) ? data : Buffer.from(data)).toString()
 }
 
-/** A single value. Undefined is encoded as an empty array. */
+/** Encodes a single value. Undefined is encoded as an empty array. */
 export function encodeOne(value: unknown): { readonly form: number; readonly data: Uint8Array } {
   if (value === undefined) return { form: JSON_VALUES, data: Buffer.from('[]') }
   const encoded = encodeValue(value)
@@ -102,7 +105,9 @@ export function decodeOne({ form, data, value }: Content): unknown {
   return decodeValues({ form, data, count: 1 })?.at(0)
 }
 
-/** The value as another process would get it. @throws HearsayError ERR_DATA */
+/**
+ * Returns a copy of the value as another process would receive it. @throws HearsayError ERR_DATA
+ */
 export function copyValue(value: unknown): unknown {
   return decodeOne(encodeOne(value))
 }
@@ -126,7 +131,10 @@ function copyOf(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes)
 }
 
-/** Freezes values that several listeners share, so that a write to one shows up in development. */
+/**
+ * Outside production, freezes a value that several listeners share, so that an accidental change is
+ * noticed.
+ */
 export const share =
   process.env['NODE_ENV'] === 'production' ? (value: unknown): unknown => value : frozen
 
@@ -154,7 +162,10 @@ function revived(value: unknown, attached: readonly Uint8Array[]): unknown {
   }
 }
 
-/** Replaces the marks in place. A reviver would make `JSON.parse` several times slower. */
+/**
+ * Replaces the marker strings in parsed JSON with the dates, bigints and bytes that they stand for.
+ * Passing a reviver to `JSON.parse` would be several times slower.
+ */
 function revive(value: unknown, attached: readonly Uint8Array[]): unknown {
   if (typeof value === 'string') return isMarked(value) ? unmark(value, attached) : value
   if (typeof value !== 'object' || value === null) return value
@@ -186,17 +197,20 @@ function isPlain(value: unknown, anyNumber: boolean): boolean {
   try {
     return isPlainAt(value, 0, anyNumber)
   } catch {
-    // Once more, to say where the reason is.
+    // Repeat the check while tracking the path, so that the error names the offending field.
     return isPlainAt(value, 0, anyNumber, [])
   }
 }
 
-/** @param path the keys that lead to the value; undefined: nobody needs them yet */
+/**
+ * @param path the keys that lead to the value, or undefined on the fast first pass, which does not
+ * track them
+ */
 function isPlainAt(value: unknown, depth: number, anyNumber: boolean, path?: string[]): boolean {
   if (typeof value === 'string') return !isMarked(value)
   if (typeof value === 'bigint') return false
   if (typeof value === 'function' || typeof value === 'symbol') throw notData(value, path)
-  // JSON would turn these into null.
+  // `JSON.stringify` would turn NaN and the infinities into null.
   if (isNotFinite(value)) {
     if (anyNumber) return false
     throw notData(value, path)
@@ -209,7 +223,7 @@ function isPlainAt(value: unknown, depth: number, anyNumber: boolean, path?: str
       throw notData(value, path)
     }
   }
-  // `mark` looks at what it returns, so that it is called only once.
+  // Leave `toJSON` to `mark`, which inspects its result, so that it is called only once.
   if (hasToJson(value)) return false
   let plain = true
   if (Array.isArray(value) && path === undefined) {
@@ -228,7 +242,10 @@ function isPlainAt(value: unknown, depth: number, anyNumber: boolean, path?: str
   return plain
 }
 
-/** Whether JSON would miss what the object holds: it is an iterator, or has methods and no fields. */
+/**
+ * Whether JSON would lose the object's content, because it is an iterator or has methods but no
+ * fields.
+ */
 function hidesContent(value: object): boolean {
   if (Array.isArray(value) || types.isBoxedPrimitive(value)) return false
   if (Symbol.asyncIterator in value) return true
@@ -245,20 +262,29 @@ function hidesContent(value: object): boolean {
   return false
 }
 
-/** An array or a plain object, as most are: what else it may be need not be asked. */
+/**
+ * Whether the value is an array or a plain object. This common case can skip the checks for special
+ * classes.
+ */
 function isOrdinary(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value)
   return prototype === Object.prototype || prototype === Array.prototype
 }
 
-/** What `mark` has replaced in a value. */
+/**
+ * The state of one `mark` pass: the byte arrays it has extracted, and how many values it has
+ * replaced.
+ */
 interface Marks {
   readonly attached: Uint8Array[]
   count: number
   readonly anyNumber: boolean
 }
 
-/** A copy in which JSON can hold everything. Like JSON, it calls `toJSON` once for each key. */
+/**
+ * Copies a value, replacing everything that JSON cannot represent with a marker string. Like
+ * `JSON.stringify`, it calls `toJSON` once for each key.
+ */
 function mark(given: unknown, key: string | number, marks: Marks): unknown {
   const value = hasToJson(given) && !isBeyondJson(given) ? given.toJSON(String(key)) : given
   if (isBeyondJson(value) || (marks.anyNumber && isNotFinite(value))) {
@@ -271,7 +297,7 @@ function mark(given: unknown, key: string | number, marks: Marks): unknown {
   const copy: Record<string, unknown> = { ...value }
   for (const name in copy) {
     const each = copy[name]
-    // JSON leaves functions out, but would call one that is named `toJSON`.
+    // Drop functions here. `JSON.stringify` omits them too, but would call one named `toJSON`.
     const marked = typeof each === 'function' ? undefined : mark(each, name, marks)
     if (marked !== each) copy[name] = marked
   }
@@ -303,14 +329,14 @@ function hasToJson(value: unknown): value is { toJSON(key: string): unknown } {
   return typeof value === 'object' && typeof (value as Partial<Date> | null)?.toJSON === 'function'
 }
 
-/** @param marks given if the value may need any */
+/** @param marks must be passed if the value may contain something that JSON cannot represent */
 function textOf(value: unknown, marks?: Marks): string {
   try {
-    // Its type does not say that it returns undefined for undefined.
+    // `JSON.stringify(undefined)` returns undefined, although its declared type is string.
     const text = JSON.stringify(marks ? mark(value, '', marks) : value) as string | undefined
     if (text !== undefined) return text
   } catch (cause) {
-    // A `toJSON` may throw, or return what holds itself.
+    // A `toJSON` method may throw, or return a circular structure.
     const why = messageOf(cause)
     throw new HearsayError('ERR_DATA', `The value cannot be sent: ${why}. Nothing was sent.`, cause)
   }

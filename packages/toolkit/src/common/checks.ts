@@ -3,14 +3,14 @@ import { linkLimits } from '@hearsay/memberlist/links'
 import { encodeOne } from '../codec/values.ts'
 import { HearsayError } from './errors.ts'
 
-// Checks of arguments, so that a mistake is reported at the call that made it.
+// Argument validation for the public API, so that a mistake is reported by the call that made it.
 
 /** Names with this prefix are reserved for hearsay. */
 export const RESERVED = 'hearsay:'
-/** One key that is online, with its metadata. */
+/** The maximum encoded size of one presence entry: its key and its metadata. */
 const MAX_TRACKED_BYTES = 8_192
 
-/** Every process keeps it. */
+/** Validates a presence entry. Its size is limited because every process stores a copy. */
 export function checkTracked(key: string, meta: unknown): void {
   checkKey(key)
   const { length } = encodeOne({ key, meta }).data
@@ -22,8 +22,9 @@ export function checkTracked(key: string, meta: unknown): void {
 }
 
 /**
- * A misspelt option would be ignored silently, and a value without its `ttlMs` stays forever. A time
- * that is text or NaN would be over at once.
+ * Rejects unknown options, and invalid durations and signals. Otherwise a misspelt option would be
+ * ignored silently, so that a value with a misspelt `ttlMs` would never expire. A duration that is
+ * a string or NaN would expire immediately.
  */
 export function checkOptionsOf(what: string, options: object, ...known: readonly string[]): void {
   const refuse = (text: string): never => {
@@ -46,13 +47,16 @@ export function checkOptionsOf(what: string, options: object, ...known: readonly
   }
 }
 
-/** Without this, `undefined` would become a key like any other. */
+/** Rejects keys that are not strings. Otherwise `undefined` would be accepted as a key. */
 export function checkKey(key: unknown): void {
   if (typeof key === 'string') return
   throw new HearsayError('ERR_CONFIG', `A key must be text, not: ${shown(key)}`)
 }
 
-/** No UTF-16 code unit takes more than three bytes, so most names need no counting. */
+/**
+ * Whether the text is short enough for a name. A UTF-16 code unit needs at most three bytes in
+ * UTF-8, so short names skip the byte count.
+ */
 export function fitsName(text: string): boolean {
   return 3 * text.length <= linkLimits.nameBytes || Buffer.byteLength(text) <= linkLimits.nameBytes
 }
@@ -70,7 +74,9 @@ export function checkName(name: unknown): void {
   }
 }
 
-/** @throws HearsayError ERR_CONFIG: a value stands where the options belong */
+/**
+ * @throws HearsayError ERR_CONFIG if the caller passed a plain value instead of an options object
+ */
 export function checkIsOptions(what: string, options: unknown, example: string): void {
   if (typeof options === 'object' || options === undefined) return
   const text = `${what} takes options such as ${example}, not a ${typeof options}.`

@@ -10,7 +10,9 @@ export function checkEvent(event: string, ...known: readonly string[]): void {
   throw new HearsayError('ERR_CONFIG', text)
 }
 
-/** Ends what returned it. Call it, or declare it with `using`. */
+/**
+ * Cancels the subscription or registration that returned it. Call it, or declare it with `using`.
+ */
 export type Stop = (() => void) & Disposable
 
 export interface ListenerOptions {
@@ -18,7 +20,7 @@ export interface ListenerOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** @param signal ends it, too */
+/** @param signal also calls `end` when it aborts */
 export function stopOf(end: () => unknown, signal?: AbortSignal): Stop {
   const stop = (): void => {
     stopWatching?.()
@@ -29,7 +31,10 @@ export function stopOf(end: () => unknown, signal?: AbortSignal): Stop {
   return Object.assign(stop, { [Symbol.dispose]: stop })
 }
 
-/** Adds a listener of the application, for a method `on`. @throws HearsayError ERR_CONFIG */
+/**
+ * Implements a public `on` method: checks the options and adds the listener. @throws HearsayError
+ * ERR_CONFIG
+ */
 export function listen(add: () => () => unknown, options: ListenerOptions | undefined): Stop {
   checkOptionsOf('on', { ...options }, 'signal')
   return stopOf(add(), options?.signal)
@@ -45,10 +50,14 @@ interface Listener<Arguments extends readonly unknown[]> {
   readonly call: (...given: Arguments) => unknown
 }
 
-/** Listeners. An error in one of them affects neither the others nor the process. */
+/**
+ * A set of listeners. An error in one listener affects neither the other listeners nor the process.
+ */
 export class Emitter<Arguments extends readonly unknown[]> {
   private readonly listeners = new Set<Listener<Arguments>>()
-  /** A copy, since listeners may come and go while they are called. */
+  /**
+   * A snapshot of the listeners for `emit`, since listeners may be added or removed while it runs.
+   */
   private called: readonly Listener<Arguments>[] | undefined
   private readonly failed: (error: unknown) => void
   private readonly slices: { countAsync(): void } | undefined
@@ -67,8 +76,8 @@ export class Emitter<Arguments extends readonly unknown[]> {
   }
 
   /**
-   * The same function may be added twice. Returns a function that removes it and says if it was
-   * there.
+   * Adds a listener. The same function may be added twice. Returns a function that removes the
+   * listener, and returns whether it was still registered.
    */
   add(call: (...given: Arguments) => unknown): () => boolean {
     checkFunction(call)
@@ -81,7 +90,7 @@ export class Emitter<Arguments extends readonly unknown[]> {
     }
   }
 
-  /** Calls each listener outside the async context of whoever emits. */
+  /** Calls each listener outside the caller's async context. */
   emit(...given: Arguments): void {
     this.called ??= [...this.listeners]
     for (const listener of this.called) detached(() => this.call(listener, given))

@@ -2,13 +2,13 @@
 export const errorCodes = [
   /** An option or an environment variable is wrong. Nothing was opened. */
   'ERR_CONFIG',
-  /** A gossip key has another length than 16, 24 or 32 bytes, or is no base64. Nothing was opened. */
+  /** A gossip key is not 16, 24 or 32 bytes long, or is not valid base64. Nothing was opened. */
   'ERR_KEY',
   /** The name of a topic, handler, map, … is empty, too long, or reserved. */
   'ERR_NAME',
   /** There is no way to find the other processes here. The message says what to set. */
   'ERR_DISCOVERY',
-  /** Another process that answers has this name. */
+  /** Another running process already has this name. */
   'ERR_NAME_TAKEN',
   /** This process could not become a member. The message says why. */
   'ERR_START',
@@ -16,15 +16,15 @@ export const errorCodes = [
   'ERR_DATA',
   /** The value is larger than allowed. Nothing was sent. */
   'ERR_TOO_LARGE',
-  /** It took longer than allowed. */
+  /** The operation timed out. */
   'ERR_TIMEOUT',
   /** The caller's AbortSignal aborted. */
   'ERR_ABORTED',
   /** No member has this name. Nothing ran. */
   'ERR_UNKNOWN_MEMBER',
-  /** The member that was asked left, failed or restarted. The handler may have run. */
+  /** The target member left, failed or restarted. The handler may have run. */
   'ERR_MEMBER_GONE',
-  /** The member that was asked has no handler of that name. */
+  /** The target member has no handler with that name. */
   'ERR_NO_HANDLER',
   /** The handler threw; `cause` has its `message` and `code`. */
   'ERR_HANDLER',
@@ -32,7 +32,7 @@ export const errorCodes = [
   'ERR_OVERLOAD',
   /** This process already has a singleton of this name. */
   'ERR_SINGLETON',
-  /** The lease of a lock ran out or went to another process before the work ended. */
+  /** The lock's lease expired or passed to another process before the work ended. */
   'ERR_LEASE_LOST',
   /** The coordinator cannot be used. The message says why. */
   'ERR_COORDINATOR',
@@ -55,10 +55,16 @@ export function detailOf(error: unknown): string {
 export class HearsayError extends Error {
   override readonly name = 'HearsayError'
   readonly code: ErrorCode
-  /** On an error of `ask`: false if the handler certainly did not run, so that a retry is safe. */
+  /**
+   * Set on errors from `ask`. It is false if the handler certainly did not run, so that a retry is
+   * safe.
+   */
   declare readonly mayHaveRun?: boolean
 
-  /** Also true for the errors of another copy of this package, such as a bundled one. */
+  /**
+   * Makes `instanceof` also accept errors from another copy of this package, such as a bundled
+   * copy.
+   */
   static override [Symbol.hasInstance](value: unknown): boolean {
     // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this method
     const [isOwn, isBase] = [super[Symbol.hasInstance](value), this === HearsayError]

@@ -1,51 +1,64 @@
 import type { Budget } from '@hearsay/memberlist/links'
 
-/** Checking more than one entry for each new one keeps the expired ones a fraction of the map. */
+/**
+ * How many entries each insert checks for expiry. Checking more than one keeps the expired entries
+ * a small fraction of the map.
+ */
 const CHECKED_PER_INSERT = 3
 const EVICTION_SAMPLE = 8
-/** This many entries are kept even if others have taken all of the share. */
+/**
+ * The map may always hold this many entries, even if other users have exhausted its memory budget.
+ */
 const LEAST_ENTRIES = 256
 
-/** Where the entries are counted. */
+/** The memory budget that a map's entries are charged to. */
 export interface EntryBudget {
   readonly share: Budget & { add(bytes: number): void; release(bytes: number): void }
   readonly entryBytes: number
-  /** The part of the share that this map may fill. */
+  /** The fraction of `share` that this map may use. */
   readonly part: number
-  /** The name that an entry belongs to. Only the larger names lose entries early. */
+  /**
+   * Returns the group that a key belongs to. A full map evicts entries only from the larger groups.
+   */
   readonly nameOf?: (key: string) => string
-  /** It is expected to fill up, so dropping an entry is no sign that memory is short. */
+  /**
+   * True if the map is expected to fill up, so that an eviction is not reported as a memory
+   * shortage.
+   */
   readonly isCache?: boolean
 }
 
 /**
- * A bounded map whose entries expire. A cursor goes round it and removes a few expired entries with
- * each new one, so no call scans the map. Each call passes the time.
+ * A bounded map whose entries expire. On each insert, a cursor advances through the map and removes
+ * a few expired entries, so no call has to scan the whole map. Callers pass in the current time.
  */
 export class Expiring<Entry extends { readonly endsAt: number }> {
-  /** How many entries were removed before their time, because the map was full. */
+  /** How many entries were evicted before they expired, because the map was full. */
   evicted = 0
   private readonly entries = new Map<string, Entry>()
   private readonly bound: number
   private readonly budget: EntryBudget | undefined
   private readonly sizeByName = new Map<string, number>()
-  /** What some entries take beyond the budget's `entryBytes`. */
+  /** The memory that large entries use in addition to the budget's `entryBytes`, by key. */
   private readonly extraBytes = new Map<string, number>()
   private cursor = this.entries.entries()
 
-  /** @param bound beyond it or the budget, a new entry replaces the one of a sample that ends first */
+  /**
+   * @param bound the maximum number of entries. When it or the budget is reached, an insert samples
+   * a few entries and evicts the entry that expires first.
+   */
   constructor(bound: number, budget?: EntryBudget) {
     const fitting = budget ? (budget.part * budget.share.maxBytes) / budget.entryBytes : bound
     this.bound = Math.floor(Math.min(bound, fitting))
     this.budget = budget
   }
 
-  /** Includes expired entries that the cursor has not reached. */
+  /** The number of entries, including expired entries that have not been removed yet. */
   get size(): number {
     return this.entries.size
   }
 
-  /** Whether a new entry would replace another. */
+  /** Whether an insert would evict another entry. */
   get isFull(): boolean {
     const { size, budget } = this
     if (size >= this.bound) return true
@@ -92,7 +105,8 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
       const next = this.next()
       if (next[1].endsAt <= now) this.delete(next[0])
     }
-    // An iterator keeps the table that it began with, however much the map has shrunk.
+    // Replace the cursor, because a Map iterator keeps its original hash table alive after the map
+    // has shrunk.
     if (this.size === 0 && count > CHECKED_PER_INSERT) this.cursor = this.entries.entries()
   }
 
@@ -108,7 +122,7 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     if (this.budget?.isCache !== true) this.budget?.share.refuse()
   }
 
-  /** Returns by how much the entry has grown. */
+  /** Updates an entry's extra size, and returns by how many bytes it has grown. */
   private resize(key: string, bytes: number): number {
     if (bytes === 0 && this.extraBytes.size === 0) return 0
     const grown = bytes - (this.extraBytes.get(key) ?? 0)
@@ -129,7 +143,10 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     else sizeByName.delete(name)
   }
 
-  /** Skips the names with less than half the average size, which have under half of all entries. */
+  /**
+   * Returns the next candidate for eviction. It skips groups (see `nameOf`) of less than half the
+   * average size. Such groups hold fewer than half of all entries, so the loop ends.
+   */
   private nextEvictable(): readonly [string, Entry] {
     const { budget, sizeByName } = this
     if (sizeByName.size <= 1) return this.next()
@@ -140,7 +157,7 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     }
   }
 
-  /** The map must not be empty. */
+  /** Advances the cursor, wrapping around at the end. The map must not be empty. */
   private next(): readonly [string, Entry] {
     const { value } = this.cursor.next()
     if (value !== undefined) return value

@@ -4,7 +4,8 @@ import { fitsName } from './checks.ts'
 import { HearsayError } from './errors.ts'
 
 /**
- * Joins a name and an id to a key that no other pair has. The id may come from a browser.
+ * Combines a name and an id into a key that no other pair can produce. The id is validated, because
+ * it may come from a browser.
  * @throws HearsayError ERR_NAME
  */
 export function keyOf(name: string, id: unknown): string {
@@ -17,7 +18,10 @@ export function keyOf(name: string, id: unknown): string {
   )
 }
 
-/** Names an object or a stream in a message. The quotes keep line breaks out of logs. */
+/**
+ * Formats the name and id of an object or stream for a message. Quoting the id keeps line breaks
+ * out of logs.
+ */
 export function labelOf(name: string, id: string): string {
   return `${name} ${JSON.stringify(id)}`
 }

@@ -3,7 +3,7 @@ const shared = globalThis as { [key]?: WeakMap<object, unknown> }
 shared[key] ??= new WeakMap()
 
 /**
- * What adapters use of each cluster. It is kept on the process, because Next.js and hot reload give an
- * adapter a cluster that another copy of this package has created.
+ * The internal API that adapters use, by cluster. The map is stored on `globalThis`, because with
+ * Next.js or hot reload an adapter may get a cluster that another copy of this package created.
  */
 export const internalsByCluster: WeakMap<object, unknown> = shared[key]

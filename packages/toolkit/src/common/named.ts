@@ -2,24 +2,31 @@ import { SegmentedMap } from '@hearsay/memberlist/internal'
 import type { Clock } from '../runtime/runtime.ts'
 import { repeatWhile } from './ticks.ts'
 
-/** The most unused objects that are kept. */
+/** How many unused objects may be kept before a sweep starts. */
 const MAX_IDLE = 10_000
-/** A sweep checks this many at each `keep`, so that no call pays for all of them. */
+/**
+ * How many objects a sweep checks at each call of `keep`, so that no single call checks them all.
+ */
 const SWEEP_STEP = 8
-/** While there are many, so many are also checked each second, in case no new names come. */
+/**
+ * How many objects a timer checks each second while the cache is large, in case `keep` is not
+ * called again.
+ */
 const SWEEP_PER_SECOND = 4_000
 
 /**
- * Topics, presences, maps or limiters by name. An application may have one for each of its users, and each of them
- * comes once. So those that nobody uses are let go, but whoever still holds one gets the same object
- * again.
+ * A cache of topics, presences, maps or limiters by name. An application may create one for each
+ * user and never use it again. Unused objects are therefore held only weakly: they can be garbage
+ * collected, but while the application has a reference, the same name returns the same object.
  */
 export class Named<Thing extends { readonly isInUse: boolean }> {
   private readonly kept = new SegmentedMap<string, Thing>()
   private readonly idle = new SegmentedMap<string, WeakRef<Thing>>()
   private idleNames = this.idle.keys()
   private sweepAt = MAX_IDLE
-  /** The running sweep. It ends before those that came after its start. */
+  /**
+   * The sweep in progress. `left` makes it stop before the entries that were added after it began.
+   */
   private sweep: { readonly names: Iterator<string, undefined>; left: number } | undefined
   private readonly sweepLater: () => void
 
@@ -35,7 +42,7 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
     return this.kept.get(name) ?? this.idle.get(name)?.deref()
   }
 
-  /** For as long as it is in use, and a while longer. */
+  /** Holds the object strongly until a sweep finds that it is no longer in use. */
   keep(name: string, thing: Thing): void {
     this.advanceSweep(this.sweepAt, SWEEP_STEP)
     this.kept.set(name, thing)
@@ -46,7 +53,7 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
     return this.kept.values()
   }
 
-  /** @param least a new sweep begins only if so many are kept */
+  /** @param least a new sweep begins only if at least this many objects are held strongly */
   private advanceSweep(least: number, steps: number): void {
     if (this.kept.size >= least) this.sweep ??= { names: this.kept.keys(), left: this.kept.size }
     const { sweep } = this
@@ -69,8 +76,9 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
   }
 
   /**
-   * Checks the next idle names. A FinalizationRegistry would report all that a garbage
-   * collection found in a single turn of the event loop.
+   * Checks the next few weakly held objects, and removes the names of those that were garbage
+   * collected. A FinalizationRegistry would block the event loop by reporting all collected objects
+   * in a single turn.
    */
   private forgetCollected(steps: number): void {
     for (let step = 0; step < steps; step++) {

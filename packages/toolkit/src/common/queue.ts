@@ -7,8 +7,8 @@ export interface Place<Item> {
 }
 
 /**
- * A first-in, first-out queue from which any item can be removed in constant time. A `Set` or an
- * array would take linear time to give up its first item once it is large.
+ * A first-in, first-out queue from which any item can be removed in constant time. With a large
+ * `Set` or array, removing the first item would take linear time.
  */
 export class Queue<Item> {
   size = 0
@@ -23,7 +23,9 @@ export class Queue<Item> {
     return this.head
   }
 
-  /** The loop may remove the place that it was given, but no other. */
+  /**
+   * Iterates over the queue. While iterating, the caller may remove the current item, but no other.
+   */
   *places(): Generator<Place<Item>> {
     for (let place = this.head; place !== undefined; ) {
       const { next } = place

@@ -1,18 +1,18 @@
-// Checks of what other processes send. They allow more fields and items than they name, so that a
-// later release can add some.
+// Validators for data received from other processes. They accept extra fields and tuple items, so
+// that a later release can add some.
 
 export type Check<Value = unknown> = (value: unknown) => value is Value
 
 type Checks<Value> = { readonly [Key in keyof Value]-?: Check<Value[Key]> }
 
-/** For the application's values, and for a request whose content is not read. */
+/** Accepts any value. Used for application data, and for requests whose content is ignored. */
 export const anything = (_value: unknown): _value is unknown => true
 export const text = (value: unknown): value is string => typeof value === 'string'
 export const flag = (value: unknown): value is boolean => typeof value === 'boolean'
 export const bytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array
 export const number = Number.isFinite as Check<number>
 export const integer = Number.isSafeInteger as Check<number>
-/** A count or a duration. */
+/** Accepts a non-negative number, such as a count or a duration. */
 export const amount = where(number, (value) => value >= 0)
 
 export function where<Value>(check: Check<Value>, holds: (value: Value) => boolean): Check<Value> {

@@ -1,6 +1,9 @@
 import { setMaxListeners } from 'node:events'
 
-/** A controller whose signal many callers get, so that Node does not take their listeners for a leak. */
+/**
+ * Creates a controller whose signal is shared by many callers. It has no listener limit, so Node
+ * does not warn of a leak.
+ */
 export function sharedController(): AbortController {
   const controller = new AbortController()
   setMaxListeners(0, controller.signal)
@@ -15,8 +18,9 @@ interface Watch {
 const watches = new WeakMap<AbortSignal, Watch>()
 
 /**
- * Calls the listener when the signal aborts, and returns a function that removes it. All listeners
- * of a signal share one registration, because Node scans its list of listeners at each new one.
+ * Calls the listener when the signal aborts, and returns a function that removes the listener. All
+ * listeners of a signal share one `addEventListener` call, because Node scans the whole list of
+ * listeners whenever one is added.
  */
 export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   const { listeners, callAll } = watches.get(signal) ?? watch(signal)

@@ -1,9 +1,12 @@
-/** Text without such a character takes one byte for each. */
+/** Matches characters beyond Latin-1. V8 stores a string without them in one byte per character. */
 const WIDE = /[\u0100-\uffff]/
-/** Objects of one shape share their field names, but longer names are probably data. */
+/**
+ * Field names up to this length are not counted, since objects of one shape share them. Longer
+ * names are probably data.
+ */
 const FIELD_NAME_LENGTH = 16
 
-/** About what a decoded value takes in memory. It may contain itself. */
+/** Estimates the memory that a decoded value uses, in bytes. Circular references are allowed. */
 export function sizeOf(value: unknown): number {
   if (!isObject(value)) return ownSize(value)
   let bytes = 0

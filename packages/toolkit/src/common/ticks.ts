@@ -1,6 +1,9 @@
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
 
-/** Periodic work is done at multiples of this, so that an idle process wakes once for all of it. */
+/**
+ * Periodic tasks run at multiples of this interval, so that an idle process wakes only once for all
+ * of them.
+ */
 export const TICK_MS = 250
 
 interface Tick {
@@ -10,7 +13,10 @@ interface Tick {
 
 const ticksByClock = new WeakMap<Clock, Map<number, Tick>>()
 
-/** Runs the task at the tick that is nearest to the delay, in one timer with all others of that tick. */
+/**
+ * Runs the task after roughly `delayMs`, rounded to the nearest tick. All tasks of one tick share a
+ * timer.
+ */
 export function afterAbout(clock: Clock, delayMs: number, run: () => void): CancelTimer {
   const ticks = ticksByClock.get(clock) ?? new Map<number, Tick>()
   ticksByClock.set(clock, ticks)
@@ -34,7 +40,10 @@ export function afterAbout(clock: Clock, delayMs: number, run: () => void): Canc
   }
 }
 
-/** Returns a function that starts repeating the task, which goes on for as long as it is needed. */
+/**
+ * Returns a function that starts running the task at the given interval. The repetition stops when
+ * `isNeeded` returns false.
+ */
 export function repeatWhile(
   clock: Clock,
   intervalMs: number,

@@ -13,8 +13,9 @@ export function nextTurn(clock: Clock): Promise<void> {
 }
 
 /**
- * Repeats the task until it is cancelled. Intervals that are multiples of `TICK_MS` share a timer, so
- * the first one, and the first after a block, may be half a tick shorter or longer.
+ * Repeats the task until it is cancelled. Intervals that are multiples of `TICK_MS` share a timer.
+ * The first interval, and the first after the event loop was blocked, may therefore be up to half a
+ * tick shorter or longer.
  */
 export function every(clock: Clock, intervalMs: number, task: () => void): CancelTimer {
   const schedule = (): CancelTimer =>
@@ -65,7 +66,7 @@ export class Condition {
     })
   }
 
-  /** Checks the predicate at each `notify`. Returns whether it came to hold in time. */
+  /** Waits until the predicate is true, checking it at each `notify`. Returns false on timeout. */
   async until(holds: () => boolean, timeoutMs: number): Promise<boolean> {
     const deadline = this.clock.now() + timeoutMs
     while (!holds()) {

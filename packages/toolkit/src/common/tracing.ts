@@ -1,33 +1,35 @@
 import { Buffer } from 'node:buffer'
 import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
 
-/** What every tracing channel of hearsay reports. The application's data is never part of it. */
+/**
+ * The fields that every hearsay tracing channel reports. They never include the application's data.
+ */
 export interface TraceContext {
-  /** The name of the member at which this happens. */
+  /** The name of the member on which the traced operation runs. */
   readonly member: string
   /** The name of the topic, handler, claim or lock. */
   readonly name: string
-  /** Set from the `error` event on. */
+  /** The error that the operation threw. It is set just before the `error` event. */
   error?: unknown
   /** @internal Set at `start` by a tracer that cannot use `bindStore`, to run the work in its context. */
   around?: <Result>(work: () => Result) => Result
 }
 
-/** Text that travels beside a message or request, such as `traceparent`. */
+/** Headers that are sent with a message or request, such as `traceparent`. */
 export type TraceHeaders = Record<string, string>
 
 /** The context of `hearsay:publish`. */
 export interface PublishContext extends TraceContext {
-  /** What a subscriber adds at `start` travels with the message. */
+  /** Headers that a channel subscriber adds during `start` are sent with the message. */
   readonly headers: TraceHeaders
   result?: { readonly receivers: number }
 }
 
 /** The context of `hearsay:ask`. */
 export interface AskContext extends TraceContext {
-  /** The member that is asked, if the caller named one. */
+  /** The name of the target member, if the caller specified one. */
   readonly to: string | undefined
-  /** What a subscriber adds at `start` travels with the request. */
+  /** Headers that a channel subscriber adds during `start` are sent with the request. */
   readonly headers: TraceHeaders
 }
 
@@ -60,9 +62,11 @@ export const channels = {
 } as const
 
 /**
- * Runs the work and reports the events of `tracePromise`. That function itself would expose every
- * result, and would make a synchronous handler answer later than it does without a subscriber.
- * @param showsResult whether the result is free of the application's data
+ * Runs the work and publishes the same events as Node's `tracePromise`. We cannot use
+ * `tracePromise` itself: it would expose every result to subscribers, and would delay the reply of
+ * a synchronous handler.
+ * @param showsResult whether subscribers may see the result, because it contains no application
+ * data
  */
 export function trace<Context extends TraceContext, Result>(
   channel: Channel<Context>,
@@ -100,7 +104,7 @@ export function trace<Context extends TraceContext, Result>(
   return channel.start.runStores(context, run) as Result
 }
 
-/** Larger headers are left out, so that tracing never makes a call fail. */
+/** Headers beyond this size are omitted, so that tracing never makes a call fail. */
 const MAX_HEADERS_LENGTH = 8_192
 
 export function encodeHeaders(headers: TraceHeaders): string | undefined {
@@ -110,7 +114,7 @@ export function encodeHeaders(headers: TraceHeaders): string | undefined {
   return Buffer.byteLength(text) <= MAX_HEADERS_LENGTH ? text : undefined
 }
 
-/** Malformed headers count as none. */
+/** Parses received trace headers. Malformed headers are ignored. */
 export function decodeHeaders(text: string | undefined): TraceHeaders {
   if (text === undefined || text.length > MAX_HEADERS_LENGTH) return {}
   try {

@@ -1,5 +1,6 @@
-// A command of the CLI that finds no agent joins the cluster for a moment, as a visitor. It holds
-// nothing, so its silence or failure is never a problem. The name is all that marks it, as in 0.4.
+// A visitor is a CLI command that found no agent and therefore joins the cluster briefly itself. It
+// holds no state, so it does no harm if it stops responding or fails. As in release 0.4, visitors
+// are recognized only by their name.
 
 /** @param id eight hexadecimal digits */
 export function visitorName(id: string): string {

@@ -1,4 +1,4 @@
-/** Keeps a warning whose cause repeats from flooding the log. */
+/** Rate-limits a recurring warning, so that it does not flood the log. */
 export class WarningInterval {
   private readonly intervalMs: number
   private nextAt = Number.NEGATIVE_INFINITY
@@ -7,7 +7,7 @@ export class WarningInterval {
     this.intervalMs = intervalMs
   }
 
-  /** Whether to warn now. If so, the next interval begins. */
+  /** Returns whether the warning may be logged now, and if so starts the next interval. */
   admit(now: number): boolean {
     if (now < this.nextAt) return false
     this.nextAt = now + this.intervalMs

@@ -5,17 +5,23 @@ import { encodingOf } from '@hearsay/memberlist/internal'
 
 const MAX_PACKAGE_BYTES = 8 * 1_048_576
 
-/** What distinguishes this program from others on the same machine. */
+/** Identifies this program among the other programs on the same machine. */
 export interface App {
   /** `name` of the nearest package.json. Undefined if there is none. */
   readonly name: string | undefined
-  /** The folder with `.git`, or else with package.json. Another checkout is another cluster. */
+  /**
+   * The nearest folder with `.git`, or failing that with package.json. Each checkout forms its own
+   * cluster.
+   */
   readonly checkout: string
-  /** Why a nearer package.json could not be read. `name` may then be another program's. */
+  /**
+   * The error from an unreadable package.json on the way up. If it is set, `name` may belong to
+   * another program.
+   */
   readonly problem?: string | undefined
 }
 
-/** Looks from the folder upwards. */
+/** Searches the folder and its parents for the application's package.json and checkout. */
 export function findApp(folder: string): App {
   let name: string | undefined
   let problem: string | undefined
@@ -51,10 +57,14 @@ function* upwards(folder: string): Iterable<string> {
   }
 }
 
-/** Also undefined if it has no name: some package.json files only say `"type": "module"`. */
+/**
+ * Reads the name from a package.json. Returns undefined if it has none, as in files that contain
+ * only `"type": "module"`.
+ */
 function packageName(file: string): string | undefined {
   const bytes = readInputFile(file, MAX_PACKAGE_BYTES)
-  // Only the name matters, so an author in Latin-1 is no reason to refuse the file.
+  // Decode leniently: only the name matters, so an `author` field in Latin-1 must not cause an
+  // error.
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
   const { name } = Object(parseJsonInput(text, file)) as { name?: unknown }
   if (typeof name !== 'string' || name === '') return undefined

@@ -59,13 +59,16 @@ export function checkOptions(options: JoinClusterOptions): void {
   throw new HearsayError('ERR_CONFIG', text)
 }
 
-/** A key is a secret even if it does not look like one. */
+/** Describes only the type of an invalid `key` option, because even a malformed key is a secret. */
 function typesOf(key: unknown): string {
   if (Array.isArray(key)) return `[${key.map(typesOf).join(', ')}]`
   return ArrayBuffer.isView(key) ? 'bytes' : key === null ? 'null' : typeof key
 }
 
-/** The message leaves the value out, which may be a URL with a password. */
+/**
+ * Validates the `coordinator` option. The error omits the value, because it may be a URL with a
+ * password.
+ */
 function checkCoordinator(given: unknown): void {
   if (given === undefined || (typeof given === 'string' && given.trim() !== '')) return
   if (
@@ -84,7 +87,7 @@ function isJoin(given: unknown): boolean {
   return given === 'auto' || typeof given === 'function' || isAddressList(given)
 }
 
-/** @throws HearsayError ERR_DATA: it says where what JSON cannot hold is */
+/** @throws HearsayError ERR_DATA, which names the field that cannot be encoded */
 function isJson(given: unknown): boolean {
   return isObject(given) && encodeValue(given).form === JSON_VALUES
 }

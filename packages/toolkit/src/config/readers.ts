@@ -14,7 +14,8 @@ import type { Settings } from '@hearsay/memberlist'
 import { settingDefinitions, shown } from '@hearsay/memberlist'
 import { HearsayError } from '../common/errors.ts'
 
-// Readers for options and environment variables that are text. The agent uses the same variables.
+// Parsers for options and environment variables that are given as text. The agent uses the same
+// variables.
 
 export interface Address {
   readonly host?: string
@@ -23,7 +24,10 @@ export interface Address {
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** Cleans the variables, and leaves out those that Kubernetes made for a Service of our name. */
+/**
+ * Trims the variables, and drops the variables that Kubernetes generates for a Service named
+ * `hearsay`.
+ */
 export function readEnvironment(given: Environment): Environment {
   const variables = Object.entries(cleanEnvironment(given))
   return Object.fromEntries(variables.filter(([name, text = '']) => !isServiceLink(name, text)))
@@ -44,7 +48,7 @@ export function readKey(given: string): Uint8Array {
   )
 }
 
-/** `K=V`, several separated by commas, or a JSON object. */
+/** Parses HEARSAY_META, which is either comma-separated `K=V` pairs or a JSON object. */
 export function readMeta(given: string): object {
   const pairs = splitPairs(given).map((each) => /^([A-Za-z0-9_.-]+)=(.*)$/s.exec(each))
   if (pairs.every((each) => each !== null)) {
@@ -54,7 +58,7 @@ export function readMeta(given: string): object {
     const value = parseJsonInput(given, 'HEARSAY_META')
     if (isObject(value)) return value
   } catch {
-    // Reported below, like everything else that is not an object.
+    // Invalid JSON gets the same error as any other value that is not an object.
   }
   return refuse('HEARSAY_META', 'K=V or a JSON object', given)
 }
@@ -63,7 +67,7 @@ export function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** `HOST` or `HOST:PORT`, an IPv6 address with a port in brackets. */
+/** Parses `HOST` or `HOST:PORT`. An IPv6 address needs brackets if a port follows. */
 export function readAddress(variable: string, given: string | undefined): Address {
   if (given === undefined || given === '') return {}
   const match = /^(?:\[([^\]]+)\]|([^:]+|[^:]*:[^:]*:.*))(?::(\d+))?$/.exec(withoutScheme(given))
@@ -73,7 +77,10 @@ export function readAddress(variable: string, given: string | undefined): Addres
   return { host, ...(port !== undefined && { port }) }
 }
 
-/** Each text may be a list. An address that can never be valid would leave the process alone. */
+/**
+ * Parses join addresses, where each string may itself be a list. A malformed address is rejected,
+ * because the process would otherwise never find its peers.
+ */
 export function readJoinAddresses(what: string, texts: readonly string[]): string[] {
   const takes = 'addresses such as 10.0.0.5, web.internal:7946 or [::1]:7946'
   const addresses = texts.flatMap(splitList)
@@ -95,7 +102,7 @@ export function readSwitch(variable: string, given: string | undefined): boolean
   return refuse(variable, 'true or false', given)
 }
 
-/** `NAME=VALUE`, several separated by commas. */
+/** Parses HEARSAY_SET, which consists of comma-separated `NAME=VALUE` pairs. */
 export function readSettings(given: string | undefined): Partial<Settings> {
   const pairs = splitList(given ?? '').map((each) => {
     const [, name = '', value = ''] = /^([^=]*)=(.*)$/.exec(each) ?? []

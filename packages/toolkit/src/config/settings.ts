@@ -23,89 +23,108 @@ import {
   refuse,
 } from './readers.ts'
 
-/** The part of pino, console and others that is used. */
+/** The logging methods that hearsay calls. `console` and pino both fit this interface. */
 export interface Logger {
   info(text: string): void
   warn(text: string): void
 }
 
 export interface JoinClusterOptions {
-  /** Only processes with the same `app` meet. Default: `name` of the nearest package.json. */
+  /**
+   * The cluster's name. Only processes with the same `app` join each other. Default: `name` of the
+   * nearest package.json.
+   */
   readonly app?: string | undefined
   /** A unique name for this process, not the name of the service. Default: host name and port. */
   readonly name?: string | undefined
   /**
-   * Where the others are: addresses, DNS names or members, or a function that returns them and is
-   * called every few seconds. `[]` stays alone. Default `'auto'`.
+   * Where to find the other processes: a list of addresses, DNS names or members, or a function
+   * that returns such a list and is called every few seconds. With `[]`, the process joins no other
+   * process. Default `'auto'`.
    */
   readonly join?: 'auto' | readonly JoinAddress[] | Lookup | undefined
   /**
-   * The cluster's password: one or more gossip keys in base64 or hexadecimal. The first one
-   * encrypts. Default: none.
+   * The cluster's password: one or more gossip keys in base64 or hexadecimal. The first key is used
+   * for encryption. Default: none.
    */
   readonly key?: string | readonly string[] | undefined
   /**
-   * What others see as `member.meta`. Keep it small, because every member stores it. Default: `{}`.
+   * Metadata that other processes see as `member.meta`. Keep it small, because every member stores
+   * it. Default: `{}`.
    */
   readonly meta?: object | undefined
   /**
-   * How many processes this one must see, itself included, to own, claim or run anything. Set it to
-   * more than half of all processes, and the smaller side of a partition stops when it notices it.
-   * Agents do not count. Default 1.
+   * How many processes, including this one, must be present before it owns, claims or runs
+   * anything. If you set this to more than half of all processes, the smaller side of a partition
+   * stops once it notices the partition. Agents do not count. Default 1.
    */
   readonly minimum?: number | undefined
   /** Allows running without a key on a network that others can reach. Default: false. */
   readonly insecure?: boolean | undefined
   /**
-   * Whether the member runs on a worker thread, so that it answers the others even while the main
+   * Whether the member runs on a worker thread, so that it answers its peers even while the main
    * thread is blocked. Default true.
    */
   readonly thread?: boolean | undefined
   /**
-   * Whether to hand over at SIGTERM and other signals. With `false`, hearsay adds no signal listeners,
-   * and your shutdown code has to `await cluster.leave()`. Default true.
+   * Whether to hand over work and state on SIGTERM and other signals. With `false`, hearsay adds no
+   * signal listeners, and your shutdown code has to `await cluster.leave()`. Default true.
    */
   readonly signals?: boolean | undefined
   /**
-   * The address and port to listen on for gossip. Default: all addresses with a key or `insecure`,
-   * else 127.0.0.1; the next free port from 7946.
+   * The address and port to listen on for gossip. Default: all addresses if there is a key or
+   * `insecure` is set, and otherwise 127.0.0.1, with the first free port from 7946.
    */
   readonly bind?:
     | { readonly host?: string | undefined; readonly port?: number | undefined }
     | undefined
-  /** The address that others use. Default: the bound address, or the one that leads to the peers. */
+  /**
+   * The address at which peers reach this process. Default: the bound address, or the local address
+   * of the route to the peers.
+   */
   readonly advertise?:
     | { readonly host?: string | undefined; readonly port?: number | undefined }
     | undefined
   /**
-   * TCP port for links. Open it in the firewall like the gossip port. Default: gossip port + 1000,
-   * or a free one.
+   * The TCP port for links, the direct connections between processes. Open it in the firewall like
+   * the gossip port. Default: the gossip port + 1000, or a free port if that is taken.
    */
   readonly linkPort?: number | undefined
-  /** The link port that others use, if it is mapped, as with `docker -p`. Default: `linkPort`. */
+  /**
+   * The link port that peers connect to, if the port is mapped, as with `docker -p`. Default:
+   * `linkPort`.
+   */
   readonly advertiseLinkPort?: number | undefined
   /**
-   * Decides on claims, singletons and locks instead of the peers, and lists the processes. It takes
-   * the same text as HEARSAY_COORDINATOR, such as a database's URL. In a bundle, which cannot load
-   * a driver by name, pass a Coordinator such as `postgres(url)`. Default: none.
+   * An external service, such as a database, that grants claims, singletons and locks instead of
+   * the peers, and that lists the processes. A string has the same format as HEARSAY_COORDINATOR,
+   * such as a database's URL. A bundle cannot load a driver by name, so in a bundle pass a
+   * Coordinator such as `postgres(url)`. Default: none.
    */
   readonly coordinator?: Coordinator | string | undefined
   /**
-   * How long a process waits to meet the others, or for evidence that it is the first. After that it
-   * goes on alone, with a warning. Default 60,000.
+   * How long a starting process waits to find its peers, or for evidence that it is the first
+   * process. After that it continues alone and logs a warning. Default 60,000.
    */
   readonly bootstrapTimeoutMs?: number | undefined
-  /** How long a leaving process may take to hand over what only it has. Default 25,000. */
+  /**
+   * How long a leaving process may take to hand over state that no other process has. Default
+   * 25,000.
+   */
   readonly drainTimeoutMs?: number | undefined
   /**
-   * How long a lease lasts: from 6,000 to 3,600,000. A holder may block for 40 % of it, and a crashed
-   * one keeps its locks for all of it. Default 6,000 on the peers, 8,000 on a database and 15,000 on
-   * Kubernetes. A coordinator's own option `leaseMs` overrides it.
+   * How long a lease lasts: from 6,000 to 3,600,000. A holder's event loop may be blocked for 40 %
+   * of this time, and a crashed holder keeps its locks for all of it. Default 6,000 without a
+   * coordinator, 8,000 on a database and 15,000 on Kubernetes. A coordinator's own `leaseMs` option
+   * overrides this one.
    */
   readonly leaseMs?: number | undefined
   /** Settings of the protocol, as in `Memberlist.create`. Default: those of `lan()`. */
   readonly settings?: Optional<Settings> | undefined
-  /** `false` is silent. Default: one line at the start, and warnings, on the console. */
+  /**
+   * The logger, or `false` for no logging. Default: one line at startup, and all warnings, on the
+   * console.
+   */
   readonly logger?: Logger | false | undefined
 }
 
@@ -114,7 +133,10 @@ export interface ClusterSettings {
   readonly app: string
   readonly name: string | undefined
   readonly discovery: DiscoveryPlan
-  /** Where the processes of this checkout find each other, if that is how they do. A test only reads it. */
+  /**
+   * The files through which processes of this checkout find each other on one machine, if that
+   * discovery is used. A process in a test only reads these files.
+   */
   readonly neighbours?: Neighbours
   readonly keys: readonly Uint8Array[]
   readonly meta: object
@@ -126,11 +148,11 @@ export interface ClusterSettings {
   readonly advertise: JoinClusterOptions['advertise']
   readonly linkPort: number | undefined
   readonly advertiseLinkPort?: number | undefined
-  /** Text names a built-in coordinator, as in HEARSAY_COORDINATOR. */
+  /** A string selects a built-in coordinator, in the format of HEARSAY_COORDINATOR. */
   readonly coordinator?: Coordinator | string | undefined
   readonly bootstrapTimeoutMs: number
   readonly drainTimeoutMs: number
-  /** Undefined leaves it to the store. */
+  /** The lease duration. If it is undefined, the lease store uses its own default. */
   readonly leaseMs: number | undefined
   readonly thread: boolean
   readonly signals: boolean
@@ -169,7 +191,8 @@ export function clusterSettings(
   const hosts = bind.host === undefined ? defaultHosts : [bind.host]
   const joinAddresses = discovery.by === 'addresses' ? discovery.addresses : []
   const loopbackNames = mayUseNetwork ? [] : checkLoopback([...joinAddresses, ...hosts])
-  // A coordinator lists only what processes advertise, so it cannot show the route to the peers.
+  // A coordinator lists only advertised addresses, so we cannot derive ours from the route to a
+  // peer. On Fly.io, advertise the private address.
   const flyAddress =
     discovery.by === 'coordinator' && hosts.includes('::')
       ? environment['FLY_PRIVATE_IP']
@@ -180,7 +203,8 @@ export function clusterSettings(
   const { logger = onConsole } = given
   const log = logger === false ? silent : escaping(logger)
   calls.check('joinCluster', [options], log)
-  // Merging the two could switch on an insecure setting that was forgotten in the variable.
+  // The option and the variable are not merged, because that could enable an insecure setting that
+  // was left in the variable by mistake.
   if (given.settings && environment['HEARSAY_SET']) {
     log.warn(
       'HEARSAY_SET is ignored, because the option `settings` replaces it as a whole. Put all settings in one of the two.',
@@ -190,7 +214,8 @@ export function clusterSettings(
   return {
     app,
     ...(discovery.by === 'machine' && { neighbours: new Neighbours(app, found.checkout) }),
-    // A test belongs to no checkout, so it avoids the ports at which any of them looks for a process.
+    // A test process belongs to no checkout, so it avoids the ports on which any checkout still
+    // expects a crashed process.
     ...(discovery.by === 'nobody' && discovery.isTest && { neighbours: new Neighbours(app, '') }),
     name: given.name ?? environment['HEARSAY_NAME'],
     discovery,
@@ -219,7 +244,10 @@ export function clusterSettings(
   }
 }
 
-/** Names come from users and from the network, and must not steer a terminal or forge a line. */
+/**
+ * Escapes control characters in log lines. Names come from users and the network, and must not be
+ * able to control a terminal or forge a line.
+ */
 function escaping(logger: Logger): Logger {
   return {
     info: (text) => detached(() => logger.info(printableWithStack(text))),
@@ -262,7 +290,10 @@ function discoveryOf(
   return { by: 'addresses', addresses: readJoinAddresses('`join`', join.map(addressText)), why }
 }
 
-/** A process with `join: []` does not count, because other machines may use it as their seed. */
+/**
+ * Whether all peers are known to be on this machine. This is false for `join: []`, because other
+ * machines may use such a process as their seed.
+ */
 function staysOnMachine(discovery: DiscoveryPlan): boolean {
   if (discovery.by === 'addresses') return discovery.addresses.every(isLoopback)
   return discovery.by === 'machine' || (discovery.by === 'nobody' && discovery.isTest === true)

@@ -13,7 +13,10 @@ export function addressText(address: JoinAddress): string {
   return typeof address === 'string' ? address : endpointText(address.host, address.port)
 }
 
-/** Wraps the application's function, whose answers get the same checks as a list in `join`. */
+/**
+ * Turns the application's `join` function into a discovery source. Its results are validated like a
+ * list in `join`.
+ */
 export function customSource(lookup: Lookup, mayUseNetwork: boolean): Discovery {
   return {
     description: 'the function in `join`',

@@ -1,14 +1,17 @@
-/** The process that is looking for the others. */
+/** Describes the process that performs a lookup. */
 export interface DiscoveryContext {
   readonly name: string
-  /** Where others reach its gossip port. Both can change between two lookups. */
+  /**
+   * The address at which peers reach this process's gossip port. Host and port can change between
+   * lookups.
+   */
   readonly host: string
   readonly port: number
   /** Aborts when the answer is no longer needed. */
   readonly signal: AbortSignal
   /**
-   * @internal Names addresses at which a process is unlikely. They are tried too, but not waited for
-   * long, and their silence is no sign of trouble.
+   * @internal Reports addresses at which a process is possible but unlikely. They are tried with a
+   * short timeout, and a missing reply is not treated as a problem.
    */
   readonly suggest?: ((addresses: readonly string[]) => void) | undefined
 }
@@ -21,19 +24,20 @@ export type Lookup = (
   context: DiscoveryContext,
 ) => readonly JoinAddress[] | Promise<readonly JoinAddress[]>
 
-/** A source of the addresses of the other processes. It is asked for as long as the process runs. */
+/** A source of the other processes' addresses. It is polled for as long as the process runs. */
 export interface Discovery {
   /** Names the source in log messages. */
   readonly description: string
   /** Says why this source is known to miss processes. It is logged, and shown by `health()`. */
   readonly warning?: string | undefined
   /**
-   * Returns all current addresses (`host`, `host:port` or DNS names), which replace those of the
-   * previous lookup. An empty list means that nobody is there; a rejection means that there was no
-   * answer. A source that keeps a registry first registers this process, and lists it too.
+   * Returns all current addresses (`host`, `host:port` or DNS names), which replace the result of
+   * the previous lookup. An empty list means that there are no processes, and a rejection means
+   * that the source did not answer. A source that keeps a registry first registers this process,
+   * and includes it in the list.
    *
-   * It is called about once a second while the process is joining, and every five seconds later.
-   * A leaving process that looks for a successor also calls it once a second, for up to 7 s.
+   * It is called about once a second while the process is joining, and every five seconds later. A
+   * leaving process that looks for a successor also calls it once a second, for up to 7 s.
    */
   lookup(context: DiscoveryContext): Promise<readonly string[]>
   /** Removes this process from the registry when it leaves. */

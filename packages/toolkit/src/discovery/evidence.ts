@@ -2,9 +2,12 @@ import { isLoopback } from '@hearsay/input'
 import type { AddressOutcome, JoinReport } from '../runtime/member/messages.ts'
 import type { Discovery } from './discovery.ts'
 
-/** One lookup of one source, and the attempt to join what it listed. */
+/**
+ * The result of one lookup in a discovery source, and of the attempt to join the addresses it
+ * listed.
+ */
 export interface Round extends JoinReport {
-  /** Why the source gave no answer. */
+  /** The error message, if the lookup failed. */
   readonly failure?: string
 }
 
@@ -21,7 +24,10 @@ export interface Reason {
 
 const PROBLEMS_SHOWN = 3
 
-/** Whether the source answered, and no process can be hidden behind one of its addresses. */
+/**
+ * Whether the lookup succeeded and every listed address gave a definite result, so that no unknown
+ * process can be running at any of them.
+ */
 export function isConclusive({ failure, outcomes }: Round): boolean {
   return failure === undefined && outcomes.every(isSettled)
 }
@@ -35,19 +41,22 @@ export function isListed({ outcomes }: Round): boolean {
   return outcomes.length > 0 && outcomes.every(({ address }) => isLoopback(address))
 }
 
-/** Whether an address has refused at which a firewall or a proxy may be hiding a process. */
+/**
+ * Whether a non-loopback address refused the connection. A firewall or proxy could be hiding a
+ * running process there.
+ */
 export function hasRefusals({ outcomes }: Round): boolean {
   return outcomes.some(({ address, result }) => result === 'refused' && !isLoopback(address))
 }
 
-/** Whether the source answered, and so did every address on the network that it lists. */
+/** Whether the lookup succeeded, and a member answered at every listed non-loopback address. */
 export function hasReachedAll({ failure, outcomes }: Round): boolean {
   const isReached = ({ address, result }: AddressOutcome): boolean =>
     result === 'self' || result === 'joined' || isLoopback(address)
   return failure === undefined && outcomes.every(isReached)
 }
 
-/** Whether a member on the network has answered. */
+/** Whether another member is known to run at a non-loopback address. */
 export function hasFoundOthers({ outcomes }: Round): boolean {
   return outcomes.some(
     ({ address, result, isRunning }) =>
@@ -56,8 +65,9 @@ export function hasFoundOthers({ outcomes }: Round): boolean {
 }
 
 /**
- * @param isInDoubt whether this process may be missing the cluster. Otherwise a dead address is no
- * trouble: every deploy leaves some in DNS for a while.
+ * Returns the health problems that a discovery round shows.
+ * @param isInDoubt whether this process may have failed to find its cluster. If not, dead addresses
+ * are not reported, because every deploy leaves some in DNS for a while.
  */
 export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): Reason[] {
   const { description, warning } = source
@@ -73,7 +83,8 @@ export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): 
   }
   if (!isInDoubt) return []
   if (unsettled.length > 0) {
-    // A registry lists what processes advertise, and one that nobody reaches never learns of it.
+    // A registry lists advertised addresses, and a process that advertises an unreachable address
+    // never finds out. So point the user to that setting.
     const suspect =
       source.withdraw === undefined ? description : 'the HEARSAY_ADVERTISE of those processes'
     const message = `Some addresses could not be joined: ${problemsOf(unsettled)} If their processes have ended, this passes when ${description} stops listing them. If they run, check ${suspect} and the firewall.`

@@ -5,8 +5,9 @@ import { shown } from '@hearsay/memberlist'
 import { HearsayError } from '../common/errors.ts'
 
 /**
- * Refuses the addresses that are not loopback addresses. Returns the names that only begin like one,
- * such as `127.0.0.1.example.net`, for `confirmLoopback`: earlier releases accepted those.
+ * Rejects addresses that are not loopback addresses. Host names that start with "127.", such as
+ * `127.0.0.1.example.net`, were accepted by earlier releases. They are returned, so that
+ * `confirmLoopback` can resolve them.
  * @throws HearsayError ERR_CONFIG
  */
 export function checkLoopback(addresses: readonly string[]): string[] {

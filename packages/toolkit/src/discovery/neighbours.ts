@@ -17,7 +17,10 @@ import { join } from 'node:path'
 import { systemClock } from '@hearsay/memberlist/internal'
 import { messageOf } from '../common/errors.ts'
 
-/** Lets a cleaner finish with the folder first. No process starts in so short a time. */
+/**
+ * The delay before a deleted address file is restored. It lets a temp-file cleaner finish with the
+ * folder, and is too short for another process to start meanwhile.
+ */
 const RESTORE_AFTER_MS = 50
 
 interface Neighbour {
@@ -26,15 +29,16 @@ interface Neighbour {
 }
 
 /**
- * Processes of the same user, app and checkout on one machine find each other through files. Each
- * writes its address to a file as soon as it can be reached, and reads the files of the others. A
- * later process finds all earlier ones, provided that each restores its file if a cleaner removes it.
+ * Lets processes of the same user, app and checkout on one machine find each other through files in
+ * the temporary folder. Each process writes a file with its address as soon as it is reachable, and
+ * reads the files of the other processes. A new process therefore finds all earlier ones, provided
+ * that each restores its file if a temp-file cleaner deletes it.
  *
- * The file of a process that crashed stays as long as others of its checkout run: they still look for
- * it at its port. A process of another checkout that took this port would join them.
+ * The file of a crashed process stays while other processes of its checkout run, because they keep
+ * trying its port. If a process of another checkout took that port, it would join their cluster.
  */
 export class Neighbours {
-  /** Why this process could not meet the others at the last attempt. */
+  /** The reason why the last attempt to use the folder failed, if it did. */
   problem: string | undefined
   private readonly home: string
   private readonly folder: string
@@ -49,15 +53,16 @@ export class Neighbours {
     this.folder = join(this.home, hash.slice(0, 16))
   }
 
-  /** Writes down our address, and returns those of the others. */
+  /** Registers our address, and returns the addresses of the other running processes. */
   meet(address: string): string[] {
     try {
       mkdirSync(this.folder, { recursive: true, mode: 0o700 })
-      // Another user may have created the folder to lead us to other addresses.
+      // Another user may have created the folder in order to redirect us to other addresses.
       if (!isOurs(this.folder)) throw new Error(`${this.folder} belongs to another user`)
       this.register(address)
       this.problem = undefined
-      // Only now: of two that start together, at least one finds the other.
+      // Read after registering, so that if two processes start together, at least one finds the
+      // other.
       return neighboursIn(this.folder)
         .filter((each) => each.isRunning && each.address !== address)
         .map((each) => each.address)
@@ -73,7 +78,10 @@ export class Neighbours {
     this.file = undefined
   }
 
-  /** Ports at which another checkout looks for a process that crashed. */
+  /**
+   * The ports to avoid, because the processes of another checkout still expect a crashed peer
+   * there.
+   */
   get awaitedPorts(): number[] {
     try {
       return readdirSync(this.home)
@@ -94,12 +102,13 @@ export class Neighbours {
     const name = encodeURIComponent(address)
     const file = join(this.folder, name)
     if (file === this.file && existsSync(file)) {
-      // Cleaners remove files by age.
+      // Refresh the timestamp, because temp-file cleaners delete old files.
       utimesSync(file, new Date(), new Date())
       return
     }
     this.leave()
-    // Its name is the address, and the process is in it. Renamed into place, so that nobody reads half.
+    // The file's name is our address, and its content is our process id. It is renamed into place,
+    // so that no reader sees a partial file.
     const unfinished = join(this.folder, `.${name}`)
     writeFileSync(unfinished, `${process.pid}`, { mode: 0o600 })
     renameSync(unfinished, file)
@@ -110,7 +119,10 @@ export class Neighbours {
   }
 }
 
-/** Where a file cannot be watched, the next lookup restores it. */
+/**
+ * Watches the address file. If watching is not possible, the next lookup restores a deleted file
+ * instead.
+ */
 function watchFile(file: string, changed: () => void): FSWatcher | undefined {
   // On Deno a watcher may keep the process alive.
   if (process.versions['deno'] !== undefined) return undefined
@@ -139,7 +151,7 @@ function isOurs(folder: string): boolean {
   return process.getuid === undefined || statSync(folder).uid === process.getuid()
 }
 
-/** Whether the process still runs that wrote this file. */
+/** Whether the process that wrote this file is still running. */
 function isRunning(file: string): boolean {
   try {
     const pid = Number(readFileSync(file, 'utf8'))

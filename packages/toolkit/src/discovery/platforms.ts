@@ -2,7 +2,7 @@ import { HearsayError } from '../common/errors.ts'
 import { type Environment, readJoinAddresses } from '../config/readers.ts'
 import type { Discovery } from './discovery.ts'
 
-/** How this process finds the others. */
+/** How this process discovers its peers. */
 export type DiscoveryPlan =
   | { readonly by: 'addresses'; readonly addresses: readonly string[]; readonly why: string }
   | { readonly by: 'function'; readonly source: Discovery; readonly why: string }
@@ -11,7 +11,7 @@ export type DiscoveryPlan =
   | {
       readonly by: 'nobody'
       readonly why: string
-      /** A test or a build is running, which has to end by itself. */
+      /** True in a test or a build, where hearsay must not keep the process alive. */
       readonly isTest?: boolean
     }
 
@@ -22,8 +22,8 @@ export interface Circumstances {
 }
 
 /**
- * What `join: 'auto'` means here.
- * @throws HearsayError ERR_DISCOVERY: on a platform that does not tell processes of each other
+ * Chooses the discovery method for `join: 'auto'` from the environment.
+ * @throws HearsayError ERR_DISCOVERY on a platform that offers no automatic way to find peers
  */
 export function discover(
   environment: Environment,
@@ -43,7 +43,8 @@ export function discover(
   if (flyApp !== undefined) {
     return { by: 'addresses', addresses: [`${flyApp}.internal`], why: 'this is Fly.io' }
   }
-  // These come first, because a platform that is built on Kubernetes may pass its variables on.
+  // Check these platforms before Kubernetes, because they may be built on it and pass its variables
+  // on.
   for (const { platform, marker, nameVariable } of replicaPlatforms) {
     if (environment[marker] === undefined) continue
     const name = nameVariable && environment[nameVariable]
@@ -56,7 +57,8 @@ export function discover(
     if (hasCoordinator) return isolatedOn(platform, SET_KEY)
     throw new HearsayError('ERR_DISCOVERY', `${platform} ${advice}`)
   }
-  // These come last, because the serverless platforms that are built on them set their variables too.
+  // Check the hosting platforms last, because serverless platforms built on them set the same
+  // variables.
   for (const [variable, platform] of hostingPlatforms) {
     if (environment[variable] === undefined) continue
     return isolatedOn(platform, hasCoordinator ? SET_KEY : SET_KEY_AND_SOURCE)
@@ -79,7 +81,7 @@ function isolatedOn(platform: string, advice: string): DiscoveryPlan {
 
 interface ReplicaPlatform {
   readonly platform: string
-  /** A variable that is set only there. */
+  /** An environment variable that only this platform sets. */
   readonly marker: string
   /** The variable with a DNS name that lists all replicas. */
   readonly nameVariable?: string
@@ -92,7 +94,10 @@ const replicaPlatforms: readonly ReplicaPlatform[] = [
   { platform: 'Azure Container Apps', marker: 'CONTAINER_APP_REPLICA_NAME' },
 ]
 
-/** A single replica starts without any setting here too. */
+/**
+ * Hosting platforms that do not list their replicas. A single replica must still start without any
+ * setting.
+ */
 const hostingPlatforms: readonly (readonly [variable: string, platform: string])[] = [
   ['CLOUD_RUN_WORKER_POOL', 'a Cloud Run worker pool'],
   ['CLOUD_RUN_JOB', 'a Cloud Run job'],
@@ -132,7 +137,7 @@ const platforms: readonly (readonly [string, string, string])[] = [
   ['K_SERVICE', 'Cloud Run', SERVERLESS],
 ]
 
-/** Signs of a test or a build, which should not meet processes of other runs. */
+/** Detects a test runner or a build, whose processes should not join those of other runs. */
 function testRunner(environment: Environment): string | undefined {
   if (environment['VITEST'] !== undefined) return 'Vitest'
   if (environment['JEST_WORKER_ID'] !== undefined) return 'Jest'

@@ -21,7 +21,7 @@ interface Peer {
   readonly port: number
 }
 
-/** What a search needs from its node. */
+/** The parts of the cluster node that `Search` uses. */
 export interface SearchHost {
   readonly clock: Clock
   readonly logger: Logger
@@ -30,27 +30,38 @@ export interface SearchHost {
   isJoining(): boolean
   /** The source that is known to list every process, if there is one. */
   completeSource(): Discovery | undefined
-  /** Calls overlap while an address is slow to answer. */
+  /** Tries to join the addresses. Calls may overlap when an address is slow to answer. */
   join(addresses: readonly string[]): Promise<JoinReport>
-  /** `isExhaustive` or `reasons()` has changed. */
+  /** Called when `isExhaustive` or `reasons()` has changed. */
   changed(): void
 }
 
 const JOINING_INTERVAL_MS = 1_000
 const INTERVAL_MS = 5_000
 const LOOKUP_TIMEOUT_MS = 10_000
-/** How long a round waits for suggested addresses. Usually they are dead, and delay the start. */
+/**
+ * How long a round waits for suggested addresses. They are usually dead, and would delay startup.
+ */
 const SUGGESTED_MS = 1_000
 /**
- * How long the other sources count beside a complete one, or longer until their first round ends. They
- * may lead to an agent with the only copy of the maps, and a resolver repeats a lost query after 5 s.
+ * If one source is known to list every process, the other sources are still considered for this
+ * long after startup, and at least until their first round ends. They may lead to an agent that has
+ * the only copy of the maps, and a DNS resolver retries a lost query after 5 s.
  */
 const REDUNDANT_MS = 6_000
-/** Jobs run once through an outage of under 5 s. The rest allows for clocks that run fast. */
+/**
+ * How long addresses must refuse connections before we believe that no process is there. Jobs must
+ * run only once through an outage of under 5 s, and the extra time allows for fast clocks.
+ */
 const OUTAGE_MS = 5_500
-/** The survivors of a cluster look for its seed twice a second. */
+/**
+ * How long a process that finds only itself waits to be contacted. It may be a restarted seed,
+ * which the surviving members try to reach twice a second.
+ */
 const SEED_GRACE_MS = 700
-/** A process that has met another one, and is still joining after this time, says what it waits for. */
+/**
+ * A process that has met a peer but is still joining after this time logs what it is waiting for.
+ */
 const USUAL_JOIN_MS = 15_000
 
 interface Poll {
@@ -59,18 +70,22 @@ interface Poll {
   started: number
   finished: number
   round?: Round
-  /** When that round began. */
+  /** When the round stored in `round` began. */
   roundAt: number
-  /** Since when every round has been conclusive only because of refusals. */
+  /** The time since which every round has been conclusive but has included refused connections. */
   refusedSince?: number | undefined
-  /** When the last round began that reached every listed address. */
+  /** The start time of the last round that reached every listed address. */
   reachedAllAt?: number
   isWaiting?: boolean
   /** Cancels the running lookup, or the wait for the next one. */
   cancel?: CancelTimer
 }
 
-/** Keeps asking the sources where the other processes are, and joins the addresses they list. */
+/**
+ * Polls the discovery sources for the addresses of other processes, and joins those addresses. One
+ * lookup with its join attempts is a round. The rounds also provide the evidence that a starting
+ * process has met every running process.
+ */
 export class Search {
   private readonly host: SearchHost
   private readonly polls: readonly Poll[]
@@ -101,19 +116,22 @@ export class Search {
     )
   }
 
-  /** Whether there is evidence that no process runs other than those that this one has met. */
+  /** Whether there is evidence that this process has met every other running process. */
   get isExhaustive(): boolean {
     const isEarly = this.host.clock.now() < this.startedAt + REDUNDANT_MS
     const counts = ({ source, round }: Poll): boolean =>
       isEarly || !this.isRedundant(source) || round === undefined || isConclusive(round)
     const rounds = this.polls.filter(counts).map(({ round }) => round)
     if (!rounds.every((round) => round !== undefined)) return false
-    // A member with a wrong advertised address answers at the listed one, and then seems to fail.
+    // Being alone proves nothing yet if a member answered but then seemed to fail, as happens when
+    // it advertises a wrong address, or if we may be a restarted seed.
     if ((this.hasFoundOthers || this.mayBeRestartedSeed) && this.isAlone) return false
     return rounds.length === 0 || (rounds.every(isConclusive) && rounds.some(isListed))
   }
 
-  /** Whether the evidence rests on addresses that refuse. */
+  /**
+   * Whether the evidence that no other process runs depends on addresses that refuse connections.
+   */
   get isRefused(): boolean {
     return this.polls.some(({ refusedSince }) => refusedSince !== undefined)
   }
@@ -131,7 +149,10 @@ export class Search {
     return this.polls.some(({ round }) => round !== undefined && hasFoundOthers(round))
   }
 
-  /** Before leaving: asks the sources now, and then every second until all addresses are reached. */
+  /**
+   * Used before leaving. Polls the sources now, and then every second until all addresses are
+   * reached or the deadline passes.
+   */
   refresh(until: number): void {
     if (this.isStopped) return
     this.lastSearch = { from: this.host.clock.now(), until }
@@ -147,7 +168,10 @@ export class Search {
     return this.polls.some(({ reachedAllAt: at }) => at === undefined || at < lastSearch.from)
   }
 
-  /** The address of another process with our name. The members ignore us until it is gone. */
+  /**
+   * The address of another process that has our name, if any. The members ignore us until that
+   * process is gone.
+   */
   get nameHolder(): string | undefined {
     return this.polls.find(({ round }) => round?.nameHolder)?.round?.nameHolder
   }
@@ -163,7 +187,10 @@ export class Search {
     return message === undefined ? reasons : [{ code: 'address-unreachable', message }, ...reasons]
   }
 
-  /** Withdraws this process. Sources that can do so synchronously have done it on return. */
+  /**
+   * Stops polling and removes this process from all registries. Synchronous sources finish before
+   * the call returns.
+   */
   async stop(): Promise<void> {
     if (this.isStopped) return
     this.isStopped = true
@@ -175,7 +202,10 @@ export class Search {
     )
   }
 
-  /** A list that names only this process hides the others, which are about to call. A registry does not. */
+  /**
+   * Whether we have just started and every source lists only this process. Running members may then
+   * be about to contact us. This does not apply to a registry, which would list them.
+   */
   private get mayBeRestartedSeed(): boolean {
     if (this.host.clock.now() >= this.startedAt + SEED_GRACE_MS) return false
     const listsOnlyUs = ({ source, round }: Poll): boolean =>
@@ -184,12 +214,18 @@ export class Search {
     return this.polls.length > 0 && this.polls.every(listsOnlyUs)
   }
 
-  /** What such a source adds to the complete list is usually out of date, as DNS is after a deploy. */
+  /**
+   * Whether another source is known to list every process. Extra addresses from this source are
+   * then usually stale, as in DNS after a deploy.
+   */
   private isRedundant(source: Discovery): boolean {
     return source !== (this.host.completeSource() ?? source)
   }
 
-  /** Once a member has answered, joining usually ends soon, whatever the other addresses do. */
+  /**
+   * Whether joining is likely to finish soon, because a member has answered. Unreachable addresses
+   * then need no warning.
+   */
   private get isAboutToJoin(): boolean {
     const isEarly = this.host.clock.now() < this.startedAt + USUAL_JOIN_MS
     return isEarly && this.hasFoundOthers && !this.isAlone
@@ -260,7 +296,8 @@ export class Search {
           controller.abort()
         }
         const { cancel } = poll
-        // After a blocked event loop, timers run before the answer is read.
+        // Defer the timeout, because after the event loop was blocked, timers fire before a waiting
+        // reply is read.
         cancelTimer = clock.after(LOOKUP_TIMEOUT_MS, () => clock.defer(() => isRunning && cancel()))
         poll.source
           .lookup({ name, host, port, signal: controller.signal, suggest })
@@ -273,12 +310,13 @@ export class Search {
   }
 
   private report(): void {
-    // The member itself warns about its address.
+    // Address problems are left out here, because the member logs its own warning about them.
     const reasons = this.sourceReasons().filter(
       ({ code }) => code !== 'seeds-unreachable' || !this.isAboutToJoin,
     )
     for (const { code, message } of reasons) {
-      // In a shutdown, the DNS name or the pool of a `join` function may be gone already.
+      // Do not warn during shutdown, when the DNS name or the connection pool of a `join` function
+      // may already be gone.
       if (!this.warned.has(code) && this.lastSearch === undefined) this.host.logger.warn(message)
     }
     this.warned = new Set(reasons.map(({ code }) => code))

@@ -3,7 +3,10 @@ import type { ClusterSettings } from '../config/settings.ts'
 import type { Discovery } from './discovery.ts'
 import type { Neighbours } from './neighbours.ts'
 
-/** The sources that the settings name. A coordinator's source comes from its connection. */
+/**
+ * Creates the discovery sources for the settings. A coordinator's source is created by its
+ * connection instead.
+ */
 export function sourcesOf({
   discovery,
   neighbours,

@@ -11,10 +11,13 @@ export interface Change {
   readonly isNewKey: boolean
 }
 
-/** What a waiting change takes beside its key and value. */
+/** The estimated memory overhead of a queued change, in addition to its key and value. */
 const CHANGE_BYTES = 160
 
-/** Tells the listeners of maps about changes, in order and in slices. */
+/**
+ * Delivers changes to map listeners in order, in short time slices that do not block the event
+ * loop.
+ */
 export class MapChanges {
   private readonly slices: Slices
   private readonly share: Share
@@ -26,7 +29,10 @@ export class MapChanges {
     this.share = share
   }
 
-  /** Listeners may write, which the store does not allow in the middle of a change. So they run later. */
+  /**
+   * Queues a change for delivery in a microtask. Listeners may write to the map, which the store
+   * does not allow in the middle of a change.
+   */
   add(change: Change): void {
     if (this.recent.push(change) === 1) void Promise.resolve().then(() => this.deliver())
   }
@@ -53,8 +59,9 @@ export class MapChanges {
 }
 
 /**
- * The changes that wait for the listeners of one map. Beyond its allowance it notes only which keys
- * have changed. Those are at most the keys that the map has, and those that the listeners know.
+ * The queue of changes for the listeners of one map. When it exceeds its memory budget, it records
+ * only which keys have changed, and later delivers their current values. This bounds its size,
+ * because each recorded key either is in the map or is known to the listeners.
  */
 class ChangeBacklog implements Job {
   isScheduled = false
@@ -63,7 +70,10 @@ class ChangeBacklog implements Job {
   private readonly ended: () => void
   private readonly changes = new Queue<{ readonly change: Change; readonly bytes: number }>()
   private bytes = 0
-  /** For each noted key: whether it is new to the listeners. */
+  /**
+   * The changed keys that did not fit in the queue. The value is true if the listeners have never
+   * seen the key.
+   */
   private readonly noted = new Map<string, boolean>()
   private notedKeys: Iterator<string, undefined> | undefined
 

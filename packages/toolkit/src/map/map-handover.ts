@@ -6,10 +6,13 @@ import type { ClusterNode } from '../node/node.ts'
 const STAYS = 'hearsay:map-stays'
 const STAYS_TIMEOUT_MS = 500
 
-/** Both `leaving` and `silent` peers have everything, but cannot be relied on to keep it. */
+/**
+ * The result of a transfer to one peer. `leaving` and `silent` peers have received all data, but
+ * may not keep it.
+ */
 type Outcome = 'running' | 'kept' | 'leaving' | 'silent' | 'stalled'
 
-/** Keeps a leaving process until another one, which stays, has everything that the maps hold. */
+/** Delays a leaving process until a peer that is staying has received all of its map data. */
 export class MapHandover {
   private readonly node: ClusterNode
   private readonly store: EmbeddedStore
@@ -24,13 +27,19 @@ export class MapHandover {
     node.requests.handle(STAYS, anything, () => node.phase !== 'leaving')
   }
 
-  /** A `leave()` that comes during the handover after SIGTERM waits for that one first. */
+  /**
+   * Runs a handover after any earlier one has finished, as when `leave()` is called during the
+   * handover that SIGTERM started.
+   */
   run(deadline: number): Promise<void> {
     this.running = this.running.then(() => this.handOver(deadline))
     return this.running
   }
 
-  /** Whether a transfer is running, or all processes that stay are still copying the maps. */
+  /**
+   * Whether a transfer is running, or all staying processes are still loading their copy of the
+   * maps.
+   */
   get isUnfinished(): boolean {
     const { successors, store, node } = this
     if (successors.length === 0 || store.stats().keys === 0) return false
@@ -56,7 +65,8 @@ export class MapHandover {
     const stopWatching = membership.absent.add((name, how) => {
       if (how === 'failed') failed.push(name)
     })
-    // The store ends each transfer that makes no progress.
+    // This cannot hang on a stalled peer, because the store aborts any transfer that makes no
+    // progress.
     await leaving.until(() => {
       if (has('kept')) return true
       for (const name of this.successors) if (!outcomes.has(name)) void begin(name)
@@ -64,7 +74,8 @@ export class MapHandover {
     }, deadline)
     stopWatching()
     this.isRunning = false
-    // A peer that has left does not count: when all stop, the maps are meant to end.
+    // Peers that left gracefully do not cause a warning: when all processes stop, losing the maps
+    // is expected.
     const lacking = [...this.successors, ...failed].filter((name) => {
       const outcome = outcomes.get(name)
       return outcome === 'running' || outcome === 'stalled'
@@ -84,8 +95,9 @@ export class MapHandover {
   }
 
   /**
-   * Two processes that leave at once must not rely on each other. So the peer is asked after the
-   * transfer: if it begins to leave later, it will be told that this process does not stay.
+   * Transfers the maps to a peer, and then asks whether that peer is staying. Two processes that
+   * leave together must not rely on each other. Asking last ensures this: if the peer starts to
+   * leave afterwards, it asks us and learns that we are leaving.
    */
   private async transferTo(name: string): Promise<Outcome> {
     if (!(await this.store.handOver(name))) return 'stalled'

@@ -3,16 +3,17 @@ import { sizeOf } from '../common/size.ts'
 import type { Share } from '../node/load/memory.ts'
 import { decodeStored } from './stored-value.ts'
 
-/** A decoded value, and what it takes in memory. A key that has none has null. */
+/** A cached decoded value and its size in memory, or null if the key's value is not cached. */
 type Copy = { readonly value: unknown; readonly bytes: number } | null
 
-/** The decoded copies may take this part of the share. */
+/** The fraction of the maps' memory budget that cached decoded values may use. */
 const COPIES = 1 / 4
 const COPY_BYTES = 40
 
 /**
- * The keys of each map, so that opening a map costs nothing. The store has the encoded values; a
- * decoded copy is kept only of those that the application has read, while there is room.
+ * An index of the keys in each map, which makes opening a map cheap. The store holds the encoded
+ * values. The index caches the decoded form of values that the application has read, as long as
+ * there is memory for them.
  */
 export class MapIndex {
   private readonly byPrefix = new SegmentedMap<string, SegmentedMap<string, Copy>>()
@@ -55,7 +56,10 @@ export class MapIndex {
     return value
   }
 
-  /** Notes that the key has a new value. Pass that if the application has seen it. */
+  /**
+   * Records that the key has a new value. Pass the decoded value to cache it, if the application
+   * has seen it.
+   */
   put(prefix: string, key: string, isNewKey: boolean, value?: unknown): void {
     const values = this.byPrefix.get(prefix) ?? new SegmentedMap()
     if (values.size === 0) this.byPrefix.set(prefix, values)
@@ -90,7 +94,10 @@ export class MapIndex {
   }
 }
 
-/** The prefix for the keys of a map. Any name is possible. */
+/**
+ * Returns the prefix of a map's keys in the store. The name is URL-encoded, so it may contain any
+ * character.
+ */
 export function prefixOf(name: string): string {
   return `${encodeURIComponent(name)}/`
 }

@@ -13,7 +13,7 @@ const ACKS_TIMEOUT_MS = 5_000
 export const MAPS_FULL =
   'The maps of this cluster are full. Delete what is not needed, or raise the heap limit.'
 
-/** Checks the writes of this process, and waits until other processes have them. */
+/** Validates this process's writes to maps, and waits until other processes confirm them. */
 export class MapWriter {
   readonly counts = { writes: 0, unconfirmed: 0 }
   /** The number of writes that wait for other processes. */
@@ -24,7 +24,10 @@ export class MapWriter {
   private isClosed = false
   private readonly warnings = new WarningInterval()
   private hasWarnedOfTtl = false
-  /** The last peer that went has failed, so it may still run, cut off from this process. */
+  /**
+   * True if the last peer to disappear failed instead of leaving. It may still be running behind a
+   * partition.
+   */
   private mayBeCutOff = false
 
   constructor(node: ClusterNode, store: EmbeddedStore) {
@@ -54,7 +57,8 @@ export class MapWriter {
     node.keepAlive.began()
     try {
       holders = await store.write(key, value, { ttlMs, acks, timeoutMs })
-      // Writes that began together time out together.
+      // Writes that began together also time out together, so spread their completion over several
+      // turns.
       if (holders < acks) await new Promise<void>((resolve) => this.waits.endings.run(resolve))
     } catch (cause) {
       node.memory.shares[map.startsWith(RESERVED) ? 'records' : 'maps'].refuse()
@@ -77,7 +81,7 @@ export class MapWriter {
     }
   }
 
-  /** Refuses further writes, and gives the earlier ones a moment to be confirmed. */
+  /** Rejects further writes, and waits briefly for pending writes to be confirmed. */
   async close(): Promise<void> {
     this.isClosed = true
     await this.node.leaving.until(
@@ -86,12 +90,16 @@ export class MapWriter {
     )
   }
 
-  /** Returns undefined for a write that does not wait. @throws HearsayError ERR_OVERLOAD */
+  /**
+   * Registers a write that waits for confirmation. Returns undefined if the write will not wait.
+   * @throws HearsayError ERR_OVERLOAD
+   */
   private admit(map: string, { acks }: SetOptions): Wait | undefined {
     const { store } = this
     if (acks === 0 || (acks === undefined && store.peers.length === 0)) return undefined
     const wait = store.isBusy ? undefined : this.waits.begin(map)
-    // In a burst, the writes that already wait show whether the others answer.
+    // In a burst, a write without `acks` skips waiting. The writes that already wait will reveal
+    // whether peers respond.
     if (wait !== undefined || acks === undefined) return wait
     throw tooManyCalls(`other processes to confirm writes to the map ${JSON.stringify(map)}`)
   }
@@ -114,7 +122,7 @@ export class MapWriter {
     const { clock, logger } = this.node
     this.counts.unconfirmed++
     if (!this.warnings.admit(clock.now())) return
-    // The last survivor of a cluster is told once, and not every minute.
+    // Reset the flag, so that the last surviving process warns once instead of every minute.
     this.mayBeCutOff = false
     logger.warn(
       `No other process confirmed a write to the map ${JSON.stringify(map)}, so it may be lost if this one ends. Check the network; with { acks: 1 } such a write rejects.`,

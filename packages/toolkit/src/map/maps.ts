@@ -18,35 +18,42 @@ import { ReplicatedMap } from './replicated-map.ts'
 import { replicate } from './replication.ts'
 import { decodeStored } from './stored-value.ts'
 
-/** The figures of all maps together, in this process. */
+/** Statistics for all maps together, as seen by this process. */
 export interface MapStats {
-  /** Maps that have keys. */
+  /** The number of maps that have at least one key. */
   readonly count: number
   readonly keys: number
-  /** What counts against `maxBytes`. */
+  /** The size of the stored data, which counts against `maxBytes`. */
   readonly bytes: number
   readonly maxBytes: number
   /** Deleted and expired keys that are still remembered. */
   readonly tombstones: number
-  /** A counter of the keys that expired. */
+  /** The total number of keys that have expired. */
   readonly expired: number
-  /** A counter of this process's sets and deletes. */
+  /** The total number of sets and deletes by this process. */
   readonly writes: number
-  /** A counter of the writes that too few other processes confirmed in time. */
+  /** The total number of writes that too few other processes confirmed in time. */
   readonly unconfirmed: number
 }
 
-/** What an entry takes in the store and the index, beyond what counts against `maxBytes`. */
+/**
+ * The memory overhead of an entry in the store and the index, in addition to the bytes that count
+ * against `maxBytes`.
+ */
 const ENTRY_BYTES = 300
-/** Deleted and expired keys may take this part of the share. */
+/** The fraction of the maps' memory budget that tombstones (deleted and expired keys) may use. */
 const TOMBSTONES = 1 / 4
 const TOMBSTONE_BYTES = 400
-/** The stored keys of hearsay's own maps begin with this. They count in the share `records`. */
+/**
+ * The prefix of the stored keys of hearsay's internal maps, which are charged to the `records`
+ * memory budget.
+ */
 const RECORDS_PREFIX = prefixOf(RESERVED).slice(0, -1)
 
 /**
- * The maps of this process. They share one store, which every process has as soon as it joins. So
- * values outlive the process that wrote them, and a new process has them at once.
+ * Manages this process's maps. All maps share one replicated store, which every process opens when
+ * it joins. Values therefore outlive the process that wrote them, and a new process has them from
+ * the start.
  */
 export class Maps implements Feature {
   private readonly node: ClusterNode
@@ -102,7 +109,10 @@ export class Maps implements Feature {
     node.use(Joining).waitForCopy(() => (this.isSynced() ? undefined : this.stats().bytes))
   }
 
-  /** A full store cannot catch up, and says so in `reasons`. */
+  /**
+   * Whether the initial copy is complete. A full store counts as complete, because it cannot catch
+   * up. `reasons` reports that problem.
+   */
   private isSynced(): boolean {
     const { store, node } = this
     if (store === undefined || store.stats().full) return true
@@ -134,7 +144,7 @@ export class Maps implements Feature {
     }
   }
 
-  /** Whether the application has asked for this map. */
+  /** Whether the application has opened this map with `cluster.map`. */
   isOpen(name: string): boolean {
     return this.opened.get(prefixOf(name)) !== undefined
   }
@@ -149,7 +159,10 @@ export class Maps implements Feature {
     return this.indexOf(prefix).keysOf(prefix)?.keys() ?? []
   }
 
-  /** Whether to carry out an operator's delete. A key that is absent here may be on its way. */
+  /**
+   * Whether an operator's delete should be carried out. It may be needed even for a key that is
+   * absent here, because the key's write may not have arrived yet.
+   */
   admitsDelete(name: string, key: string): boolean {
     const storedKey = prefixOf(name) + key
     const canExist = key.isWellFormed() && Buffer.byteLength(storedKey) <= kvLimits.keyBytes

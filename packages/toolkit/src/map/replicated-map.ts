@@ -36,9 +36,9 @@ export interface MapHost {
   readonly logger: Logger
   readonly index: Pick<MapIndex, 'get' | 'keysOf'>
   readonly slices: Slices
-  /** Writes a value for all processes. Undefined deletes the key. */
+  /** Writes a value and replicates it to all processes. An undefined value deletes the key. */
   write(key: string, value: Uint8Array | undefined, options: SetOptions): Promise<void>
-  /** Is called when a listener is added. */
+  /** Called when a listener is added. */
   used(): void
   failed(error: unknown): void
 }
@@ -68,7 +68,10 @@ export class ReplicatedMap<Value = unknown> {
     return this.host.index.keysOf(this.prefix)?.size ?? 0
   }
 
-  /** The value belongs to the map. Do not change it, but `set` a new one. */
+  /**
+   * Returns the key's value. The object is shared with the map, so do not modify it. Call `set`
+   * with a new value instead.
+   */
   get(key: string): Value | undefined {
     return this.host.index.get(this.prefix, key) as Value | undefined
   }
@@ -94,10 +97,11 @@ export class ReplicatedMap<Value = unknown> {
   }
 
   /**
-   * Takes effect here at once. Without `acks`, it resolves when another process has the value too, or
-   * after a second with a warning.
-   * @throws HearsayError ERR_TIMEOUT if too few confirm `acks`; the write stands and may still spread.
-   * After ERR_DATA, ERR_TOO_LARGE, ERR_CONFIG, ERR_OVERLOAD and ERR_CLOSED, nothing has changed.
+   * Sets a key. The write takes effect in this process immediately. Without `acks`, the promise
+   * resolves when one other process has the value too, or after a second with a warning.
+   * @throws HearsayError ERR_TIMEOUT if fewer than `acks` processes confirm. The write is not
+   * undone and may still spread. After ERR_DATA, ERR_TOO_LARGE, ERR_CONFIG, ERR_OVERLOAD and
+   * ERR_CLOSED, nothing has changed.
    */
   async set(key: string, value: Value, options: SetOptions = {}): Promise<void> {
     const copy = withInherited(options, SET_OPTIONS)
@@ -105,7 +109,10 @@ export class ReplicatedMap<Value = unknown> {
     await this.host.write(checkedKey(key), encodeStored(value), copy)
   }
 
-  /** Like `set`. Resolves with whether the key existed here. */
+  /**
+   * Deletes a key, and waits for confirmation as `set` does. Resolves with whether the key existed
+   * in this process.
+   */
   async delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
     const copy = withInherited(options, DELETE_OPTIONS)
     checkOptionsOf('delete', copy, ...DELETE_OPTIONS)
@@ -115,8 +122,8 @@ export class ReplicatedMap<Value = unknown> {
   }
 
   /**
-   * Called for changes by any process, this one included. Listeners that fall far behind get only the
-   * latest value of each key.
+   * Calls the listener for changes made by any process, including this one. A listener that falls
+   * far behind gets only the latest value of each key.
    */
   on(
     event: 'change',
@@ -129,7 +136,7 @@ export class ReplicatedMap<Value = unknown> {
     return stop
   }
 
-  /** @internal Whether somebody listens. */
+  /** @internal Whether the map has any listeners. */
   get isInUse(): boolean {
     return this.changes.size > 0
   }

@@ -8,14 +8,17 @@ const RECEIVED = { outcome: 'value', form: BYTES, data: new Uint8Array() } as co
 const bytesOf = ({ form, data }: Content): Uint8Array | undefined =>
   form === BYTES ? data : undefined
 
-/** Connects the store to the node. Its messages are requests, whose responses pace the sender. */
+/**
+ * Connects the map store to the other processes. Replication messages are sent as requests, so that
+ * the responses provide flow control.
+ */
 export function replicate(node: ClusterNode, store: EmbeddedStore): void {
   const { requests, pubsub, membership, self } = node
   const { provisional } = node.view
   const send = (member: string, data: Uint8Array): Promise<unknown> => {
     const returning = provisional.whileAbsent(member)
     if (returning !== undefined) return returning.then(() => send(member, data))
-    // A large value gets the time that it takes at one megabyte a second.
+    // Extend the timeout for large values, assuming one megabyte per second.
     const timeoutMs = 5_000 + Math.ceil(data.length / 1_000)
     const request = { handler: MAP_QUESTION, key: undefined, timeoutMs, form: BYTES, data }
     return new Promise((resolve) => requests.requestBytes(member, request, resolve))
@@ -23,12 +26,13 @@ export function replicate(node: ClusterNode, store: EmbeddedStore): void {
   const replica = store.connect(self.name, send, (member, data) =>
     requests.send(member, MAP_QUESTION, data),
   )
-  // A write goes on the link before any news of it.
+  // Flush map writes before other messages, so that a write arrives before any message that refers
+  // to it.
   pubsub.beforeSend = () => store.flush()
   requests.beforeSend = (member, handler) => {
     if (handler !== MAP_QUESTION) store.flush(member)
   }
-  // The replica decodes its messages, and counts those that it refuses.
+  // The replica decodes the messages itself, and counts the invalid ones.
   requests.respond(MAP_QUESTION, bytesOf, (data, { from }) => {
     replica.heard(from, data)
     return RECEIVED
@@ -38,7 +42,8 @@ export function replicate(node: ClusterNode, store: EmbeddedStore): void {
   }
   for (const member of membership.peers) present(member)
   membership.present.add(present)
-  // A member that only seems to have crashed still has to get every write, also before a release.
+  // Remove a member only when its failure is confirmed. Until then it must get every write,
+  // including those that precede the release of a lease.
   provisional.confirmed.add((name) => {
     replica.absent(name)
     for (const successor of membership.peers) if (successor.name === name) present(successor)

@@ -1,8 +1,9 @@
 import { decodeOne, encodeValue, JSON_VALUES, share } from '../codec/values.ts'
 
-// A value as the replicas hold it: its JSON; or, where JSON does not have it all, the form and then the
-// data of `values.ts`. No JSON begins with a byte as low as a form. So what an agent is given as JSON by
-// HTTP, for the key MAP/KEY, is a value here, and the other way round.
+// The stored format of a map value. A value that JSON can represent is stored as JSON text. Any
+// other value is stored as one `form` byte followed by its encoding (see `values.ts`). The two
+// cannot be confused, because JSON never starts with such a low byte. As a result, JSON that is
+// written to the key MAP/KEY through an agent's HTTP API is a valid map value, and vice versa.
 
 const HIGHEST_FORM = 8
 
@@ -13,7 +14,7 @@ export function encodeStored(value: unknown): Uint8Array {
   return Buffer.concat([Uint8Array.of(encoded.form), encoded.data])
 }
 
-/** Undefined: it is no value of ours. */
+/** Decodes a stored value. Returns undefined if the bytes are in neither format. */
 export function decodeStored(bytes: Uint8Array): unknown {
   const form = bytes.at(0) ?? JSON_VALUES
   if (form <= HIGHEST_FORM) return share(decodeOne({ form, data: bytes.subarray(1) }))

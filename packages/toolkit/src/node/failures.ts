@@ -3,13 +3,18 @@ import { Emitter } from '../common/emitter.ts'
 import { detailOf } from '../common/errors.ts'
 import type { Logger } from '../config/settings.ts'
 
-/** Where an error of the `error` event was thrown. */
+/** Describes where an error that is passed to the `error` event was thrown. */
 export interface ErrorOrigin {
-  /** Whose callback threw. `cluster` stands for a listener of `cluster.on`, and for hearsay itself. */
+  /**
+   * The kind of callback that threw. `cluster` means a listener of `cluster.on`, or hearsay itself.
+   */
   readonly source: 'topic' | 'presence' | 'map' | 'singleton' | 'object' | 'stream' | 'cluster'
   /** The name of the topic, presence, map, singleton, objects or streams. */
   readonly name: string | undefined
-  /** The line that the log would have had, such as `A listener of the topic "prices" failed`. */
+  /**
+   * The text that would have been logged without an `error` listener, such as `A listener of the
+   * topic "prices" failed`.
+   */
   readonly message: string
 }
 
@@ -18,7 +23,10 @@ export interface Source {
   readonly name?: string
 }
 
-/** Passes what callbacks throw to the listeners of `error`, or to the log if there are none. */
+/**
+ * Passes errors thrown by callbacks to the `error` listeners, or logs them if there are no
+ * listeners.
+ */
 export class Failures {
   readonly listeners: Emitter<[error: unknown, origin: ErrorOrigin]>
   private readonly logger: Logger
@@ -37,7 +45,8 @@ export class Failures {
     try {
       this.logger.warn(`${message}: ${detailOf(error)}`)
     } catch {
-      // The listeners after the failed one still need their event.
+      // The logger threw. Do not propagate that, because the remaining listeners still need their
+      // event.
       printWarning(message, error)
     }
   }

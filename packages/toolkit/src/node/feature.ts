@@ -1,43 +1,67 @@
 import type { HealthReason } from './health.ts'
 
-/** `polling`: only those that need new connections, since the servers are about to stop listening. */
+/**
+ * Which clients to disconnect. `polling` means only the clients that need new connections, because
+ * the servers are about to stop listening.
+ */
 export type Clients = 'polling' | 'all'
 
-/** The life cycle of a feature, in the order in which the node calls it. Every hook is optional. */
+/**
+ * The lifecycle hooks of a feature, in the order in which the node calls them. Every hook is
+ * optional.
+ */
 export interface Feature {
-  /** The member is open, and the search for the others is about to begin. Agents skip this. */
+  /**
+   * Called when the member is open and discovery is about to begin. Agents never call this hook.
+   */
   start?(): void | Promise<void>
-  /** What is wrong at the moment, for `health()`. */
+  /** Returns the feature's current problems, for `health()`. */
   reasons?(): readonly HealthReason[]
   /**
-   * At a signal, while the servers still listen. What clients are routed to moves elsewhere.
-   * @param startsAt the end of the delay, from which running work has its time
+   * Called after a shutdown signal, while the servers still listen. The feature moves anything that
+   * clients are routed to, such as objects, to other processes.
+   * @param startsAt the end of the shutdown delay, when the time limit for running work starts
    */
   vacate?(startsAt: number, deadline: number): Promise<unknown>
   /**
-   * The feature winds down the application's work, while the process still owns its keys. The node
-   * waits for that only during the grace period. This hook and the next two run again if there may
-   * be new work or state, as `lifecycle/phases.ts` shows.
+   * Winds down the application's work while the process still owns its keys. The node waits for
+   * this only during the grace period. This hook and the next two are called again if there may be
+   * new work or state (see `lifecycle/phases.ts`).
    */
   drain?(deadline: number): Promise<unknown>
-  /** Before the hand-over. If no other process is present, this is the last chance to find one. */
+  /**
+   * Called before the handover. If no other process is present, this is the last chance to find a
+   * successor.
+   */
   findSuccessor?(deadline: number): Promise<unknown>
-  /** The others now know that this process owns nothing. Calls get `graceMs`, the rest `deadline`. */
+  /**
+   * Hands over state, after the process has announced that it owns no keys. Running calls get
+   * `graceMs` to finish, and transfers get until `deadline`.
+   */
   handOver?(deadline: number, graceMs: number): Promise<unknown>
   /**
-   * The process is about to end, and its running work is done. An adapter disconnects its host's
-   * clients so that they reconnect elsewhere. If it resolves with true, the node hands over again.
+   * Called when running work is done and the process is about to end. An adapter disconnects its
+   * framework's clients, so that they reconnect elsewhere. If the hook resolves with true, the node
+   * runs the handover again.
    */
   disconnect?(clients: Clients): Promise<boolean>
-  /** At `leave()`, after all hand-overs. The feature refuses new work, and waits for what has begun. */
+  /**
+   * Called by `leave()` after all handovers. The feature rejects new work, and waits for work in
+   * progress.
+   */
   completeWork?(deadline: number): unknown
-  /** The process is about to end. Returns the shared state that no process that stays has. */
+  /**
+   * Called when the process is about to end. Describes any shared state of which no remaining
+   * process has a copy.
+   */
   lastCopy?(): string | undefined
-  /** The links close next. The feature refuses further calls and cancels its timers. */
+  /**
+   * Called just before the links close. The feature rejects further calls and cancels its timers.
+   */
   stop?(): void | Promise<void>
   /**
-   * The process exits without `stop`, so only synchronous work has an effect. Returns what is lost
-   * with it although others would need it, as in "12 counts".
+   * Called when the process exits without `stop`, so only synchronous work has any effect.
+   * Describes any state that other processes need and that is lost, such as "12 counts".
    */
   exit?(): string | undefined
 }

@@ -23,7 +23,10 @@ export function healthOf(phase: Phase, found: readonly HealthReason[]): Health {
   return { ready: true, status: reasons.length > 0 ? 'degraded' : 'healthy', reasons }
 }
 
-/** The members refuse the links of a process whose name is taken, which looks like a closed port. */
+/**
+ * Puts a name conflict first, and hides the unreachable links that it causes. Members refuse links
+ * from a process with a duplicate name, which looks like a closed port.
+ */
 function causeFirst(reasons: readonly HealthReason[]): readonly HealthReason[] {
   const conflict = reasons.find(({ code }) => code === 'name-conflict')
   if (conflict === undefined) return reasons
@@ -31,7 +34,7 @@ function causeFirst(reasons: readonly HealthReason[]): readonly HealthReason[] {
   return [conflict, ...others]
 }
 
-/** Emits a health whose status or reason codes differ from the previous one's. */
+/** Emits the health whenever its status or its reason codes change. */
 export class HealthChanges extends Emitter<[health: Health]> {
   private previous = ''
 
@@ -43,7 +46,9 @@ export class HealthChanges extends Emitter<[health: Health]> {
   }
 }
 
-/** Lists a few members in a message, which has to stay short in a large cluster. */
+/**
+ * Formats up to three names and counts the rest, so that messages stay short in a large cluster.
+ */
 export function listNames(names: readonly string[]): string {
   const shown = names.slice(0, 3).join(', ')
   return names.length > 3 ? `${shown} and ${names.length - 3} more` : shown

@@ -3,27 +3,32 @@ import type { ClusterNode } from './node.ts'
 
 const LONGEST_WAIT_MS = 10_000
 
-/** A member that keeps the maps. */
+/** A member that has a replica of the maps. */
 interface CopySource {
   readonly name: string
-  /** This process has had all that the member had, at least once. */
+  /** Whether this process has, at least once, received all of that member's data. */
   readonly isCaughtUpWith: boolean
 }
 
 /**
- * Keeps a newcomer from taking a lease before it has copied the maps, because its work would miss what
- * the last holder wrote. It waits before it asks for the lease, and so holds nobody else up.
+ * Stops a new process from taking a lease before it has copied the maps, because its work would
+ * miss the previous holder's writes. The process waits before it requests the lease, so it does not
+ * delay other processes.
  */
 export class InitialCopy {
   private readonly node: ClusterNode
   private sources: () => readonly CopySource[] = () => []
-  /** The process has joined with its copy, or has given up. `SharedWrites` covers later writes. */
+  /**
+   * True once the process has joined with a full copy, or has given up waiting. `SharedWrites`
+   * handles later writes.
+   */
   private isOver = false
   private waitingSince: number | undefined
 
   constructor(node: ClusterNode) {
     this.node = node
-    // Otherwise the first process would later wait for a copy from the second.
+    // End the wait for good once we have joined. Otherwise the first process would later wait for a
+    // copy from the second.
     node.view.changes.add(() => {
       this.isOver ||= node.phase !== 'joining' && this.awaited().length === 0
     })
@@ -37,7 +42,10 @@ export class InitialCopy {
     return this.waitingSince !== undefined && !this.isOver && this.awaited().length > 0
   }
 
-  /** Says why no lease may be taken yet. The time limit counts from the first such answer. */
+  /**
+   * Returns the reason why no lease may be taken yet, if any. The time limit starts when a reason
+   * is first returned.
+   */
   obstacle(): string | undefined {
     const awaited = this.isOver ? [] : this.awaited()
     if (awaited.length === 0) return undefined
@@ -54,7 +62,10 @@ export class InitialCopy {
     return undefined
   }
 
-  /** A busy process looks lost too, so it is passed over only if another has supplied the maps. */
+  /**
+   * The members whose maps we still wait for. An unreachable member may only be busy, so it is
+   * skipped only if another member has supplied the maps.
+   */
   private awaited(): string[] {
     const { node } = this
     const sources = this.sources().filter(({ name }) => node.membership.get(name) !== undefined)

@@ -36,28 +36,38 @@ export interface NodeOptions {
   readonly minimum?: number
   readonly drainTimeoutMs?: number
   readonly leaseMs?: number | undefined
-  /** In a test run, subscriptions keep the process alive only once another member has come. */
+  /**
+   * True in a test run, where subscriptions keep the process alive only after another member has
+   * appeared.
+   */
   readonly isTest?: boolean | undefined
 }
 
 export interface LinkOptions extends Pick<LinkNodeOptions, 'hosts' | 'security'> {
   readonly port: number | undefined
   readonly advertisePort?: number | undefined
-  /** Lets `sendReliable` of a member that the caller runs share the links. */
+  /**
+   * The message channel of a member that the caller runs. Passing it lets that member's
+   * `sendReliable` use the links.
+   */
   readonly messages?: Memberlist['messages']
 }
 
-/** The time in which the adapters disconnect their clients. */
+/** How long the adapters get to disconnect their clients. */
 const DISCONNECT_MS = 2_000
-/** The time for each of: stopping the features, closing the links, leaving the gossip. */
+/**
+ * The time limit for each closing step: stopping the features, closing the links, and leaving the
+ * gossip cluster.
+ */
 const CLOSE_STEP_MS = 1_500
-/** The time in which the application can react to its disconnected clients. */
+/** How long the application gets to react after its clients were disconnected. */
 const SETTLE_MS = 50
 const HEALTH_INTERVAL_MS = 500
 
 /**
- * One process in the cluster. It offers features the members, publishing, requests, the state of each
- * member and a life cycle, and knows none of them.
+ * One process in the cluster. The node provides the services that features build on: membership,
+ * publishing, requests, per-member state and a lifecycle. It does not depend on any particular
+ * feature.
  */
 export class ClusterNode {
   readonly clock: Clock
@@ -66,9 +76,11 @@ export class ClusterNode {
   readonly failures: Failures
   readonly minimum: number
   readonly drainTimeoutMs: number
-  /** The option, or how long a lease on the peers lasts by default. */
+  /** The `leaseMs` option, or the default duration of a lease without a coordinator. */
   readonly leaseMs: number
-  /** Tells this process from an earlier or later one of the same name. */
+  /**
+   * A random id that distinguishes this process from earlier or later processes with the same name.
+   */
   readonly instanceId: string
   readonly keepAlive: KeepAlive
   readonly lag: Lag
@@ -82,26 +94,29 @@ export class ClusterNode {
   readonly capabilities: Capabilities
   readonly view: View
   readonly exits: Exits
-  /** Is notified when the view or the phase has changed. */
+  /** Notified when the view or the phase has changed. */
   readonly changed: Condition
   readonly healthChanges = new HealthChanges((error) => this.failed('A health listener', error))
-  /** Emits when a member has gone, with the instance id that it had. */
+  /** Emits when a member has left or failed, with the instance id that it had. */
   readonly departures = new Emitter<
     [name: string, instanceId: string | undefined, how: 'left' | 'failed']
   >((error) => this.failed('Removing a member', error))
   readonly goodbyes = new Goodbyes((error) => this.failed('Removing a member', error))
-  /** Emits what a peer has sent with `sendDirect`. The data is valid only during the call. */
+  /**
+   * Emits the messages that peers send with `sendDirect`. The data is valid only during the
+   * listener call.
+   */
   readonly direct = new Emitter<[from: string, instanceId: string, data: Uint8Array]>((error) =>
     this.failed('Reading a message', error),
   )
   /** Emits when `stop` is first called. */
   readonly stopping = new Emitter<[]>((error) => this.failed('Leaving', error))
-  /** Emits when `stop` has handed everything over, and only the goodbye is left. */
+  /** Emits when `stop` has handed everything over, just before the goodbye is sent. */
   readonly closed = new Emitter<[]>((error) => this.failed('Leaving', error))
   phase: Phase = 'joining'
   /** The number of messages from other processes that were dropped as malformed. */
   malformed = 0
-  /** It has a key, but sends or accepts unencrypted traffic. */
+  /** True if the node has a key, but still sends or accepts unencrypted traffic. */
   allowsPlaintext = false
   /** False for an agent's node, whose features never start. */
   isStarted = false
@@ -168,13 +183,16 @@ export class ClusterNode {
     })
   }
 
-  /** Returns the node's one instance of a whole feature, and creates it at the first call. */
+  /** Returns the node's single instance of a feature, and creates it on first use. */
   use<Instance extends object>(feature: new (node: ClusterNode) => Instance): Instance {
     if (!this.features.has(feature)) this.features.set(feature, new feature(this))
     return this.features.get(feature) as Instance
   }
 
-  /** Calls the hooks of a part that a feature has built, before those of whole features. */
+  /**
+   * Registers a helper object of a feature for the lifecycle hooks. Its hooks are called before
+   * those of the features.
+   */
   add<Part extends Feature>(part: Part): Part {
     this.parts.push(part)
     return part
@@ -192,7 +210,7 @@ export class ClusterNode {
     return this.links?.states ?? []
   }
 
-  /** Whether there is a link to the member, or nothing speaks against one. */
+  /** Whether there is a link to the member, or no reason to think that connecting would fail. */
   canReach(name: string): boolean {
     return name === this.self.name || this.links?.canReach(name) === true
   }
@@ -202,22 +220,27 @@ export class ClusterNode {
     return this.links?.isLost(name) ?? false
   }
 
-  /** Says why there can be no link to the member, if its release is the reason. */
+  /** Explains why no link to the member is possible, if its release is incompatible with ours. */
   incompatibility(name: string): string | undefined {
     return this.links?.incompatibility(name)
   }
 
-  /** Writes a one-way message straight to the link, and returns false if there is none that can take it. */
+  /**
+   * Writes a one-way message directly to the member's link. Returns false if no link can accept it.
+   */
   sendDirect(name: string, instanceId: string, data: Uint8Array): boolean {
     return this.links?.sendDirect(name, instanceId, data) === true
   }
 
-  /** Sends what waits for these members before the application can block again. */
+  /**
+   * Flushes the pending data for these members now, before the application can block the thread
+   * again.
+   */
   writeNow(names: readonly string[]): void {
     this.links?.writeNow(names)
   }
 
-  /** Reports an error of the application's code, which must not end the process. */
+  /** Reports an error thrown by the application's code, without letting it crash the process. */
   failed(what: string, error: unknown, source?: Source, consequence = ''): void {
     this.failures.report(`${what} failed${consequence}`, error, source)
   }
@@ -252,7 +275,8 @@ export class ClusterNode {
     const isEnforced = security.verifyIncoming && security.verifyOutgoing
     this.allowsPlaintext = Boolean(security.keyring?.size) && !isEnforced
     this.state.start(name)
-    // A link port that is not mapped is the same inside and outside, so it follows the outside.
+    // Without a port mapping for links, the local link port must equal the advertised one, so
+    // derive it from the advertised gossip port.
     const gossipPort = options.advertisePort === undefined ? port : this.membership.boundPort
     const opening = this.runtime.openLinks({
       name,
@@ -284,7 +308,9 @@ export class ClusterNode {
     this.membership.announceLinks(options.advertisePort ?? this.links.port)
   }
 
-  /** Starts the features, which makes this a process of the application. */
+  /**
+   * Starts the features. This makes the node a process of the application, as opposed to an agent.
+   */
   async start(): Promise<void> {
     await Promise.all(this.all.map(async (each) => await each.start?.()))
     this.isStarted = true
@@ -303,13 +329,16 @@ export class ClusterNode {
     return this.use(Shutdown).run('handled', graceMs)
   }
 
-  /** From here on, the process wins no claims, and only running work keeps it alive. */
+  /**
+   * Enters the leaving phase. The process no longer wins claims, and only running work keeps it
+   * alive.
+   */
   beginLeaving(): void {
     this.keepAlive.ending()
     this.setPhase('leaving')
   }
 
-  /** Has the adapters disconnect their clients, and resolves with whether there were any. */
+  /** Asks the adapters to disconnect their clients, and resolves with whether there were any. */
   async disconnectClients(clients: Clients): Promise<boolean> {
     const results: unknown[] = []
     await this.callAll(DISCONNECT_MS, async (each) =>
@@ -345,7 +374,10 @@ export class ClusterNode {
     return [...this.parts, ...this.features.values()]
   }
 
-  /** An agent or a user of the library would take the packet for a message of the application. */
+  /**
+   * Our goodbye packet and its recipients. Agents and plain memberlist users are excluded, because
+   * they would treat it as an application message.
+   */
   private get bye(): Bye {
     const names = this.membership.peers.map(({ name }) => name)
     const to = names.filter((name) => this.capabilities.has(name, 'leases'))
@@ -380,7 +412,10 @@ export class ClusterNode {
     )
   }
 
-  /** A process that has always been alone on loopback is a developer's, who expects the loss. */
+  /**
+   * Warns if shared state is lost with this process. A process that was always alone on loopback is
+   * probably a developer's, and gets no warning.
+   */
   private warnOfLastCopies(): void {
     if (!this.leaving.isDeploy || !this.isStarted) return
     if (!this.hasMet && isLoopback(this.self.host)) return

@@ -4,35 +4,48 @@ import { WarningInterval } from '../common/warning-interval.ts'
 import { listNames } from './health.ts'
 import type { ClusterNode } from './node.ts'
 
-/** The writes of this process to what all processes keep a copy of. */
+/** Tracks whether this process's writes to replicated data have reached the other members. */
 export interface WriteBarrier {
-  /** Grows with each write. */
+  /** A counter that increases with each write. */
   readonly mark: number
-  /** By member: true once it has the writes after the mark, false after `patienceMs` without progress. */
+  /**
+   * Returns a promise for each member. It resolves with true once the member has the writes made
+   * after `mark`, or with false after `patienceMs` without progress.
+   */
   wait(mark: number, patienceMs: number): ReadonlyMap<string, Promise<boolean>>
-  /** Resolves with whether the member has got everything that this process has now. */
+  /** Sends the member all data that this process has now, and resolves with whether it arrived. */
   handOver(member: string): Promise<boolean>
 }
 
-/** Asks a process to hand over its maps, and to answer when that is done. It is part of the wire. */
+/**
+ * The request that asks a process to send us its maps, and to reply when it has. The name is part
+ * of the wire protocol.
+ */
 const FETCH = 'hearsay:map-catch-up'
 const FETCH_TIMEOUT_MS = 30_000
 const PATIENCE_MS = 2_000
-/** A member that takes this much longer than another to confirm gets a notice, and then one this often. */
+/**
+ * A member that takes this much longer than another member to confirm gets a notice, which is
+ * repeated at this interval.
+ */
 const NOTICE_MS = 100
 
 /**
- * Makes the next holder of a lease read the last one's writes to maps, although neither feature knows
- * the other. Nobody knows who is next. So before a release, each member either confirms the writes, or
- * acknowledges a notice, after which it fetches them before it works under any lease.
+ * Ensures that the next holder of a lease sees the previous holder's writes to maps, without
+ * coupling leases and maps to each other. The next holder is not known in advance. So before a
+ * lease is released, every member must either confirm the writes or acknowledge a notice. A notice
+ * is a packet that obliges the member to fetch the writes before it works under any lease.
  */
 export class SharedWrites {
   private readonly node: ClusterNode
   private barrier: WriteBarrier | undefined
   private readonly warnings = new WarningInterval()
-  /** The members that have not confirmed our latest writes, and until when a notice to them is awaited. */
+  /**
+   * The members that have not confirmed our latest writes, each with the deadline for acknowledging
+   * our notice.
+   */
   private readonly lagging = new Map<string, number | undefined>()
-  /** The members whose notices wait for the next fetch. */
+  /** The members that have sent us a notice, and whose writes the next fetch will get. */
   private readonly senders = new Set<string>()
   /** The members that did not answer the latest fetch. */
   private readonly silent = new Set<string>()
@@ -63,18 +76,24 @@ export class SharedWrites {
     return this.fetching !== undefined || this.node.membership.hasUnreadNotice
   }
 
-  /** Resolves when the writes of all notices so far are here, or were given up on. */
+  /**
+   * Resolves when the writes from all notices so far have been fetched, or the fetch has failed.
+   */
   async catchUp(): Promise<void> {
     const { node } = this
     while (node.membership.hasUnreadNotice && !node.isClosed) await nextTurn(node.clock)
     await this.fetching
   }
 
-  /** Resolves when every member has the writes after the mark, will fetch them, or was given up on. */
+  /**
+   * Resolves when every member has confirmed the writes made after `mark`, has acknowledged a
+   * notice, or has timed out.
+   */
   async passOn(mark: number): Promise<void> {
     const { capabilities, clock, membership } = this.node
     const receipts = [...(this.barrier?.wait(mark, PATIENCE_MS) ?? [])]
-    // This process may exit right away, so somebody else has to be there to fetch them from.
+    // Send notices only once another member has the writes, because this process may exit before
+    // they are fetched.
     const copies = receipts.filter(([name]) => capabilities.has(name, 'writeNotices'))
     const isCopied = anyHolds(
       copies.map(async ([name, receipt]) => (await receipt) && membership.get(name) !== undefined),
@@ -91,7 +110,10 @@ export class SharedWrites {
     )
   }
 
-  /** Resolves with whether the member has acknowledged a notice. One that confirms in time gets none. */
+  /**
+   * Sends notices to a member that is slow to confirm our writes. Resolves with whether it
+   * acknowledged one.
+   */
   private async notify(name: string, receipt: Promise<boolean>, until: number): Promise<boolean> {
     const { lagging } = this
     const { capabilities, clock, instanceId, membership } = this.node
@@ -109,7 +131,8 @@ export class SharedWrites {
     })
     const isSettled = (): boolean => outcome !== undefined
     if (!lagging.has(name) && (await changed.until(isSettled, NOTICE_MS))) return false
-    // A member that is cut off delays only the first releases, but each tries whether it is back.
+    // Keep the first deadline, so that an unreachable member delays only the first releases. Each
+    // later release still sends one notice, in case it is back.
     const deadline = lagging.get(name) ?? until
     lagging.set(name, deadline)
     const id = instanceId + (++this.notices).toString(36)
@@ -137,7 +160,10 @@ export class SharedWrites {
     this.fetching = fetching
   }
 
-  /** If the writer has gone or does not answer, one of the others has confirmed its writes. */
+  /**
+   * Fetches a member's writes. If the writer is gone or does not answer, fetches from all other
+   * members, since one of them has confirmed the writes.
+   */
   private async fetchWritesOf(writer: string): Promise<void> {
     const { capabilities, membership } = this.node
     if (await this.fetchFrom(writer)) return
@@ -173,7 +199,7 @@ export class SharedWrites {
   }
 }
 
-/** Resolves with true as soon as one does, and with false when none is left. */
+/** Resolves with true as soon as any promise resolves with true, and with false if none does. */
 function anyHolds(answers: readonly Promise<boolean>[]): Promise<boolean> {
   return new Promise((resolve) => {
     const all = answers.map(async (answer) => (await answer) && resolve(true))

@@ -10,7 +10,10 @@ export interface OwnerOptions {
   readonly handles?: string | undefined
 }
 
-/** Tells the application who owns a key, and when that may have changed. */
+/**
+ * Tells the application which process owns a key, and emits `rebalance` when ownership may have
+ * changed.
+ */
 export class Ownership {
   readonly rebalances: Emitter<[]>
   private readonly node: ClusterNode

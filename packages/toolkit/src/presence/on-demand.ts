@@ -5,15 +5,21 @@ import { type Change, type Listing, MemberState } from '../node/members/member-s
 import { isChange } from '../node/members/member-state-wire.ts'
 import type { ClusterNode } from '../node/node.ts'
 
-/** In the member state: this process tracks keys of that presence. The value differs each time. */
+/**
+ * The prefix of the member state entry which announces that a process tracks keys in a presence.
+ * Its value is different for each new room.
+ */
 const ROOM = 'room:'
-/** Fetches a page of the keys, and makes the caller a reader. */
+/** The request that fetches a page of a room's keys, and subscribes the caller to its changes. */
 const READ = 'hearsay:presence:read'
-/** Brings a reader a change. Without one, it says that a change may have been lost. */
+/**
+ * The request that sends a change to a reader. A null change means that the reader may have missed
+ * one.
+ */
 const CHANGED = 'hearsay:presence:changed'
 const isChanged = tuple(text, either(isChange, oneOf(null)))
 const RETRY_MS = 1_000
-/** `ready` does not wait longer for a process that is stuck or out of reach. */
+/** The longest time that `ready` waits for a process that is stuck or unreachable. */
 const READY_MS = 2_000
 
 export type Tracked = readonly [presence: string, key: string, meta: unknown]
@@ -21,24 +27,28 @@ export const isTracked = tuple(text, text, anything)
 
 export interface OnDemandHost {
   isOpen(name: string): boolean
-  /** Whether a key of another process can be kept. */
+  /** Whether there is memory for another process's key. */
   hasRoom(value: unknown): boolean
-  /** A call of `track` at any process has begun or ended. The values are those of `set`. */
+  /**
+   * Called when any process starts, updates or ends a `track` call. The values are as passed to
+   * `set`.
+   */
   update(by: string, value: Tracked | undefined, former: Tracked | undefined): void
 }
 
-/** What this process tracks in one presence, and the processes that read it. */
+/** The keys that this process tracks in one presence, and the processes that read them. */
 interface Room {
   readonly state: MemberState
   readonly readers: Set<string>
-  /** The readers that are being told of a lost change. */
+  /** The readers that may have missed a change, and are about to be notified of that. */
   readonly behind: Set<string>
   size: number
 }
 
 /**
- * Keys that go only to the processes that have opened their presence. Each presence has a member
- * state of its own for them. All that the other processes learn is who has one.
+ * Implements `onDemand` presence, whose keys are sent only to the processes that have opened that
+ * presence. Each presence keeps its keys in a separate `MemberState`, called a room. The remaining
+ * processes learn only which members have a room.
  */
 export class OnDemand {
   private readonly node: ClusterNode
@@ -97,12 +107,12 @@ export class OnDemand {
     }
   }
 
-  /** Begins to read the keys of a presence that has just been opened. */
+  /** Starts fetching the keys of a presence that the application has just opened. */
   open(name: string): void {
     for (const member of this.trackers.get(name) ?? []) this.copyOf(name).present(member)
   }
 
-  /** Resolves when the keys of every process have arrived, or waiting for one is pointless. */
+  /** Resolves when the keys of every process have arrived, or after `READY_MS`. */
   async ready(name: string): Promise<void> {
     const hasArrived = (member: string): boolean =>
       this.copies.get(name)?.instanceOf(member) !== undefined
@@ -162,7 +172,8 @@ export class OnDemand {
         const page = await node.requests.request(member, READ, [name, after]).catch(() => undefined)
         return isChange(page) ? page : undefined
       },
-      // The node's own member state notices a restart, and announces the room anew.
+      // Nothing to do: the node's main member state detects a restart, and the new process
+      // announces its room again.
       restarted: () => undefined,
       addressOf: () => undefined,
       countMalformed: () => node.countMalformed(),
@@ -176,7 +187,10 @@ export class OnDemand {
     return state
   }
 
-  /** A reader that may have missed a change is told so, until it has heard it or is gone. */
+  /**
+   * Sends a change to a reader. If that fails, keeps telling the reader that it missed a change,
+   * until it responds or is gone.
+   */
   private async send(
     name: string,
     room: Room,

@@ -4,23 +4,26 @@ import type { Share } from '../node/load/memory.ts'
 
 export interface Online<Meta> {
   readonly key: string
-  /** One for each `track` of this key, at any process. */
+  /** The metadata of each active `track` call for this key, from all processes. */
   readonly metas: readonly Meta[]
 }
 
 interface Tracked<Meta> {
-  /** By the process and call that track it. */
+  /** The metadata of each `track` call, keyed by its process and call id. */
   readonly metas: Map<string, Meta>
-  /** The metadata that is shown during the grace period, when nobody tracks the key any more. */
+  /**
+   * The metadata that is listed during the grace period, after the key's last `track` call has
+   * ended.
+   */
   last: Meta
 }
 
-/** What one call of `track` takes here, beside its key and metadata. */
+/** The memory overhead of one `track` call, excluding its key and metadata. */
 const TRACKED_BYTES = 500
 
-/** The keys that are online in one presence, and the calls of `track` that keep them there. */
+/** The keys that are online in one presence, with the `track` calls that keep them online. */
 export class OnlineKeys<Meta = unknown> {
-  /** What they take in memory. */
+  /** The estimated memory use of all keys. */
   bytes = 0
   private readonly byKey = new Map<string, Tracked<Meta>>()
   private readonly share: Share
@@ -45,7 +48,7 @@ export class OnlineKeys<Meta = unknown> {
     return all
   }
 
-  /** Whether `list` would stay as it is if this call had this metadata. */
+  /** Whether `list` already shows this metadata for the `track` call identified by `by`. */
   shows(key: string, by: string, meta: Meta): boolean {
     const known = this.byKey.get(key)
     if (known === undefined) return false
@@ -53,7 +56,7 @@ export class OnlineKeys<Meta = unknown> {
     return known.metas.has(by) && isDeepStrictEqual(known.metas.get(by), meta)
   }
 
-  /** Returns whether the key is new. `by` identifies the call. */
+  /** Adds or updates the `track` call identified by `by`. Returns whether the key is new. */
   track(key: string, by: string, meta: Meta): boolean {
     const known = this.byKey.get(key)
     this.count(key, meta, 1)
@@ -68,7 +71,10 @@ export class OnlineKeys<Meta = unknown> {
     return false
   }
 
-  /** Returns whether that was the key's last call. The key stays until it is deleted. */
+  /**
+   * Removes a `track` call, and returns whether it was the key's last. The key stays listed until
+   * `delete`.
+   */
   untrack(key: string, by: string): boolean {
     const known = this.byKey.get(key)
     if (known?.metas.has(by) !== true) return false
@@ -81,7 +87,7 @@ export class OnlineKeys<Meta = unknown> {
     return true
   }
 
-  /** Removes a key that nobody tracks. */
+  /** Removes a key that has no `track` calls left. */
   delete(key: string): void {
     const known = this.byKey.get(key)
     if (known !== undefined) this.count(key, known.last, -1)

@@ -27,7 +27,7 @@ export interface PresenceUpdate {
   readonly updated: readonly string[]
 }
 
-/** One call of `track`. Call it, or declare it with `using`, to end that. */
+/** The handle that `track` returns. Call it, or declare it with `using`, to stop tracking. */
 export type Tracking<Meta = unknown> = Stop & {
   /**
    * Replaces the metadata of this call. After the tracking has ended, it does nothing.
@@ -38,42 +38,43 @@ export type Tracking<Meta = unknown> = Stop & {
 
 export interface PresenceOptions {
   /**
-   * How long a key stays online after nobody tracks it any more. Default 5,000. The first call with a
-   * name decides for this process.
+   * How long a key stays online after its last tracking has ended. Default 5,000. In each process,
+   * the first `presence` call with a given name sets this option.
    */
   readonly graceMs?: number | undefined
   /**
-   * Sends the keys that this process tracks only to the processes that have opened the presence,
-   * which then have to await `ready` before their first `list`. The first call with a name decides.
-   * Default: false.
+   * Sends the keys that this process tracks only to the processes that have opened the presence.
+   * Those processes must await `ready` before their first `list`. The first `presence` call with a
+   * given name sets this option. Default: false.
    */
   readonly onDemand?: boolean | undefined
 }
 
-/** A tracked key, as all processes know it. */
+/** A handle for ending or updating a tracked key that was announced to the cluster. */
 export interface Announcement<Meta = unknown> {
   readonly end: () => void
   readonly update: (meta: Meta) => void
 }
 
-/** What a presence needs of its cluster. */
+/** The cluster services that a presence uses. */
 export interface PresenceHost<Meta> {
   readonly logger: Logger
   readonly clock: Clock
   readonly share: Share
-  /** Runs what calls the listeners. */
+  /** The queue in which listeners are called. */
   readonly events: Pick<TaskQueue, 'run'>
-  /** Tells all processes. */
+  /** Announces a tracked key to the other processes. */
   announce(key: string, meta: Meta): Announcement<Meta>
   ready(): Promise<void>
-  /** Somebody listens, or is online, from now on. */
+  /** Called when the presence gets a listener or an online key. */
   used(): void
   failed(error: unknown): void
 }
 
 /**
- * Who is online: the keys that any process tracks. A key goes online at once, and offline only
- * after a grace period, so that a page reload or a restart of a process goes unnoticed.
+ * Lists the keys, such as user ids, that any process tracks as online. A key goes online
+ * immediately, but goes offline only after a grace period, so that a page reload or a process
+ * restart goes unnoticed.
  */
 export class Presence<Meta = unknown> {
   readonly name: string
@@ -84,7 +85,9 @@ export class Presence<Meta = unknown> {
   private readonly updates: Emitter<[update: PresenceUpdate]>
   private joined = new Set<string>()
   private updated: Set<string> | undefined
-  /** Keys that nobody tracks, in the order in which they go. */
+  /**
+   * The keys in their grace period, each with the time at which it goes offline, earliest first.
+   */
   private readonly leaving = new Map<string, number>()
   private timer: CancelTimer | undefined
   private isEmitting = false
@@ -104,8 +107,8 @@ export class Presence<Meta = unknown> {
   }
 
   /**
-   * Keeps this key online until the returned function is called. A key may be tracked many times.
-   * Whoever gets this process's next message or request finds the key in `list`.
+   * Keeps this key online until the returned function is called. A key may be tracked many times. A
+   * process that receives our next message or request already finds the key in `list`.
    * @throws HearsayError ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   track(key: string, meta: Meta): Tracking<Meta> {
@@ -114,8 +117,8 @@ export class Presence<Meta = unknown> {
   }
 
   /**
-   * Resolves when the keys that others track with `onDemand` have arrived. It waits for 2 s at most
-   * for a process that does not answer.
+   * Resolves when the keys that other processes track with `onDemand` have arrived. It waits at
+   * most 2 s for a process that does not answer.
    */
   ready(): Promise<void> {
     return this.host.ready()
@@ -126,7 +129,8 @@ export class Presence<Meta = unknown> {
     const [firstLeavesAt = Number.POSITIVE_INFINITY] = this.leaving.values()
     const now = this.host.clock.now()
     if (firstLeavesAt > now) return all
-    // A grace period is over before its timer runs, and one of 0 ms at once.
+    // Hide keys whose grace period has ended but whose timer has not fired yet, as with `graceMs:
+    // 0`.
     return all.filter(({ key }) => (this.leaving.get(key) ?? Number.POSITIVE_INFINITY) > now)
   }
 
@@ -154,24 +158,26 @@ export class Presence<Meta = unknown> {
     return stop
   }
 
-  /** @internal What its keys take in memory. */
+  /** @internal The estimated memory use of this presence's keys. */
   get bytes(): number {
     return this.keys.bytes
   }
 
-  /** @internal Somebody is online or listens. */
+  /** @internal Whether the presence has online keys or listeners. */
   get isInUse(): boolean {
     return this.keys.size + this.changes.size + this.updates.size > 0
   }
 
-  /** @internal Starts with those who came online before this presence was opened. */
+  /** @internal Takes over the keys that came online before this presence was opened. */
   adopt(keys: OnlineKeys<Meta>): void {
     this.keys = keys
     this.joined = new Set(keys.keys())
     this.emitSoon()
   }
 
-  /** @internal Somebody tracks the key. `by` identifies that call. */
+  /**
+   * @internal Records that a `track` call, identified by `by`, has started or changed its metadata.
+   */
   came(key: string, by: string, meta: Meta): void {
     const [leavesAt, now] = [this.leaving.get(key), this.host.clock.now()]
     const wasListed = leavesAt === undefined || leavesAt > now
@@ -201,7 +207,9 @@ export class Presence<Meta = unknown> {
     this.emitSoon()
   }
 
-  /** Changes of one turn are reported together. */
+  /**
+   * Schedules the events for the end of the turn, so that one turn's changes are reported together.
+   */
   private emitSoon(): void {
     if (this.isEmitting) return
     this.isEmitting = true

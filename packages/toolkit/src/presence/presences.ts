@@ -11,7 +11,10 @@ import { OnlineKeys } from './online-keys.ts'
 import { type Announcement, Presence, type PresenceOptions } from './presence.ts'
 
 const TRACKS = 'tracks:'
-/** A process refuses its own keys earlier than the others drop them, so that they seldom have to. */
+/**
+ * The memory check is stricter by this factor for our own keys, so that `track` usually fails
+ * before peers have to drop keys.
+ */
 const OWN_WEIGHT = 1.5
 
 /** The presences of this process by name, with the keys that all processes track. */
@@ -117,7 +120,7 @@ export class Presences implements Feature {
   private hasRoom(name: string, weight: number): boolean {
     const { bytes = 0 } = this.byName.get(name) ?? this.unread.get(name) ?? {}
     const share = this.node.memory.shares.members
-    // With ever new names, the whole share stands for the name.
+    // Count at least a quarter of the share's use, so that many small presences are limited too.
     return share.admit(0, weight * Math.max(bytes, share.bytes / 4))
   }
 

@@ -14,11 +14,13 @@ export interface RequestStats {
   readonly handlers: readonly string[]
   /** The number of requests that this process sent. */
   readonly asked: number
-  /** The number of requests that its handlers received. */
+  /** The number of requests that this process's handlers received. */
   readonly handled: number
 }
 
-/** The application's handlers, and its requests to those of other processes. */
+/**
+ * Manages the application's request handlers, and sends its requests to handlers on any process.
+ */
 export class Handlers implements Feature {
   private readonly node: ClusterNode
   private readonly names = new Set<string>()

@@ -6,7 +6,10 @@ import { HANDLES } from '../node/members/view.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { Route } from '../node/requests/requests.ts'
 
-/** Whom to ask: a member or its name, the owner of a key, or any member that has the handler. */
+/**
+ * The recipient of a request: a member or its name, the owner of a key, or any member that has the
+ * handler.
+ */
 export type Target = string | Member | { readonly owner: string } | { readonly any: true }
 
 /** @throws HearsayError ERR_CONFIG, ERR_MEMBER_GONE, ERR_UNKNOWN_MEMBER */
@@ -27,12 +30,15 @@ export function routeTo(node: ClusterNode, to: Target, handler: string): string 
   return { key, pick: () => pickOwner(node, key, handler) }
 }
 
-/** The member that a target names, if it does. The target has not been checked yet. */
+/** Returns the member's name if the target specifies one. The target has not been validated yet. */
 export function nameOf(to: Target | undefined): string | undefined {
   return typeof to === 'string' ? to : (to as Partial<Member> | undefined)?.name
 }
 
-/** An agent never joins, and a process that has found nobody has no one to wait for. */
+/**
+ * Whether a request should wait for joining to finish. Agents never join, and a process without
+ * peers has nothing to wait for.
+ */
 function isJoining({ isStarted, phase, membership }: ClusterNode): boolean {
   return isStarted && phase === 'joining' && membership.peers.length > 0
 }
@@ -53,7 +59,7 @@ function pickOwner(node: ClusterNode, key: string, handler: string): string | un
 function pickAny(node: ClusterNode, handler: string): string | undefined {
   const all = node.view.candidates(handler)
   const reachable = all.filter((name) => node.canReach(name))
-  // A process that is joining or leaving is no candidate, but can still answer itself.
+  // A joining or leaving process is not a candidate, but can still handle its own request.
   if (reachable.length === 0 && node.state.get(node.self.name, HANDLES + handler) !== undefined) {
     return node.self.name
   }
@@ -61,7 +67,9 @@ function pickAny(node: ClusterNode, handler: string): string | undefined {
   return choice[Math.floor(node.random() * choice.length)]
 }
 
-/** The target may be undefined: the result of a search for a member that found none. */
+/**
+ * Validates a target. A common mistake is undefined, from a search for a member that found none.
+ */
 function checkTarget(to: unknown): void {
   const isText = typeof to === 'string' && to !== ''
   if (typeof to === 'object' && to !== null && 'owner' in to) checkKey(to.owner)

@@ -2,15 +2,17 @@ import { performance } from 'node:perf_hooks'
 import { type Clock, systemClock } from '@hearsay/memberlist/internal'
 
 /**
- * The machine's clock, which also jumps ahead when a test advances fake timers, so that claims and
- * limits expire as the test expects. It never stands still or goes back, and its timers stay real.
+ * Returns the system clock, adjusted to jump ahead when a test advances fake timers, so that claims
+ * and rate limits expire as the test expects. The clock never stops or goes backwards, and its
+ * timers stay real.
  */
 export function applicationClock(): Clock {
   let skippedMs = 0
   let last: { readonly source: unknown; readonly leadMs: number } | undefined
   const now = (): number => {
     const real = systemClock.now()
-    // The global `performance` is a getter, which is too slow to call for every message.
+    // Read the global `performance` only under fake timers. It is a getter, and too slow to call
+    // for every message.
     const source = 'clock' in globalThis.setTimeout ? globalThis.performance : performance
     if (source !== performance) {
       const leadMs = source.now() - real

@@ -1,4 +1,5 @@
-// Deno has ways of its own to listen for signals and to end, which Node's `process` does not show.
+// Support for Deno, which has its own APIs for signal listeners and for exiting. Node's `process`
+// object does not reveal their use.
 
 type SignalListener = () => void
 type Listen = (signal: string, listener: SignalListener) => void
@@ -15,22 +16,34 @@ interface DenoGlobal {
 
 const scope = globalThis as unknown as DenoGlobal
 
-/** Up to Deno 2.5, opening one ends the process unless a flag allows it. */
+/**
+ * True on Deno up to 2.5 without the flag for BroadcastChannel, where opening a channel ends the
+ * process.
+ */
 export const lacksBroadcastChannel = scope.Deno !== undefined && !('BroadcastChannel' in scope)
 
-/** Stands for the listeners that were there before we began to watch. */
+/** A placeholder for the signal listeners that were added before we started watching. */
 const EARLIER: SignalListener = () => undefined
 
-/** Copies of this module share it, since only the first can see the earlier listeners. */
+/**
+ * The key of the listener table, which all copies of this module share, because only the first copy
+ * can detect earlier listeners.
+ */
 const key = Symbol.for('hearsay.deno-signals')
 const shared = globalThis as { [key]?: Map<string, Set<SignalListener>> }
 
-/** Whether the application listens by `Deno.addSignalListener`, after `watchDenoSignals`. */
+/**
+ * Whether the application listens for the signal with `Deno.addSignalListener`. Call
+ * `watchDenoSignals` first.
+ */
 export function hasDenoListener(signal: string): boolean {
   return (shared[key]?.get(signal)?.size ?? 0) > 0
 }
 
-/** Deno cannot list the listeners of a signal, so its two functions are wrapped to count them. */
+/**
+ * Wraps `Deno.addSignalListener` and `Deno.removeSignalListener` to count listeners, because Deno
+ * cannot list them.
+ */
 export function watchDenoSignals(signals: readonly string[]): void {
   const { Deno } = scope
   if (Deno === undefined || shared[key] !== undefined) return
@@ -38,7 +51,8 @@ export function watchDenoSignals(signals: readonly string[]): void {
     signals.map((signal) => [signal, new Set(isListenedFor(signal) ? [EARLIER] : [])]),
   )
   shared[key] = listeners
-  // `process.on` also calls these functions, right after this event. Node's own count has those.
+  // `process.on` also calls these functions, right after `newListener`. Skip those listeners, since
+  // `process.listenerCount` includes them.
   const ofProcess = new WeakSet<SignalListener>()
   let announced: string | symbol | undefined
   process.on('newListener', (event: string | symbol) => {
@@ -57,14 +71,18 @@ export function watchDenoSignals(signals: readonly string[]): void {
     const known = listeners.get(signal)
     if (known === undefined || ofProcess.has(listener)) return
     const removed = known.has(listener) ? listener : EARLIER
-    // A listener that removes itself has handled the signal, even if ours is called after it.
+    // Keep counting the listener for a moment. If it removes itself, it has handled the signal,
+    // even if our listener runs after it.
     const placeholder = (): void => undefined
     if (known.delete(removed)) known.add(placeholder)
     queueMicrotask(() => known.delete(placeholder))
   }
 }
 
-/** Deno opens a resource for the first listener of a signal, and none for further ones. */
+/**
+ * Detects existing listeners by adding one of ours. Deno opens a resource only for the first
+ * listener of a signal.
+ */
 function isListenedFor(signal: string): boolean {
   const { Deno } = scope
   if (Deno?.internal === undefined || process.listenerCount(signal) > 0) return false
@@ -84,12 +102,16 @@ function isListenedFor(signal: string): boolean {
 
 let isWatchingExit = false
 
-/** Calls back where Deno ends without the event `exit`: at `Deno.exit()`, and at an uncaught error. */
+/**
+ * Calls `exiting` in the cases where Deno ends without an `exit` event: `Deno.exit()` and uncaught
+ * errors.
+ */
 export function watchDenoExit(exiting: () => void): void {
   if (scope.Deno === undefined || isWatchingExit) return
   isWatchingExit = true
   let isDispatching = false
-  // The application may handle an error in a listener that follows ours, so we need the outcome.
+  // Wrap `dispatchEvent` to see the outcome, because the application may handle an error in a
+  // listener that runs after ours.
   const dispatch = scope.dispatchEvent.bind(scope)
   scope.dispatchEvent = (event) => {
     isDispatching = event.type === 'unload'
@@ -98,7 +120,8 @@ export function watchDenoExit(exiting: () => void): void {
     if (isUnhandled && isUncaughtError(event)) exiting()
     return isUnhandled
   }
-  // A program that runs out of work unloads through `dispatchEvent`, and gets `exit` as well.
+  // Skip an `unload` that comes through `dispatchEvent`. The program has then run out of work, and
+  // also gets `exit`.
   scope.addEventListener('unload', () => {
     if (!isDispatching) exiting()
   })
@@ -110,7 +133,10 @@ export function watchDenoExit(exiting: () => void): void {
   })
 }
 
-/** An `error` event that the application dispatches itself ends nothing. */
+/**
+ * Whether the event reports an uncaught error. An `error` event that the application dispatches
+ * itself does not end the process.
+ */
 function isUncaughtError(event: Event): boolean {
   return (
     event.type === 'error' && 'message' in event && String(event.message).startsWith('Uncaught')

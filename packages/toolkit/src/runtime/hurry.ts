@@ -4,11 +4,11 @@ import { isatty } from 'node:tty'
 
 const PM2_KILL_TIMEOUT_MS = 1_600
 
-/** What is known of the program that has sent a signal. */
+/** Information about the program that sent a signal. */
 export interface Sender {
-  /** A file watcher, which starts the next process only when this one has ended. */
+  /** True for a file watcher, which starts the next process only after this one has ended. */
   readonly isWatcher?: boolean
-  /** How long PM2 waits before it kills the process. No other platform says so. */
+  /** How long PM2 waits before it kills the process. No other platform exposes this timeout. */
   readonly killTimeoutMs?: number | undefined
 }
 
@@ -23,8 +23,9 @@ export function senderOf(signal: NodeJS.Signals, env = process.env): Sender {
 }
 
 /**
- * Whether a developer is waiting for the process to end: after Ctrl-C, or a saved file. The signal
- * alone does not tell, since PM2 and Fly.io stop with SIGINT, and file watchers with SIGTERM.
+ * Whether a developer is waiting for the process to end, after pressing Ctrl-C or saving a file.
+ * The signal alone does not show this, since PM2 and Fly.io send SIGINT, and file watchers send
+ * SIGTERM.
  */
 export function isHurried(signal: NodeJS.Signals, { isWatcher }: Sender): boolean {
   // SIGHUP says that the terminal has closed.
@@ -43,7 +44,8 @@ function hasTerminal(): boolean {
 
 function isWatched(): boolean {
   if (process.env['WATCH_REPORT_DEPENDENCIES'] !== undefined) return true
-  // tsx starts a program in the same way with and without `watch`, so only its own arguments tell.
+  // tsx starts a program in the same way with and without `watch`, so we have to read the parent's
+  // command line.
   if (!process.execArgv.some((each) => /tsx[\\/]dist[\\/]preflight/.test(each))) return false
   const { ppid } = process
   const read = (): string =>

@@ -1,14 +1,16 @@
 /**
- * Whether this is the server of Next.js, which handles signals itself: it finishes its requests and
- * `after` callbacks, and calls `process.exit`. It has no hook for that, and hides its HTTP server.
+ * Whether this process is a Next.js server, which handles signals itself: it finishes its requests
+ * and `after` callbacks, and then calls `process.exit`. It offers no shutdown hook, and does not
+ * expose its HTTP server.
  */
 export function nextOwnsExit(): boolean {
   return process.title.startsWith('next-server') && !process.env['NEXT_MANUAL_SIG_HANDLE']
 }
 
 /**
- * Makes `process.exit` return, and exit only after `prepare`.
- * @returns the function that exits at once
+ * Replaces `process.exit` with a function that returns, and exits only after `prepare` has
+ * finished.
+ * @returns a function that exits immediately
  */
 export function deferExit(prepare: () => Promise<unknown>): (code: number) => void {
   const exit = process.exit.bind(process)
@@ -20,7 +22,7 @@ export function deferExit(prepare: () => Promise<unknown>): (code: number) => vo
   process.exit = ((...code) => {
     if (isExiting) return
     isExiting = true
-    // Node may run out of work first.
+    // Set the exit code now, because Node may run out of work and exit before `prepare` finishes.
     process.exitCode = code[0] ?? process.exitCode
     void prepare().finally(() => exitNow(...code))
   }) as typeof exit

@@ -26,7 +26,10 @@ export function nodeRuntime(startMember: Runtime['startMember']): Runtime {
   }
 }
 
-/** A tick that is requested from a microtask runs after all other microtasks. */
+/**
+ * Runs the task after all pending microtasks. This works because a `nextTick` requested from a
+ * microtask runs only when the microtask queue is empty.
+ */
 export function afterPromises(task: () => void): void {
   void resolved.then(() => nextTick(task))
 }
@@ -34,7 +37,10 @@ export function afterPromises(task: () => void): void {
 const pool = new Uint32Array(256)
 let unused = 0
 
-/** Instance ids come from this, and applications may seed or replace `Math.random`. */
+/**
+ * A replacement for `Math.random`, which applications may seed or mock. Instance ids come from this
+ * function, and must be unique.
+ */
 function random(): number {
   if (unused === 0) unused = randomFillSync(pool).length
   return pool[--unused] / 2 ** 32

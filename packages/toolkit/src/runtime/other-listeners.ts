@@ -6,7 +6,10 @@ export interface Reporter {
   warn(text: string): void
 }
 
-/** How long the process outlives our shutdown for the other listeners, normally and in a hurry. */
+/**
+ * How long the process waits for other signal listeners after our shutdown. `HURRIED_MS` applies
+ * when a developer is waiting.
+ */
 const WAIT_MS = 5_000
 const HURRIED_MS = 250
 const ADVICE =
@@ -14,8 +17,9 @@ const ADVICE =
   'work in `beforeLeave` or `afterLeave` of shutDownOnSignal.'
 
 /**
- * The listeners that got the signal beside `shutDownOnSignal`. Each shuts something down, and then
- * calls `process.exit`, raises the signal again, or lets the event loop run out of work.
+ * Coordinates with the other listeners that received the same signal as `shutDownOnSignal`. Each of
+ * them shuts something down, and then calls `process.exit`, raises the signal again, or lets the
+ * event loop run out of work.
  */
 export class OtherListeners {
   private readonly signal: NodeJS.Signals
@@ -31,7 +35,8 @@ export class OtherListeners {
     this.unfinished = Math.max(1, count)
     this.waitMs = isHurried ? HURRIED_MS : WAIT_MS
     this.reporter = reporter
-    // Node does not say who sent a signal, so this is the only way to tell our own from a person's.
+    // Wrap `process.kill` to recognize signals that this process sends to itself, because Node does
+    // not report a signal's sender.
     const kill = process.kill.bind(process)
     process.kill = (pid, sent = 'SIGTERM') => {
       const isSame = sent === signal || sent === constants.signals[signal]
@@ -48,7 +53,10 @@ export class OtherListeners {
     return true
   }
 
-  /** Our shutdown is done. The wait keeps nothing alive, so a process without work ends at once. */
+  /**
+   * Waits for the other listeners after our shutdown. The wait does not keep the process alive, so
+   * an idle process exits immediately.
+   */
   finish(): Promise<void> {
     process.off('exit', this.warnOfExit)
     if (this.unfinished <= 0) return Promise.resolve()

@@ -13,7 +13,7 @@ export function watchOtherThreads(app: string, logger: Logger): () => void {
   channel.onmessage = (event) => {
     if (hasWarned || (event as { readonly data: unknown }).data === threadId) return
     hasWarned = true
-    // The other thread may have come later, and missed our first message.
+    // Reply, because the other thread may have started later and missed our first message.
     channel.postMessage(threadId)
     logger.warn(
       `Another thread of this process has also joined "${app}". Each thread counts as a process, ` +

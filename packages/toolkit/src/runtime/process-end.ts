@@ -8,7 +8,7 @@ import { deferExit, nextOwnsExit } from './next-server.ts'
 import { OtherListeners, type Reporter } from './other-listeners.ts'
 import { type Servers, watchRequests } from './servers/servers.ts'
 
-/** What the end of the process needs from a node. */
+/** The parts of a node that are used when the process ends. */
 interface Leaver {
   readonly linkStates: readonly { readonly waitingBytes: number }[]
   drain(graceMs: number): Promise<void>
@@ -16,7 +16,7 @@ interface Leaver {
   stopNow(timeoutMs: number): void
 }
 
-/** How a node stops at a signal. */
+/** The parts of a node's `Shutdown` that are used when a signal arrives. */
 interface Shutdown extends Reporter {
   readonly servers: Servers
   /** Whether the application has called `shutDownOnSignal`. */
@@ -35,20 +35,27 @@ interface Ending {
   readonly others?: OtherListeners | undefined
 }
 
-/** How long the exit of a process may be delayed, so that the others hear of it. */
+/** How long the exit may be delayed in order to notify the peers. */
 const GOODBYE_MS = 1_000
-/** One Ctrl-C arrives twice under npm: from the terminal, and forwarded. */
+/**
+ * A repeated signal within this time is ignored. Under npm, one Ctrl-C arrives twice: from the
+ * terminal, and forwarded by npm.
+ */
 const DUPLICATE_MS = 500
 
-/** These always ask the process to end. */
+/** The signals that always ask the process to end. */
 const endSignals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
 /**
- * These end it unless the application gives them a meaning. nodemon restarts by SIGUSR2. SIGQUIT,
- * SIGALRM and SIGXCPU are left alone: they are for a process that hangs, where no listener can run.
+ * The signals that end the process unless the application listens for them. nodemon restarts with
+ * SIGUSR2. SIGQUIT, SIGALRM and SIGXCPU are left alone, because they are meant for a hung process,
+ * where no listener could run.
  */
 const otherSignals = ['SIGHUP', 'SIGUSR2', 'SIGPWR'] as const
 const signals = [...endSignals, ...otherSignals].filter((signal) => signal in constants.signals)
-/** One for each signal, because `process.emit('SIGTERM')` does not pass its name. */
+/**
+ * Each signal has its own listener, because `process.emit('SIGTERM')` does not pass the signal's
+ * name.
+ */
 const listeners = new Map(signals.map((signal) => [signal, () => hearSignal(signal)]))
 
 const nodes = new Set<Leaver>()
@@ -56,9 +63,9 @@ const nodes = new Set<Leaver>()
 const signalled = new Map<Leaver, Shutdown>()
 
 /**
- * Signal listeners that only exist to end the process, like ours: those of other copies of this
- * module, and those of the package signal-exit, which many tools use. Each of them waits until it
- * is the last one.
+ * The key of a global count of the copies of this module that listen for signals. Their listeners
+ * only exist to end the process, as do those of the popular package signal-exit, which waits until
+ * it is the last listener. Neither kind counts as the application handling a signal.
  */
 const key = Symbol.for('hearsay.signals')
 const shared = globalThis as { [key]?: { copies: number } }
@@ -69,9 +76,10 @@ const listening = shared[key]
 let ending: Ending | undefined
 
 /**
- * Tells the others however the process ends, including `process.exit` and running out of work. At a
- * signal it hands over what it owns. If the application does not listen for the signal, we then end
- * the process. Node would do so by itself, but not as the first process of a container.
+ * Makes sure that the peers are notified however the process ends, including by `process.exit` or
+ * by running out of work. On a signal, the node hands over what it owns. If the application does
+ * not listen for the signal, we then end the process. Node would do that by default, but not as PID
+ * 1 in a container.
  * @returns a function that stops watching
  */
 export function watchProcessEnd(
@@ -99,14 +107,16 @@ function watchSignals(node: Leaver, shutdown: Shutdown): void {
   if (signalled.size === 0) {
     watchDenoSignals(signals)
     listening.copies++
-    // Counted first, because a `once` listener is removed before it is called.
+    // Our listener must run first to count the others, because a `once` listener is removed before
+    // it is called.
     for (const [signal, listener] of listeners) process.prependListener(signal, listener)
   }
   signalled.set(node, shutdown)
 }
 
 function unwatch(node: Leaver): void {
-  // Without a listener, a duplicate of the signal would kill the process during its clean-up.
+  // Keep the listeners during a shutdown. Otherwise a duplicate signal would kill the process
+  // during its clean-up.
   if (ending === undefined && signalled.delete(node) && signalled.size === 0) {
     listening.copies--
     for (const [signal, listener] of listeners) process.off(signal, listener)
@@ -117,8 +127,9 @@ function unwatch(node: Leaver): void {
 }
 
 /**
- * A timer or handler of the application may publish between the leave and the exit. If nobody handles
- * that rejection, it would end the process before its goodbye and its clean-up.
+ * Turns unhandled ERR_CLOSED rejections into warnings. A timer or handler of the application may
+ * publish between the leave and the exit, and that rejection would otherwise crash the process
+ * before its goodbye and clean-up.
  */
 function surviveLateCalls(shutdown: Shutdown): void {
   if (process.listenerCount('unhandledRejection') > 0) return
@@ -140,9 +151,10 @@ function sayGoodbye(): void {
 }
 
 /**
- * The goodbye comes after the application's listeners for `exit`, which may publish. But if one of
- * them calls `process.exit`, Node skips all later ones and offers no other hook. To keep the promise
- * that `process.exit` is a `leave` and not a `fail`, it is wrapped once the exit has begun.
+ * Wraps `process.exit` once the exit has begun, so that the goodbye is always sent. Our goodbye
+ * runs after the application's `exit` listeners, which may publish. But if one of them calls
+ * `process.exit`, Node skips the remaining listeners, and the peers would see a `fail` instead of a
+ * `leave`.
  */
 function guardGoodbye(): void {
   const exit = process.exit.bind(process)
@@ -160,7 +172,7 @@ function hearSignal(signal: NodeJS.Signals): void {
   if (isHandled && !isEnd) return
   if (ending !== undefined) {
     if (ending.others?.hasRaised(signal) === true) return
-    // A second signal means that somebody does not want to wait.
+    // A second signal means that the user does not want to wait.
     if (performance.now() - ending.since > DUPLICATE_MS) ending.exit(code)
     return
   }
@@ -176,10 +188,12 @@ function hearSignal(signal: NodeJS.Signals): void {
   else void end(isEnd ? undefined : code)
 }
 
-/** @param code undefined leaves the exit code to the application, as an ordinary end does */
+/**
+ * @param code the exit code, or undefined to keep the application's own code, as in a normal exit
+ */
 async function end(code: number | undefined, others?: OtherListeners): Promise<void> {
   ending = { since: performance.now(), exit: (now) => process.exit(now), others }
-  // It may run out of work while it hands over.
+  // Set the exit code now, because Node may run out of work and exit during the handover.
   if (code !== undefined) process.exitCode = code
   const shutdowns = [...signalled.values()]
   await Promise.all(
@@ -189,16 +203,18 @@ async function end(code: number | undefined, others?: OtherListeners): Promise<v
   )
   const hasFailed = shutdowns.some((each) => each.hasFailed)
   if (hasFailed) process.exitCode = 1
-  // If Node runs out of work under a top-level `await`, its own code is 13.
+  // Without an explicit code, Node exits with 13 if it runs out of work during a top-level `await`.
   process.exitCode ??= 0
   const handlers = Promise.all(shutdowns.map((each) => each.waitForAbandoned()))
   if (others !== undefined) await others.finish()
-  // The channel to the primary or to PM2 is always open, and is no sign of work.
+  // The IPC channel to the cluster primary or PM2 is always open, and must not keep the process
+  // alive.
   if (nodeCluster.isWorker || 'pm_id' in process.env) process.channel?.unref?.()
   await handlers
   const until = performance.now() + GOODBYE_MS
   const exit = (): void => {
-    // A goodbye cannot overtake what waits, and the others would fear that something is missing.
+    // Wait for the links to flush. The goodbye is queued behind their data, and without it the
+    // peers would report a gap.
     const isWaiting = Array.from(nodes).some((node) =>
       node.linkStates.some(({ waitingBytes }) => waitingBytes > 0),
     )
@@ -208,7 +224,10 @@ async function end(code: number | undefined, others?: OtherListeners): Promise<v
   exit()
 }
 
-/** Next.js finishes its requests and `after` callbacks with the cluster, and then its exit waits. */
+/**
+ * Shuts down under Next.js. It finishes its requests and `after` callbacks while the cluster is
+ * usable, and its `process.exit` then waits for our shutdown.
+ */
 function endWithNext(): void {
   const leave = ([node, shutdown]: [Leaver, Shutdown]): Promise<unknown> =>
     shutdown.isPlanned
@@ -220,7 +239,10 @@ function endWithNext(): void {
   void handOver(signalled.keys())
 }
 
-/** The primary of node:cluster no longer needs this worker, which ends when its work is done. */
+/**
+ * Hands over when the node:cluster primary disconnects this worker, which then ends once its work
+ * is done.
+ */
 function letGo(): void {
   void handOver(nodes)
 }
@@ -229,7 +251,10 @@ async function handOver(leavers: Iterable<Leaver>): Promise<void> {
   await Promise.all(Array.from(leavers, (node) => node.drain(GOODBYE_MS)))
 }
 
-/** Old and new releases of signal-exit both keep a visible count of their copies. */
+/**
+ * Counts the loaded copies of signal-exit. Its old and new releases keep their counts in different
+ * places.
+ */
 function signalExitCopies(): number {
   const old = (process as { __signal_exit_emitter__?: { count?: number } }).__signal_exit_emitter__
   const emitter = Symbol.for('signal-exit emitter')

@@ -6,7 +6,7 @@ type Around = (call: () => unknown) => unknown
 
 /**
  * Removes two races of a real network from tests. A call waits until earlier handlers and
- * subscriptions are known everywhere, and it resolves only when what it sent has arrived.
+ * subscriptions are known to all processes, and it resolves only after its messages have arrived.
  */
 export class CallOrder {
   private readonly scheduler: Scheduler
@@ -17,7 +17,10 @@ export class CallOrder {
     this.scheduler = scheduler
   }
 
-  /** Replaces methods of this one object, so that it stays a real `Cluster` for the adapters. */
+  /**
+   * Patches the methods of this cluster in place, so that it remains a real `Cluster` for the
+   * adapters.
+   */
   apply(cluster: Cluster): void {
     const { announce, ordered, delivered } = this
     intercept(cluster, {
@@ -29,7 +32,8 @@ export class CallOrder {
       leave: ordered,
       topic: this.onResult({ subscribe: announce, publish: ordered }),
       limiter: this.onResult({ take: ordered }),
-      // A write must not wait, because its own process can read it at once.
+      // A write must start immediately, because its own process can read the value right after the
+      // call.
       map: this.onResult({ set: delivered, delete: delivered }),
     })
   }

@@ -4,10 +4,13 @@ import { VirtualWorld } from '../runtime/virtual/world.ts'
 import { VirtualCoordinator } from './virtual-coordinator.ts'
 import { type MachineOptions, VirtualProcess } from './virtual-process.ts'
 
-/** Ends one fault of the network. */
+/** A function that ends one network fault. */
 export type Heal = () => void
 
-/** Processes in a virtual world that find each other by DNS, and the faults of their network. */
+/**
+ * A set of processes in a virtual world that find each other by DNS, with methods that inject
+ * network faults.
+ */
 export class Deployment extends VirtualWorld implements AsyncDisposable {
   /** Every process that was started, in order. */
   readonly processes: VirtualProcess[] = []
@@ -30,7 +33,10 @@ export class Deployment extends VirtualWorld implements AsyncDisposable {
     return process
   }
 
-  /** Starts a process, and waits until `joinCluster` would resolve and the others have heard of it. */
+  /**
+   * Starts a process, and waits until `joinCluster` would resolve and the other processes know of
+   * it.
+   */
   async join(options?: JoinClusterOptions, machine?: MachineOptions): Promise<VirtualProcess> {
     const process = this.start(options, machine)
     await this.during(process.started)
@@ -45,7 +51,10 @@ export class Deployment extends VirtualWorld implements AsyncDisposable {
     return coordinator
   }
 
-  /** Loses this share of the packets on every route that matches, also of later processes. */
+  /**
+   * Drops this fraction of the packets on every matching route, including the routes of processes
+   * that start later.
+   */
   drop(matches: (from: VirtualProcess, to: VirtualProcess) => boolean, share = 1): Heal {
     const { processes, network } = this
     const fault = {
@@ -65,7 +74,7 @@ export class Deployment extends VirtualWorld implements AsyncDisposable {
     })
   }
 
-  /** Ends all partitions and losses, also on the way to a coordinator. */
+  /** Ends all partitions and packet loss, including the faults of coordinators. */
   heal(): void {
     this.network.heal()
     for (const coordinator of this.coordinators) coordinator.restore()

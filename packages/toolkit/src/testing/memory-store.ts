@@ -30,7 +30,10 @@ export class MemoryStore {
     return true
   }
 
-  /** A holder that asks again keeps its token. A new token follows the clock, in microseconds. */
+  /**
+   * Grants a lease if it is free. The current holder keeps its token, and a new token is based on
+   * the time in microseconds.
+   */
   acquire({ name, holder }: LeaseRequest, leaseMs: number): Grant | undefined {
     const { now } = this.clock
     const row = this.rows.get(name) ?? { holder: undefined, token: 0n, expiresAt: now }
@@ -43,7 +46,7 @@ export class MemoryStore {
     return { token }
   }
 
-  /** A lease that has expired is renewed too, unless somebody else has taken it. */
+  /** Renews a lease, even an expired one, unless another holder has taken it. */
   renew(lease: HeldLease, leaseMs: number): boolean {
     const row = this.rowOf(lease)
     if (row !== undefined) row.expiresAt = this.clock.now + leaseMs
@@ -62,7 +65,7 @@ export class MemoryStore {
     return [...this.rows.values()].some((row) => row.token === token && row.expiresAt > now)
   }
 
-  /** Lists the process, and returns all addresses that are listed. */
+  /** Registers the process's address, and returns all registered addresses. */
   register(process: object, address: string): string[] {
     const { now } = this.clock
     this.addresses.set(process, { address, expiresAt: now + LISTED_MS })

@@ -14,7 +14,7 @@ import type { VirtualProcess } from './virtual-process.ts'
 export interface TestNetworkOptions {
   /** The same seed gives the same run. Default 1. */
   readonly seed?: number | undefined
-  /** How much longer than on a LAN every message takes, one way. Default 0, at most 1,000. */
+  /** The extra one-way latency of every message, compared with a LAN. Default 0, at most 1,000. */
   readonly latencyMs?: number | undefined
 }
 
@@ -25,7 +25,10 @@ export interface TestCoordinatorOptions {
 
 /** A coordinator in memory and in virtual time. Pass it to `join` as `coordinator`. */
 export interface TestCoordinator extends Coordinator {
-  /** Fails the calls of these processes, or of all if none is given, until the network's `heal`. */
+  /**
+   * Makes coordinator calls fail for these processes, or for all if none is given, until
+   * `network.heal()`.
+   */
   cutOff(...clusters: readonly Cluster[]): void
 }
 
@@ -36,24 +39,34 @@ const SHORTEST_LEASE_MS = 1_000
 export interface TestNetwork extends AsyncDisposable {
   /** Virtual milliseconds since the network was created. */
   readonly now: number
-  /** Starts one more process. It finds the others of its `app`, and is silent without a `logger`. */
+  /**
+   * Starts another process, which finds the processes with the same `app`. It logs nothing unless
+   * you pass a `logger`.
+   */
   join(options?: JoinClusterOptions): Promise<Cluster>
   /**
-   * Cuts the groups off from each other until `heal`. Processes in no group still reach everybody,
-   * except that a single group is cut off from all others.
+   * Cuts the groups off from each other until `heal`. A process that is in no group still reaches
+   * all processes. If you pass a single group, it is cut off from all other processes.
    */
   partition(...groups: readonly (readonly Cluster[])[]): void
   /** Ends all partitions, and reconnects the coordinators. */
   heal(): void
-  /** Kills the process without a goodbye. Its signals abort, so that your code there ends too. */
+  /**
+   * Kills the process without a goodbye. Its AbortSignals abort, so that your code in that process
+   * stops too.
+   */
   crash(cluster: Cluster): void
-  /** Freezes the process for this long: its timers and messages wait. It does not move time. */
+  /**
+   * Freezes the process for this long, which delays its timers and messages. The call does not
+   * advance time.
+   */
   pause(cluster: Cluster, durationMs: number): void
-  /** Like `pause`, but the machine is off the network and only its wall clock moves on. */
+  /** Like `pause`, but the machine is also off the network, and only its wall clock advances. */
   suspend(cluster: Cluster, durationMs: number): void
   /**
-   * Stands for synchronous work: the event loop is blocked while gossip goes on. It moves time, and
-   * resolves before the waiting timers and messages run. `advance(0)` lets them run.
+   * Simulates synchronous work: the process's event loop is blocked while its gossip continues. The
+   * call advances time, and resolves before the delayed timers and messages run. `advance(0)` lets
+   * them run.
    */
   block(cluster: Cluster, durationMs: number): Promise<void>
   /** Creates a coordinator. Partitions do not separate a process from it. */
@@ -118,7 +131,8 @@ class VirtualTestNetwork implements TestNetwork {
   }
 
   crash(cluster: Cluster): void {
-    // The application's code lives on in the test, so the node still shuts down, unheard by others.
+    // The application's code keeps running in the test, so the node still shuts down, but its peers
+    // receive nothing from it.
     const { machine, runtime, node } = this.find(cluster)
     machine.endProcess()
     runtime.setActivity('stopped')

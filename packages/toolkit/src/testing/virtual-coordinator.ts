@@ -11,7 +11,7 @@ import { MemoryStore } from './memory-store.ts'
 import { VirtualPool } from './virtual-pool.ts'
 
 const NAME = 'the test coordinator'
-/** The default of `hearsay/postgres`. */
+/** The default lease duration, which is the same as in `hearsay/postgres`. */
 const LEASE_MS = 8_000
 
 let recordCount = 0
@@ -23,11 +23,14 @@ export interface Statement {
   readonly runtime: VirtualRuntime | undefined
 }
 
-/** What goes wrong with one statement. It runs even if its caller has given up or crashed by then. */
+/**
+ * A fault that is injected into one statement. The statement runs even if its caller has given up
+ * or crashed by then.
+ */
 export interface StatementFault {
-  /** How much later it runs. With Infinity it never does. */
+  /** How long the statement is delayed. With Infinity it never runs. */
   readonly delayMs?: number
-  /** How much longer its answer takes. With Infinity the answer is lost. */
+  /** How long the reply is delayed. With Infinity the reply is lost. */
   readonly answerDelayMs?: number
   /** The connection breaks after the statement was sent, so the caller gets an error at once. */
   readonly breaksConnection?: boolean
@@ -35,12 +38,12 @@ export interface StatementFault {
 
 export type Disturbance = (statement: Statement) => StatementFault | undefined
 
-/** A coordinator in memory, one trip of the virtual network away from each process. */
+/** An in-memory coordinator, which each process reaches over one hop of the virtual network. */
 export class VirtualCoordinator implements Coordinator {
   readonly name = NAME
-  /** The calls that have reached it. */
+  /** The number of calls that have reached the coordinator. */
   queries = 0
-  /** By app. */
+  /** The store record of each app. */
   readonly records = new Map<string, StoreRecord>()
   private readonly world: VirtualWorld
   private readonly leaseMs: number | undefined
@@ -53,19 +56,25 @@ export class VirtualCoordinator implements Coordinator {
     this.leaseMs = leaseMs
   }
 
-  /** Fails the calls of these processes, or of all if none is given. Returns the end of the fault. */
+  /**
+   * Makes calls fail for these processes, or for all if none is given. Returns a function that ends
+   * the fault.
+   */
   cut(runtimes: readonly VirtualRuntime[] = []): () => void {
     this.cuts.add(runtimes)
     return () => void this.cuts.delete(runtimes)
   }
 
-  /** Adds a source of faults. The first fault for a statement applies. Returns its remover. */
+  /**
+   * Adds a function that injects faults, and returns a function that removes it. If several return
+   * a fault for a statement, the first applies.
+   */
   disturb(disturbance: Disturbance): () => void {
     this.disturbances.add(disturbance)
     return () => void this.disturbances.delete(disturbance)
   }
 
-  /** Whether it would refuse others the lease with this token now. */
+  /** Whether the lease with this token is still valid, so that other processes would be refused. */
   isHeld(token: bigint): boolean {
     return [...this.stores.values()].some((store) => store.isHeld(token))
   }
@@ -131,7 +140,10 @@ export class VirtualCoordinator implements Coordinator {
     return record
   }
 
-  /** A cut that begins on the way back loses the answer to a call that has had its effect. */
+  /**
+   * Simulates a statement's round trip. If the process is cut off on the way back, the statement
+   * takes effect but its reply is lost.
+   */
   private async send<Result>(statement: Statement, run: () => Result): Promise<Result> {
     const { world } = this
     const { runtime } = statement

@@ -1,11 +1,14 @@
 import { realTimers } from '@hearsay/memberlist/internal'
 
-/** The numbers are those of the pool for real databases. */
+/** These limits match those of the connection pool for real databases. */
 const CONNECTIONS = 4
 const CALL_TIMEOUT_MS = 10_000
 /** A statement whose caller has given up keeps its connection for this long at most. */
 const CANCEL_MS = 2_000
-/** After a block, the timeout waits this long for an answer that has arrived meanwhile. */
+/**
+ * After the event loop was blocked, the timeout waits this long for a reply that arrived in the
+ * meantime.
+ */
 const GRACE_MS = 250
 
 interface Timers {
@@ -17,7 +20,10 @@ interface Call {
   start(): void
 }
 
-/** The connections of one process to the test coordinator. Urgent calls go first, and have one more. */
+/**
+ * One process's connection pool for the test coordinator. Urgent calls go first, and one connection
+ * is reserved for them.
+ */
 export class VirtualPool {
   private readonly timers: Timers
   private readonly urgent = new Set<Call>()
@@ -28,7 +34,10 @@ export class VirtualPool {
     this.timers = timers
   }
 
-  /** Sends before it returns, if a connection is free. A call that gives up earlier is never sent. */
+  /**
+   * Runs a call, synchronously if a connection is free. A call that is aborted or times out while
+   * queued is never sent.
+   */
   run<Result>(
     send: () => Promise<Result>,
     signal: AbortSignal | undefined,

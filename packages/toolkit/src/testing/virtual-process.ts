@@ -24,11 +24,14 @@ export interface MachineOptions {
   readonly wallOffsetMs?: number
   /** How fast the monotonic clock runs. Default 1. */
   readonly clockRate?: number
-  /** The heap limit that its memory budget assumes. Default: that of the test's process. */
+  /**
+   * The heap limit on which the memory budget is based. Default: the heap limit of the test
+   * process.
+   */
   readonly heapBytes?: number
 }
 
-/** A real cluster member on a virtual machine of its own, and the faults that can hit it. */
+/** A real cluster member on its own virtual machine, with methods that inject faults. */
 export class VirtualProcess {
   readonly name: string
   readonly cluster: Cluster
@@ -38,11 +41,11 @@ export class VirtualProcess {
   readonly machine: VirtualMachine
   readonly runtime: VirtualRuntime
   readonly clockError: ClockError
-  /** Every warning that it has logged. */
+  /** Every warning that the process has logged. */
   readonly warnings: string[] = []
   private readonly world: VirtualWorld
 
-  /** @param service the DNS name that it joins, unless the options say otherwise */
+  /** @param service the DNS name that the process joins, unless the options say otherwise */
   constructor(
     world: VirtualWorld,
     id: number,
@@ -59,7 +62,8 @@ export class VirtualProcess {
     const { app = 'test', name = `member-${id}`, join = 'auto', logger = false } = options
     const copy = calls.copy('joinCluster', options)
     const given = { ...copy, app, name, logger, join: join === 'auto' ? [service] : join }
-    // The environment of the test run is not that of this process.
+    // Pass an empty environment, so that the test runner's variables do not affect the virtual
+    // process.
     const settings = clusterSettings({ ...given, insecure: true }, {})
     const info = (text: string): void => settings.logger.info(text)
     const warn = (text: string): void => {
@@ -102,8 +106,8 @@ export class VirtualProcess {
   }
 
   /**
-   * A synchronous step of the application's own code. The caller continues before any timer or
-   * message that has become due, so steps without a `turn` between them are one long block.
+   * Simulates a synchronous step of the application's code. The caller continues before any timer
+   * or message that has become due, so steps without a `turn` between them form one long block.
    */
   async work(durationMs: number): Promise<void> {
     this.block(durationMs)
@@ -116,7 +120,7 @@ export class VirtualProcess {
     return new Promise((resolve) => this.runtime.clock.defer(resolve))
   }
 
-  /** Suspends the machine: it receives nothing, and only its wall clock moves on. */
+  /** Suspends the machine. It receives nothing, and only its wall clock advances. */
   suspend(durationMs: number): void {
     const { faults } = this.world.network
     const { index } = this.machine
@@ -128,24 +132,27 @@ export class VirtualProcess {
     this.runtime.suspend(durationMs)
   }
 
-  /** Stops the whole process. Its kernel still accepts connections and data. */
+  /** Pauses the whole process, like SIGSTOP. Its kernel still accepts connections and data. */
   pause(durationMs: number): void {
     this.runtime.pause(durationMs)
   }
 
-  /** A proxy before the gossip port goes down, while links stay up. Returns a function that starts it. */
+  /**
+   * Simulates the failure of a proxy in front of the gossip port, while links stay up. Returns a
+   * function that restarts the proxy.
+   */
   stopGossipProxy(): () => void {
     return this.runtime.transport?.stopProxy() ?? (() => undefined)
   }
 
-  /** Like SIGKILL: its connections close, and new ones are refused. */
+  /** Kills the process, like SIGKILL. Its connections close, and new ones are refused. */
   crash(): void {
     this.runtime.end()
   }
 
   /**
-   * Like `process.exit()`: it says goodbye, and does nothing that would need another turn. Resolves
-   * when the process has ended.
+   * Simulates `process.exit()`: the process says goodbye, but does nothing that would need another
+   * turn of the event loop. Resolves when the process has ended.
    * @param listenersMs how long its `exit` listeners run after the goodbye
    */
   async exit(listenersMs = 0): Promise<void> {
@@ -157,7 +164,7 @@ export class VirtualProcess {
     runtime.end()
   }
 
-  /** The machine goes silent: nothing is closed, and new connections time out. */
+  /** Simulates a power failure. No connection is closed, and new connections time out. */
   powerOff(): void {
     this.machine.powerOff()
     this.runtime.end()

@@ -1,15 +1,21 @@
 import type { Share } from '../node/load/memory.ts'
 
-/** A decoded message takes this much, and up to a few times its size on the wire. */
+/**
+ * The memory overhead of a decoded message. Its data is estimated as a multiple of its size on the
+ * wire.
+ */
 const MESSAGE_BYTES = 128
 const DECODED_FACTOR = 3
-/** A character takes two bytes at most. */
+/** A string needs at most two bytes per character. */
 const TEXT_FACTOR = 2
 
 /** A message that some loops have not read yet. */
 export interface Unread<Data> {
   readonly data: Data
-  /** All listeners get the same object with a message, so it also identifies the message. */
+  /**
+   * The message's delivery information. All listeners get the same object, so it also identifies
+   * the message.
+   */
   readonly delivery: { readonly from: string }
   readonly bytes: number
   readers: number
@@ -17,15 +23,15 @@ export interface Unread<Data> {
 }
 
 export interface Reader {
-  /** The size of what it has not read. */
+  /** The total size of the reader's unread messages. */
   readonly bytes: number
-  /** Drops its unread messages, and reports a gap. */
+  /** Drops the reader's unread messages, and reports a gap. */
   drop(): void
 }
 
 /**
- * The messages that wait for the `for await` loops of one topic. Each loop has a cursor in this list,
- * so a message is kept and counted once, until the last of them has read it.
+ * The messages that are waiting for the `for await` loops of one topic. Each loop has a cursor into
+ * this list, so a message is stored and counted only once, until the last loop has read it.
  */
 export class LoopQueue<Data> {
   /** The running loops. */
@@ -38,7 +44,10 @@ export class LoopQueue<Data> {
     this.share = share
   }
 
-  /** Keeps a message for one more loop. Without room, the loops that are furthest behind get a gap. */
+  /**
+   * Keeps a message for one more loop. If memory is short, the loops that are furthest behind lose
+   * their messages and get a gap.
+   */
   hold(data: Data, delivery: Unread<Data>['delivery'], wireBytes: number): Unread<Data> {
     if (this.last?.delivery === delivery) {
       this.last.readers++

@@ -12,7 +12,7 @@ export interface ReaderHost {
   warn(text: string): void
 }
 
-/** What a reader of an iterator gets. */
+/** A message, as a `for await` loop over a topic receives it. */
 export interface Message<Data> {
   readonly data: Data
   /** Name of the member that published it. */
@@ -24,7 +24,10 @@ type Missed = (gap: { readonly from: string; readonly reason: 'missed' }) => voi
 
 /** How many messages may wait for a slow loop. */
 const MAX_WAITING = 10_000
-/** From this many on, the deliveries pause often, so that a fast loop can catch up. */
+/**
+ * Once this many messages are waiting, delivery pauses frequently, so that a fast loop can catch
+ * up.
+ */
 const BEHIND = 1_000
 const BEHIND_BYTES = 1024 * 1024
 
@@ -35,7 +38,7 @@ export class TopicReader<Data> implements Reader {
   private readonly host: ReaderHost
   private readonly missed: Missed
   private readonly queue: LoopQueue<Data>
-  /** Its oldest unread message, and how many it has. */
+  /** The loop's oldest unread message. `waiting` is the number of its unread messages. */
   private cursor: Unread<Data> | undefined
   private waiting = 0
   private wake: (() => void) | undefined
@@ -49,7 +52,7 @@ export class TopicReader<Data> implements Reader {
     this.missed = missed
   }
 
-  /** @param unsubscribe ends the calls of `add` */
+  /** @param unsubscribe stops the topic from calling `add` */
   start(unsubscribe: () => void): AsyncIterableIterator<Message<Data>> {
     const end = (): void => {
       this.isOver = true
@@ -60,7 +63,7 @@ export class TopicReader<Data> implements Reader {
     }
     this.host.readers.add(end)
     this.queue.readers.add(this)
-    // Calls of `next` that overlap get the messages in order.
+    // Chain overlapping calls of `next`, so that they get the messages in order.
     let taken: Next<Data> | undefined
     const take = (): Next<Data> => this.take()
     const next = (): Next<Data> => (taken = taken?.then(take) ?? take())
@@ -110,7 +113,8 @@ export class TopicReader<Data> implements Reader {
     while (this.waiting === 0 && !this.isOver) {
       await new Promise<void>((resolve) => (this.wake = resolve))
     }
-    // A loop that never awaits anything else would keep the event loop from turning.
+    // Yield when the time slice is used up. A loop that awaits nothing else would otherwise block
+    // the event loop.
     if (!host.slices.isEarly) await host.nextSlice()
     const first = this.shift()
     if (first === undefined) return { done: true, value: undefined }
@@ -126,7 +130,7 @@ export class TopicReader<Data> implements Reader {
     return cursor
   }
 
-  /** Returns the publishers of the messages that it drops. */
+  /** Drops all unread messages, and returns the names of their publishers. */
   private clear(): Set<string> {
     const publishers = new Set<string>()
     for (let each = this.shift(); each !== undefined; each = this.shift()) {

@@ -15,7 +15,7 @@ import type { Published } from '../node/messages/outbox.ts'
 import { LoopQueue } from './loop-queue.ts'
 import { type Message, type ReaderHost, TopicReader } from './topic-reader.ts'
 
-/** Where a message came from. */
+/** Information about a message's origin. */
 export interface Delivery {
   /** Name of the member that published it. */
   readonly from: string
@@ -27,32 +27,41 @@ export interface Gap {
   readonly reason: GapReason
 }
 
-/** Figures on all topics at this process, including those that it has forgotten. */
+/**
+ * Message statistics for all topics in this process, including idle topics that were since
+ * discarded.
+ */
 export interface MessageStats {
   readonly published: number
   readonly received: number
   readonly gaps: number
 }
 
-/** Figures on a topic at this process. They start again if it is forgotten for being idle. */
+/**
+ * Statistics for one topic in this process. They restart from zero if the topic is discarded for
+ * being idle.
+ */
 export interface TopicStats {
   readonly name: string
-  /** Listeners of this process now. */
+  /** The current number of listeners in this process. */
   readonly listeners: number
-  /** The number of messages that it published and received. */
+  /**
+   * The number of messages that this process published. `received` counts the messages that it
+   * received.
+   */
   readonly published: number
   readonly received: number
   /** How often messages may have been missed. */
   readonly gaps: number
 }
 
-/** What a topic needs of its cluster. */
+/** The cluster services that a topic uses. */
 export interface TopicHost extends ReaderHost {
   publish(topic: string, data: unknown, self: boolean, headers?: string): Promise<Published>
   ready(topic: string): Promise<void>
-  /** A gap has found no listener. */
+  /** Called when a gap occurs and the topic has no `gap` listener. */
   unheard(topic: string, gap: Gap): void
-  /** `publish` was given a `self` that is neither true nor false. */
+  /** Called when `publish` gets a `self` option that is not a boolean. */
   warnOfSelf(topic: string, given: unknown): void
   member(): string
   readonly totals: Record<keyof MessageStats, number>
@@ -62,14 +71,19 @@ export interface TopicHost extends ReaderHost {
 }
 
 /**
- * Tells everyone. Every process that subscribes gets every message of a publisher in order, also
- * across topics, or a `gap` event if it may have missed some. Nothing is kept for later subscribers.
+ * A publish/subscribe channel. Every subscribed process gets each publisher's messages in order,
+ * even across topics, or a `gap` event if it may have missed some. Messages are not kept for later
+ * subscribers.
  */
 export class Topic<Data> {
   readonly name: string
   private readonly host: TopicHost
-  // These are made on demand, since a process may have a topic for each of its users.
-  /** Exists only while the topic is subscribed, since the memory budget counts no other topic. */
+  // The emitters and the loop queue are created on demand, since a process may have a topic for
+  // each of its users.
+  /**
+   * The message listeners. The emitter exists only while the topic is subscribed, since the memory
+   * budget counts only subscribed topics.
+   */
   private listeners:
     | Emitter<[data: Data, delivery: Delivery, headers: string | undefined, bytes: number]>
     | undefined
@@ -90,9 +104,9 @@ export class Topic<Data> {
   }
 
   /**
-   * Sends it to every process that subscribes, this one included. Resolves with the number of
-   * receivers once each connection has taken it. A process that does not keep up can delay that by
-   * a second, once.
+   * Sends a message to every subscribed process, including this one. Resolves with the number of
+   * receivers once every connection has accepted the message. A process that does not keep up can
+   * delay this once, by a second.
    * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_CLOSED; nothing was sent then
    */
   publish(
@@ -102,7 +116,8 @@ export class Topic<Data> {
       readonly self?: boolean | undefined
     },
   ): Promise<{ readonly receivers: number }> {
-    // An async function would cost a promise for each message, where a whole run can share one.
+    // This method is not `async`, which would allocate a promise per message. This way a whole
+    // batch shares one promise.
     try {
       if (options !== undefined) checkOptionsOf('publish', options, 'self')
       const self = options?.self ?? true
@@ -126,12 +141,18 @@ export class Topic<Data> {
     return trace(channels.publish, context, publish, true)
   }
 
-  /** The topics of adapters are no part of the application's traces. */
+  /**
+   * Whether to trace this topic. Adapters' internal topics are left out of the application's
+   * traces.
+   */
   private isTraced(channel: { readonly hasSubscribers: boolean }): boolean {
     return channel.hasSubscribers && !this.name.startsWith(RESERVED)
   }
 
-  /** @internal Like `publish`, but by default only to the others. It throws at once, and never rejects. */
+  /**
+   * @internal Like `publish`, but by default only to other processes. It throws synchronously, and
+   * never rejects.
+   */
   send(data: Data, { self = false } = {}): Promise<Published> {
     const publishing = this.host.publish(this.name, data, self)
     this.published++
@@ -153,8 +174,9 @@ export class Topic<Data> {
   }
 
   /**
-   * Resolves when every linked process knows that this one subscribes, so that what they publish from
-   * then on arrives. A process that does not answer delays it by 2 s at most. Call it after `subscribe`.
+   * Resolves when every linked process knows of this subscription, so that all messages they
+   * publish from then on arrive. A process that does not answer delays this by at most 2 s. Call it
+   * after `subscribe`.
    */
   ready(): Promise<void> {
     return this.host.ready(this.name)
@@ -181,7 +203,8 @@ export class Topic<Data> {
       }
       return trace(channels.deliver, context, () => {
         const result = listener(data, delivery, bytes)
-        // Waiting for any other thenable would run a lazy query, which nothing runs without tracing.
+        // Return only real promises. Awaiting another thenable could run a lazy query, which would
+        // not run without tracing.
         return result instanceof Promise ? result : undefined
       })
     })
@@ -200,7 +223,10 @@ export class Topic<Data> {
     return listen(() => gaps.add(listener), options)
   }
 
-  /** @internal Like `on('gap')`, for a listener that does not make up for the loss. */
+  /**
+   * @internal Like `on('gap')`, for a listener that does not recover the lost messages, so the gap
+   * still counts as unhandled.
+   */
   onGapQuietly(listener: (gap: Gap) => unknown): Stop {
     this.quietGaps ??= this.gapEmitter()
     return stopOf(this.quietGaps.add(listener))
@@ -213,8 +239,9 @@ export class Topic<Data> {
   }
 
   /**
-   * One message at a time, until this process leaves. If the loop falls more than 10,000 messages
-   * behind, or more than the memory budget allows, it gets a `gap` and continues.
+   * Iterates over the messages until this process leaves. If the loop falls more than 10,000
+   * messages behind, or more than the memory budget allows, the topic emits `gap` and the loop
+   * continues.
    */
   [Symbol.asyncIterator](): AsyncIterableIterator<Message<Data>> {
     this.loops ??= new LoopQueue(this.host.share)
@@ -222,7 +249,7 @@ export class Topic<Data> {
     return reader.start(this.listen((data, delivery, bytes) => reader.add(data, delivery, bytes)))
   }
 
-  /** @internal Somebody listens here, or would. */
+  /** @internal Whether the topic has message or gap listeners in this process. */
   get isInUse(): boolean {
     return (this.listeners?.size ?? 0) + (this.gaps?.size ?? 0) > 0
   }
@@ -240,7 +267,7 @@ export class Topic<Data> {
     this.listeners?.emit(data, { from }, headers, bytes)
   }
 
-  /** @internal For a listener that cannot make up for this gap. */
+  /** @internal Warns about a gap from which a listener cannot recover. */
   warnOfGap(gap: Gap): void {
     this.host.unheard(this.name, gap)
   }

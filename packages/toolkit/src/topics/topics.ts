@@ -85,10 +85,14 @@ export class Topics implements Feature {
     for (const end of this.host.readers) end()
   }
 
-  /** The application can listen for the gaps of its own topics, but not for those of an adapter. */
+  /**
+   * Warns about an unhandled gap on an adapter's topic. The application can listen for gaps on its
+   * own topics, but not on those.
+   */
   private unheard(name: string, { from, reason }: Gap): void {
     const { clock, logger } = this.node
-    // A process that has left hears no goodbye from one that leaves with it, and has no subscribers.
+    // After leaving, we miss the goodbyes of processes that leave at the same time. Those gaps are
+    // harmless, since we have no subscribers.
     if (this.node.isClosed) return
     if (!name.startsWith(RESERVED) || !this.warnings.admit(clock.now())) return
     logger.warn(
@@ -97,7 +101,10 @@ export class Topics implements Feature {
     )
   }
 
-  /** Earlier releases took any value as truthy or falsy, so it cannot be refused. */
+  /**
+   * Warns once about a `self` option that is not a boolean. Earlier releases accepted any value, so
+   * we cannot throw.
+   */
   private warnOfSelf(name: string, given: unknown): void {
     if (this.hasWarnedOfSelf) return
     this.hasWarnedOfSelf = true
@@ -109,7 +116,8 @@ export class Topics implements Feature {
 
   private subscribe(topic: Topic<unknown>): void {
     const { node } = this
-    // An adapter's host modifies what it receives, and decides by itself when the process may end.
+    // For adapters, do not freeze messages or keep the process alive. Their framework modifies
+    // messages, and decides itself when the process may end.
     const isOfAdapter = topic.name.startsWith(RESERVED)
     node.checkOpen(`nothing can be heard on "${topic.name}"`)
     node.pubsub.subscribe(topic.name, new TopicSubscription(topic, isOfAdapter), false)

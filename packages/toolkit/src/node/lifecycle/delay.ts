@@ -4,10 +4,13 @@ import type { Sender } from '../../runtime/hurry.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 import type { Servers } from '../../runtime/servers/servers.ts'
 
-/** The least time that a delay must leave for the rest of the shutdown. */
+/** The minimum time that must remain for the rest of the shutdown after the delay. */
 const ROOM_MS = 1_000
 
-/** Returns the delay, or 0 with a warning if the process would be killed because of it. */
+/**
+ * Returns the shutdown delay. If PM2 would kill the process because of the delay, warns and returns
+ * 0.
+ */
 export function allowedDelay(delayMs: number, { killTimeoutMs }: Sender, logger: Logger): number {
   if (delayMs === 0 || killTimeoutMs === undefined || delayMs + ROOM_MS <= killTimeoutMs)
     return delayMs
@@ -18,9 +21,9 @@ export function allowedDelay(delayMs: number, { killTimeoutMs }: Sender, logger:
 }
 
 /**
- * The delay between a signal and the shutdown, in an application or an agent. The servers go on, but
- * end keep-alive: a load balancer chooses a server only for a new connection, so a client that kept
- * its own would stay until it is refused.
+ * Starts the delay between a signal and the shutdown, in an application or an agent. The servers
+ * keep serving, but turn off HTTP keep-alive. A load balancer picks a server only for new
+ * connections, so a client with a persistent connection would otherwise stay until it is refused.
  * @returns undefined if there is no delay
  */
 export function beginDelay(

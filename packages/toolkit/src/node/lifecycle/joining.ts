@@ -8,43 +8,63 @@ import type { ClusterNode } from '../node.ts'
 
 /** `joinCluster` resolves within five seconds, even if the process is still joining then. */
 const RESOLVE_MS = 4_500
-/** A process that can work without the others waits until nothing has come from them for this long. */
+/**
+ * If the process does not depend on its peers, `joinCluster` resolves once no new data has arrived
+ * from them for this long.
+ */
 const QUIET_MS = 600
 const FAST_POLL_MS = 10
 const SLOW_POLL_MS = 100
 const LATE_TIMER_MS = 1_000
-/** A copy of the others' state that has not grown for this long has stalled. */
+/** A copy of the peers' state counts as stalled if it has not grown for this long. */
 const STALLED_MS = 5_000
-/** New writes look like progress too, so the extra time for a copy has a limit. */
+/**
+ * The maximum extra time for a copy that keeps growing. A limit is needed because new writes also
+ * look like progress.
+ */
 const LONGEST_EXTENSION_MS = 300_000
-/** The timeout of a call stands still for at most this long. Becoming sure takes about 6 s. */
+/**
+ * The longest time for which a call's timeout is paused while the process is unsure (see
+ * `Joining`). That phase usually lasts about 6 s.
+ */
 const LONGEST_HOLD_MS = 8_000
 
 /**
- * Decides when a process has joined. Not knowing is not being alone: it must have met the others and
- * have their state, or have evidence that nobody was there before it.
+ * Decides when a starting process has joined. Knowing of no peers does not prove that there are
+ * none. The process must either meet its peers and receive their state, or have evidence that it is
+ * the first.
  *
- * Refused connections are such evidence, but a firewall or a proxy that is down gives it too. So a
- * process that joins by them is unsure, and decides nothing, until they have outlasted a short outage.
+ * Refused connections are such evidence, but a firewall or a proxy that is down refuses connections
+ * too. A process that joins on that evidence alone is therefore "unsure", and makes no decisions
+ * until the refusals have lasted longer than a short outage.
  */
 export class Joining implements Feature {
   /** Whether `join` has resolved. The process may still be joining. */
   hasResolved = false
-  /** When it stopped joining, and was no longer unsure. */
+  /** The time at which the process had joined and was no longer unsure. */
   endedAt: number | undefined
-  /** It stopped because `bootstrapTimeoutMs` was over, or while addresses still refused. */
+  /**
+   * True if joining ended because `bootstrapTimeoutMs` ran out, or while addresses still refused
+   * connections.
+   */
   mayHaveMissedOthers = false
-  /** False with `join: []`, where being alone is no sign that nobody else runs. */
+  /**
+   * Whether there is any discovery source. With `join: []`, being alone does not show that no other
+   * process runs.
+   */
   looksForOthers = false
   search: Search | undefined
   private readonly node: ClusterNode
   private readonly createdAt: number
   private readonly copies: { readonly measure: () => number | undefined; size: number }[] = []
   private progressAt = Number.NEGATIVE_INFINITY
-  /** What remains of `bootstrapTimeoutMs`. */
+  /** The remaining part of `bootstrapTimeoutMs`. */
   private leftMs = 0
   private sourceNames = ''
-  /** The process went on without evidence, and has found none since. */
+  /**
+   * True if joining timed out without evidence about other processes, and none has been found
+   * since.
+   */
   private isUnconfirmed = false
   private unsureAt: number | undefined
   private needsNoPeers = (): boolean => false
@@ -55,9 +75,11 @@ export class Joining implements Feature {
   }
 
   /**
-   * Starts the search. Resolves when the process has joined, or when it goes on in the background.
-   * @param completeSource gives the coordinator's source once its record says that every process
-   * uses it. The process can then decide on its jobs before it has joined.
+   * Starts discovery. Resolves when the process has joined, or when it continues joining in the
+   * background.
+   * @param completeSource returns the coordinator's discovery source, once the coordinator's record
+   * says that every process uses it. The process can then decide about its jobs before it has
+   * joined.
    * @throws HearsayError ERR_NAME_TAKEN
    */
   async join(
@@ -85,7 +107,7 @@ export class Joining implements Feature {
     this.needsNoPeers = () => completeSource() !== undefined
     this.looksForOthers = sources.length > 0
     this.sourceNames = sources.map(({ description }) => description).join(' and ')
-    // A slow start leaves at least half of the time for meeting the others.
+    // Even after a slow start, allow at least half of `RESOLVE_MS` for meeting the peers.
     const waitMs = Math.max(RESOLVE_MS / 2, this.createdAt + RESOLVE_MS - clock.now())
     const resolveAt = clock.now() + waitMs
     this.leftMs = bootstrapTimeoutMs
@@ -99,20 +121,24 @@ export class Joining implements Feature {
   }
 
   /**
-   * The process is joining until it has this copy of the others' state, beyond the timeout while the
-   * copy grows. A deploy takes readiness as the sign that it may stop those that have the original.
-   * @param measure gives the size so far, or undefined once the copy is complete
+   * Keeps the process in the joining phase until a copy of the peers' state is complete. The
+   * timeout is extended while the copy grows, because a deploy stops the processes that have the
+   * original as soon as this one is ready.
+   * @param measure returns the size copied so far, or undefined once the copy is complete
    */
   waitForCopy(measure: () => number | undefined): void {
     this.copies.push({ measure, size: 0 })
   }
 
-  /** Whether the process has joined, but a short outage may be hiding older ones from it. */
+  /** Whether the process has joined, but a short outage may be hiding older processes from it. */
   get isUnsure(): boolean {
     return this.unsureAt !== undefined && this.endedAt === undefined
   }
 
-  /** How long being unsure has held up a call that was made then. Its timeout does not count that. */
+  /**
+   * How long a call made at `calledAt` has been delayed because the process was unsure. This time
+   * does not count against the call's timeout.
+   */
   heldMs(calledAt: number): number {
     const { unsureAt } = this
     if (unsureAt === undefined || this.needsNoPeers()) return 0
@@ -120,7 +146,10 @@ export class Joining implements Feature {
     return Math.max(0, until - Math.max(calledAt, unsureAt))
   }
 
-  /** Whether the process went on after the timeout although discovery shows that it is not alone. */
+  /**
+   * Whether joining timed out and the process has no peers, although discovery shows that other
+   * members are running.
+   */
   get isShutOut(): boolean {
     return (
       this.isUnconfirmed &&
@@ -154,7 +183,10 @@ export class Joining implements Feature {
     void this.stop()
   }
 
-  /** Polls are counted instead of time, so that a blocked event loop does not use the wait up. */
+  /**
+   * Resolves when no new data has arrived for `QUIET_MS` and the process does not depend on its
+   * peers. It counts polls instead of time, so that a blocked event loop does not use up the wait.
+   */
   private async untilQuiet(): Promise<void> {
     const { node, needsNoPeers } = this
     let [quietMs, most] = [0, 0]
@@ -209,7 +241,10 @@ export class Joining implements Feature {
     }
   }
 
-  /** A process that was paused or blocked could not look for the others, so that time is not counted. */
+  /**
+   * Waits, and subtracts the time from the bootstrap timeout. Time in which the process was paused
+   * or blocked is mostly not counted, because it could not look for peers then.
+   */
   private async wait(timeoutMs: number, event?: Promise<unknown>): Promise<void> {
     const { clock } = this.node
     const since = clock.now()
@@ -229,7 +264,8 @@ export class Joining implements Feature {
 
   private isComplete(): boolean {
     const { node } = this
-    // Nothing is copied from a stuck process, so the claims would be lost if no other has them.
+    // Keep waiting if all joined processes are stuck. Their claims cannot be copied now, and would
+    // be lost.
     if (node.view.joined.length > 0 && node.view.active.length === 0) return false
     if (!this.hasEvidence() || !this.hasStates()) return false
     return this.copies.every(({ measure }) => measure() === undefined)
@@ -242,12 +278,18 @@ export class Joining implements Feature {
     )
   }
 
-  /** Meeting an agent, or a process that is joining too, does not show that nobody else is there. */
+  /**
+   * Whether we have met a joined process, or all processes. Meeting only an agent or another
+   * joining process does not prove that no others exist.
+   */
   private hasEvidence(): boolean {
     return this.met.length > 0 || this.hasMetAll()
   }
 
-  /** One sure process makes all sure that meet it. If there is none, the oldest has to find out. */
+  /**
+   * Whether we can rule out that an outage hides older processes. Meeting a process that is sure is
+   * enough. If there is none, the oldest process must wait out the refusals.
+   */
   private isSure(): boolean {
     const { view, self } = this.node
     if (!this.hasStates()) return false

@@ -1,9 +1,12 @@
 import { type Stop, stopOf } from '../../common/emitter.ts'
 import type { Activity } from '../../runtime/runtime.ts'
 
-/** Keeps the process running as long as there is something to wait for, and no longer. */
+/**
+ * Keeps the Node.js process running while hearsay has work or subscriptions, and lets it exit
+ * otherwise.
+ */
 export class KeepAlive {
-  /** The number of things that last until they are stopped, such as subscriptions. */
+  /** The number of open-ended registrations, such as subscriptions and handlers. */
   private standing = 0
   private working = 0
   private isEnding = false
@@ -13,15 +16,15 @@ export class KeepAlive {
   private readonly report: (activity: Activity) => void
 
   /**
-   * @param isAlone nobody is looked for, as in a test run: until somebody comes, nothing can arrive
-   * that would be worth waiting for
+   * @param isAlone true if the process looks for no peers, as in a test. Subscriptions then keep it
+   * alive only after a peer has appeared, since no message could arrive before that.
    */
   constructor(report: (activity: Activity) => void, isAlone = false) {
     this.report = report
     this.isAlone = isAlone
   }
 
-  /** Another process is there. */
+  /** Records that a peer has appeared. */
   met(): void {
     this.isAlone = false
     this.update()
@@ -37,13 +40,13 @@ export class KeepAlive {
     this.update()
   }
 
-  /** The process was asked to end. It still waits for work in progress, but for nothing else. */
+  /** Called when the process is asked to end. From now on, only work in progress keeps it alive. */
   ending(): void {
     this.isEnding = true
     this.update()
   }
 
-  /** Stops waiting for anything. */
+  /** Stops keeping the process alive, even for work in progress. */
   end(): void {
     this.isOver = true
     this.update()
@@ -61,7 +64,7 @@ export class KeepAlive {
     })
   }
 
-  /** Work has begun that the process waits for, even when it was asked to end. */
+  /** Registers work in progress, which keeps the process alive even after it was asked to end. */
   began(): void {
     this.working++
     this.update()

@@ -3,23 +3,35 @@ import type { Logger } from '../../config/settings.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
 const POLL_MS = 5
-/** What a last handover gets if running work has used up the time. */
+/** The minimum time for a final handover, even if running work has used up the drain timeout. */
 const SHORTEST_STEP_MS = 500
 
-/** How a leaving process waits for its work and its transfers, and reports what it gives up. */
+/**
+ * The deadlines and wait helpers that a leaving process uses for its work and transfers. It also
+ * logs what the process had to give up.
+ */
 export class Leaving {
-  /** Work that ends notifies this, since the next may begin before a poll would notice the gap. */
+  /**
+   * Notified when a piece of work ends. Polling alone could miss the idle moment before the next
+   * piece begins.
+   */
   readonly idle: Condition
-  /** The process reports that it is leaving, although it may still serve as if it were not. */
+  /** True once health reports `leaving`, although the process may still be serving normally. */
   isAnnounced = false
-  /** A signal has come, and not from a developer at a terminal or a file watcher. */
+  /**
+   * True if a shutdown signal arrived that did not come from a developer's terminal or a file
+   * watcher.
+   */
   isDeploy = false
-  /** Whether this process is reading a stream, which an open response may be passing on. */
+  /**
+   * Whether this process is reading a stream, which an open HTTP response may be forwarding to a
+   * client.
+   */
   isRelaying = (): boolean => false
-  /** The time by which all steps together have to end. */
+  /** The deadline for the whole shutdown. */
   endsBy = Number.POSITIVE_INFINITY
   signalledAt: number | undefined
-  /** When the platform kills the process, if it has said so. */
+  /** The time at which the platform will kill the process, if it is known. */
   killedAt = Number.POSITIVE_INFINITY
   private readonly clock: Clock
   private readonly logger: Logger
@@ -35,16 +47,19 @@ export class Leaving {
     this.endsBy = Math.min(this.endsBy, time)
   }
 
-  /** The deadline of a step that begins now, and may take this long if there is time left. */
+  /**
+   * Returns the deadline for a step that starts now and may take `limitMs`, capped by the
+   * shutdown's deadline.
+   */
   deadlineIn(limitMs: number): number {
     const now = this.clock.now()
     return Math.min(now + limitMs, Math.max(this.endsBy, now + SHORTEST_STEP_MS))
   }
 
   /**
-   * Resolves with true once `isDone` holds, and with false at the deadline or after a stall.
-   * @param isDone is polled, so it may also send whatever is due
-   * @param stallsAt the time at which to give up, unless there is progress before then
+   * Resolves with true once `isDone` returns true, and with false at the deadline or after a stall.
+   * @param isDone is polled, so it may also send pending work
+   * @param stallsAt returns the time at which to give up unless there is progress before then
    */
   async until(
     isDone: () => boolean,
@@ -58,7 +73,10 @@ export class Leaving {
     return true
   }
 
-  /** A process hands over at SIGTERM and again at `leave()`, but reports each loss once. */
+  /**
+   * Logs each distinct warning once. The handover runs at SIGTERM and again at `leave()`, and would
+   * report a loss twice.
+   */
   warn(text: string): void {
     if (!this.warned.has(text)) this.logger.warn(text)
     this.warned.add(text)

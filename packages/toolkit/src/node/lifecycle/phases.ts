@@ -6,7 +6,7 @@ import type { Clients, Feature } from '../feature.ts'
 import { beginDelay } from './delay.ts'
 import type { Leaving } from './leaving.ts'
 
-/** What the phases need of the node. */
+/** The parts of the node that the shutdown phases use. */
 export interface StoppingNode {
   readonly clock: Clock
   readonly logger: Logger
@@ -22,7 +22,7 @@ export interface StoppingNode {
   close(): Promise<void>
 }
 
-/** What the phases need of the application. */
+/** The application's servers and hooks, as the shutdown phases use them. */
 interface Application {
   readonly servers: Servers
   readonly isServing: boolean
@@ -33,53 +33,68 @@ interface Application {
 }
 
 /**
- * Why the phases run.
- * - `planned`: a signal, after `shutDownOnSignal`.
- * - `unhandled`: a signal that nobody else listens for. The process stays a member until it exits.
- * - `handled`: a signal after which the application, Next.js or an agent goes on to `leave()`.
+ * The reason for a shutdown.
+ * - `planned`: a signal arrived after the application called `shutDownOnSignal`.
+ * - `unhandled`: a signal arrived that has no other listener. The process stays a member until it
+ *   exits.
+ * - `handled`: a signal arrived that the application, Next.js or an agent handles, and will follow
+ *   with `leave()`.
+ * - `leave`: `leave()` was called.
  */
 export type Cause = 'planned' | 'unhandled' | 'handled' | 'leave'
 
-/** One pass through the table. */
+/** The state of one pass through the `phases` table. */
 export interface Run {
   readonly node: StoppingNode
   readonly shutdown: Application
-  /** The time that request handlers get, and the features to wind down their work. */
+  /** How long request handlers get to finish, and features get to wind down their work. */
   readonly graceMs: number
-  /** When the delay is over. `totalMs` counts from then. */
+  /** The end of the shutdown delay. `totalMs` counts from this time. */
   readonly startsAt: number
   readonly totalMs: number
   delay?: Promise<void> | undefined
-  /** When the present handover has to end. */
+  /** The deadline of the current handover. */
   deadline: number
-  /** This run has handed the state over, and nothing has happened since that would change it. */
+  /**
+   * True if this pass has handed over the state, and nothing that could change the state has
+   * happened since.
+   */
   isHandedOver: boolean
 }
 
 export type Step = (run: Run) => Promise<unknown> | undefined
 
-/** The parts of `drainTimeoutMs` after which the handover begins, and requests are cut off. */
+/**
+ * The fractions of `drainTimeoutMs` after which the handover begins, and after which requests are
+ * cut off.
+ */
 export const HANDOVER_SHARE = 0.2
 export const REQUESTS_SHARE = 0.8
-/** How long the servers stay open for objects that are moving away. */
+/** How long the servers keep listening while objects move to other processes. */
 const MOVE_MS = 1_000
-/** How long an open connection may still bring a request after the servers have closed. */
+/**
+ * How long we wait for another request on an open connection after the servers have stopped
+ * listening.
+ */
 const LINGER_MS = 250
 /** How long a client has to close its side of the connection. */
 const CLOSE_MS = 500
-/** The time to find a successor and get its state. */
+/** The time allowed for finding a successor and receiving its state. */
 const SUCCESSOR_MS = 3_000
-/** A feature needs a moment after the deadline to warn of what it could not hand over. */
+/**
+ * Extra time after the deadline, in which a feature can warn about state that it could not hand
+ * over.
+ */
 const REPORT_MS = 1_500
 
 const ANY: readonly Cause[] = ['planned', 'unhandled', 'handled', 'leave']
-/** hearsay ends the process, so it also closes the servers. */
+/** The causes for which hearsay ends the process itself, and therefore also closes the servers. */
 const EXITS: readonly Cause[] = ['planned', 'unhandled']
 const LEAVES: readonly Cause[] = ['planned', 'leave']
 const ENDS: readonly Cause[] = ['planned', 'unhandled', 'leave']
 
 /**
- * The order in which a process stops, and for which causes each step runs. A step runs once: a
+ * The shutdown steps in order, each with the causes for which it runs. A step runs only once: a
  * `leave()` that follows a signal waits for the steps that have begun, and runs the rest.
  */
 export const phases: readonly (readonly [Step, readonly Cause[]])[] = [
@@ -116,7 +131,10 @@ function turnUnready(run: Run): undefined {
   run.delay = beginDelay(shutdown.servers, node.clock, startsAt - node.clock.now())
 }
 
-/** Clients are sent to the process that has an object, so objects go before the port closes. */
+/**
+ * Moves objects away before the port closes, because clients are routed to the process that hosts
+ * an object.
+ */
 function moveObjects({ node, startsAt, totalMs }: Run): Promise<void> {
   return node.callAll(Math.min(MOVE_MS, HANDOVER_SHARE * totalMs), (each) =>
     each.vacate?.(startsAt, startsAt + totalMs),
@@ -135,7 +153,10 @@ async function stopListening(run: Run): Promise<void> {
   await untilDisconnected(run, LINGER_MS)
 }
 
-/** A process that hands over wins no claims, and a request may need one. */
+/**
+ * Lets short requests finish before the handover. They may need a claim, which a process cannot win
+ * once its handover has begun.
+ */
 async function waitForShortRequests(run: Run): Promise<void> {
   const { node, shutdown, startsAt, totalMs } = run
   const deadline = Math.min(startsAt + HANDOVER_SHARE * totalMs, shutdown.requestsEndAt)
@@ -170,7 +191,10 @@ function waitForLongRequests(run: Run): Promise<boolean> {
   return untilIdle(run)
 }
 
-/** After a signal that the application handled, it may have begun work that its clients wait for. */
+/**
+ * Repeats the handover if needed. After a signal that the application handled, it may have started
+ * new work that clients are waiting for.
+ */
 function finishLateWork(run: Run): Promise<void> {
   return handOverChanges(run)
 }
@@ -189,7 +213,7 @@ async function closeConnections(run: Run): Promise<void> {
   servers.endConnections()
   await untilDisconnected(run, CLOSE_MS)
   servers.connections.destroy()
-  // The application hears of each close while it can still use the cluster.
+  // Let the application see each close event while it can still use the cluster.
   await untilDisconnected(run, CLOSE_MS)
   await nextTurn(node.clock)
 }
@@ -199,7 +223,10 @@ function beforeLeave(run: Run): Promise<void> {
   return run.shutdown.callHooks('beforeLeave')
 }
 
-/** Requests, departing clients and hooks may have begun work or changed state since the handover. */
+/**
+ * Repeats the handover if requests, departing clients or hooks may have started work or changed
+ * state since the last one.
+ */
 async function handOverChanges(run: Run): Promise<void> {
   if (run.isHandedOver) return
   for (const step of [drain, findSuccessor, handOver]) await step(run)

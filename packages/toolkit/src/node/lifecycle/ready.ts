@@ -5,7 +5,7 @@ import { HearsayError } from '../../common/errors.ts'
 import type { ClusterNode } from '../node.ts'
 
 export interface ReadyOptions {
-  /** The number of processes, this one included. */
+  /** The number of processes to wait for, including this one. */
   readonly members: number
   /** How long to wait for that many processes. Default 30,000. */
   readonly timeoutMs?: number | undefined

@@ -26,13 +26,16 @@ export interface ShutdownOptions {
    * `node --watch` or `tsx watch` skip it. Default: 0.
    */
   readonly delayMs?: number | undefined
-  /** Called when the clients have gone. The cluster can still be used. Default: none. */
+  /** Called after the clients have disconnected. The cluster can still be used. Default: none. */
   readonly beforeLeave?: (() => unknown) | undefined
   /** Called last, when no job, lock or object needs your database any more. Default: none. */
   readonly afterLeave?: (() => unknown) | undefined
 }
 
-/** A server, or an application that has one and hooks for its end, as Fastify's does. */
+/**
+ * A Node server, or an application with a server and a `close` method that runs its hooks, such as
+ * Fastify.
+ */
 export type ShutdownTarget = Server | { readonly server: Server; close(): unknown }
 
 interface Node extends StoppingNode {
@@ -45,24 +48,32 @@ interface Node extends StoppingNode {
 
 type Hook = 'beforeLeave' | 'afterLeave'
 
-/** What a hook gets even if other work has used up the time. */
+/** The minimum time for each hook, even if other work has used up the drain timeout. */
 const SHORTEST_HOOK_MS = 1_000
 /** The time that handlers, singletons and locks get to finish. */
 const GRACE_MS = 2_000
 const SWEEP_MS = 100
-/** How long a developer waits for work that may not be running at all. */
+/**
+ * When a developer stops the process, how long to wait for handlers that may no longer be running.
+ */
 const HURRIED_MS = 1_000
-/** How long requests hold up a restart by a file watcher. One of them may be a long poll. */
+/**
+ * How long requests may delay a restart by a file watcher. The limit is short because a request may
+ * be a long poll.
+ */
 const WATCHED_MS = 2_000
 
-/** What the application has asked of the shutdown, and how far the table of phases has got. */
+/**
+ * Runs the shutdown phases (see `phases.ts`). It holds the application's servers and hooks, and
+ * tracks which phases have begun.
+ */
 export class Shutdown {
   readonly servers = new Servers()
-  /** Emits when the application asks for the shutdown at a signal. */
+  /** Emits when the application calls `shutDownOnSignal`. */
   readonly planned: Emitter<[]>
   /** Whether one of the application's hooks has thrown or hung. */
   hasFailed = false
-  /** When running requests are cut off. */
+  /** The time at which running requests are cut off. */
   requestsEndAt = 0
   private readonly node: Node
   private readonly plans: ShutdownOptions[] = []
@@ -81,7 +92,7 @@ export class Shutdown {
     return this.plans.length > 0
   }
 
-  /** Whether a request holds up the phases. */
+  /** Whether the shutdown has to wait for a request. */
   get isServing(): boolean {
     const { connections } = this.servers
     const { holdingAgeMs } = this
@@ -93,26 +104,33 @@ export class Shutdown {
     )
   }
 
-  /** The time that is left of `drainTimeoutMs`. */
+  /** The remaining part of `drainTimeoutMs`. */
   get leftMs(): number {
     return this.node.leaving.endsBy - this.node.clock.now()
   }
 
-  /** Whether an event stream may be passing on a stream. That is a guess, so no developer waits. */
+  /**
+   * Whether an SSE response may be forwarding a hearsay stream. This is only a guess, so it never
+   * delays a developer's shutdown.
+   */
   private get isRelaying(): boolean {
     const { connections } = this.servers
     return !this.isHurried && this.node.leaving.isRelaying() && connections.hasEventStreams
   }
 
-  /** How long after its last sign work may still be running whose end cannot be seen. */
+  /**
+   * Some work has no visible end, such as a handler whose client has disconnected. We assume that
+   * it may run for this long after its last activity.
+   */
   private get maxAgeMs(): number {
     const limitMs = REQUESTS_SHARE * this.node.drainTimeoutMs
     return this.isHurried ? Math.min(limitMs, HURRIED_MS) : limitMs
   }
 
   /**
-   * The age up to which such work holds up the phases now. It gets the time of a short request, from
-   * the signal or from its last sign, whichever is later. The rest of the time belongs to the hooks.
+   * Work with no visible end delays the phases only if its last activity is more recent than this.
+   * It gets as long as a short request, counted from the signal or from its last activity,
+   * whichever is later. The remaining time is reserved for the hooks.
    */
   private get holdingAgeMs(): number {
     const { clock, drainTimeoutMs } = this.node
@@ -148,13 +166,17 @@ export class Shutdown {
     this.plans.push(plan)
     for (const target of targets) {
       this.servers.add(isServer(target) ? target : target.server)
-      // Its plugins close their pools, which jobs and objects may need until the process has left.
+      // Close the application last. Its plugins close their pools, which jobs and objects may need
+      // until the process has left.
       if (!isServer(target)) this.plans.push({ afterLeave: () => target.close() })
     }
     this.planned.emit()
   }
 
-  /** A signal has come. A developer who sent it wants neither a delay nor advice for production. */
+  /**
+   * Records a shutdown signal. If a developer sent it, there is no delay, and no warnings meant for
+   * production.
+   */
   signalled(isHurried: boolean, isDelayed: boolean, sender: Sender = {}): void {
     const delayMs = Math.max(0, ...this.plans.map((each) => each.delayMs ?? 0))
     this.delayMs = isDelayed ? allowedDelay(delayMs, sender, this.node.logger) : 0
@@ -166,7 +188,7 @@ export class Shutdown {
     leaving.killedAt = leaving.signalledAt + (sender.killTimeoutMs ?? Infinity)
   }
 
-  /** Goes through the phases of this cause. It never rejects. */
+  /** Runs the shutdown phases that apply to this cause. Never rejects. */
   async run(cause: Cause, graceMs = GRACE_MS): Promise<void> {
     const { node, begun } = this
     const startsAt = node.clock.now() + (cause === 'planned' ? this.delayMs : 0)
@@ -191,13 +213,17 @@ export class Shutdown {
     for (const [step, causes] of phases) {
       if (!causes.includes(cause)) continue
       if (!begun.has(step)) begun.set(step, step(run))
-      // Up to the first step that waits, the caller sees the effects when the call returns.
+      // Do not await synchronous steps, so that the leading ones take effect before this call
+      // returns.
       if (begun.get(step) !== undefined) await begun.get(step)
     }
     node.keepAlive.finished()
   }
 
-  /** The last wait, after the phases. It keeps nothing alive, so a process without work ends. */
+  /**
+   * After the phases, waits for handlers whose clients have disconnected. The wait does not keep
+   * the process alive, so an idle process exits.
+   */
   async waitForAbandoned(): Promise<void> {
     if (this.abandoned.length === 0) return
     const { clock, leaving } = this.node
@@ -209,7 +235,10 @@ export class Shutdown {
     await leaving.until(() => this.abandoned.length === 0, this.requestsEndAt)
   }
 
-  /** For a framework that closes its server itself, and would wait forever for an event stream. */
+  /**
+   * Periodically disconnects event streams and long polls. A framework that closes its own server
+   * would otherwise wait forever for them.
+   */
   keepCuttingSubscriptions(): CancelTimer {
     const { clock, drainTimeoutMs } = this.node
     const { connections } = this.servers
@@ -245,7 +274,10 @@ export class Shutdown {
     this.node.leaving.warn(text)
   }
 
-  /** Later plans go first, because what was opened later may depend on what was opened earlier. */
+  /**
+   * Calls the hooks in reverse order of registration, because a resource that was opened later may
+   * depend on an earlier one.
+   */
   async callHooks(hook: Hook): Promise<void> {
     const { clock, leaving } = this.node
     for (const plan of this.plans.toReversed()) {

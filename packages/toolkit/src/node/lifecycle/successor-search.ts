@@ -3,12 +3,13 @@ import { SEARCH_MS } from '../../runtime/member/messages.ts'
 import type { Feature } from '../feature.ts'
 import type { ClusterNode } from '../node.ts'
 
-/** For this long after a member has departed, it may be about to restart. */
+/** For this long after a member has left or failed, we assume that it may be restarting. */
 const RECENT_MS = 600_000
 
 /**
- * Looks for a process that can take over, before the last one leaves. A restarted seed runs, but
- * knows nobody until somebody joins it again. A process that has always been alone does not look.
+ * Before the last known process leaves, looks for another process that can take over its state. A
+ * restarted seed may be running, but knows no members until one of them joins it again. A process
+ * that has always been alone skips the search.
  */
 export class SuccessorSearch implements Feature {
   private readonly node: ClusterNode
@@ -26,7 +27,8 @@ export class SuccessorSearch implements Feature {
     if (clock.now() >= this.departedAt + RECENT_MS) return
     if (this.successors.length === 0) {
       let isOver = false
-      // Only a round of discovery tries the further ports of a host, where PM2 restarts a process.
+      // Also join the listed addresses, because only that tries a host's fallback ports, where PM2
+      // restarts a process.
       const round = within(clock, SEARCH_MS, membership.join(this.joinAddresses))
       void Promise.all([round, membership.join('search')]).then(() => (isOver = true))
       await leaving.until(() => isOver || this.successors.length > 0, deadline)
@@ -39,7 +41,7 @@ export class SuccessorSearch implements Feature {
     )
   }
 
-  /** The other members that are present and stay. */
+  /** The other members that are present and not leaving. */
   private get successors(): string[] {
     const { membership, self, view } = this.node
     const isPresent = (name: string): boolean => membership.get(name) !== undefined

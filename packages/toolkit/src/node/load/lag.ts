@@ -6,14 +6,14 @@ const INTERVAL_MS = 250
 
 /** Measures how long the application's thread was blocked. */
 export class Lag {
-  /** Is called when this thread runs again after it was stuck, and when `isStuck` turns false. */
+  /** Called when this thread resumes after being stuck, and again when `isStuck` becomes false. */
   changed: () => void = () => undefined
   readonly end: CancelTimer
   private readonly clock: Clock
   private tickedAt: number
   private lastMs = 0
 
-  /** @param blocked is told of each block that is too long to be the timer's own inaccuracy */
+  /** @param blocked called for each delay that is too long to be timer inaccuracy */
   constructor(clock: Clock, blocked?: (durationMs: number) => void) {
     this.clock = clock
     this.tickedAt = clock.now()
@@ -30,12 +30,15 @@ export class Lag {
     }
   }
 
-  /** The first code that runs after a block sees it here, even before the timer has fired. */
+  /**
+   * The current or most recent lag. It reflects a block immediately afterwards, even before the
+   * timer has fired.
+   */
   get ms(): number {
     return Math.max(this.lastMs, this.lateMs())
   }
 
-  /** Whether the thread has just been blocked for so long that the others were told. */
+  /** Whether the thread was just blocked for so long that the peers were told it is stuck. */
   get isStuck(): boolean {
     return this.ms > STUCK_MS
   }

@@ -3,18 +3,27 @@ import type { Logger } from '../../config/settings.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 import type { HealthReason } from '../health.ts'
 
-/** All shares together get this part of the heap limit. */
+/**
+ * The fraction of the heap limit that hearsay may use in total. This budget is divided into shares,
+ * one for each purpose.
+ */
 const TOTAL = 1 / 2
-/** Each share can count on this part of the heap limit, however full the others are. */
+/**
+ * The fraction of the heap limit that is guaranteed to each share, however full the other shares
+ * are.
+ */
 const GUARANTEED = 1 / 64
-/** A share or a name that has used this much of what it can get is under pressure. */
+/**
+ * A share, or one name within it, is under pressure once it uses this fraction of the memory
+ * available to it.
+ */
 const PRESSURE = 0.8
 /** Pressure is still reported for this long, so that a short peak does not go unnoticed. */
 const PRESSURE_MS = 5_000
 
 /**
- * The part of the heap limit that each share may grow to. They add up to more than `TOTAL`, since
- * few applications fill several.
+ * The maximum size of each share, as a fraction of the heap limit. The fractions add up to more
+ * than `TOTAL`, because few applications fill several shares.
  */
 export const memoryShares = {
   /** Calls of this process that wait for their result. */
@@ -23,11 +32,14 @@ export const memoryShares = {
   requests: 1 / 8,
   /** Messages and changes that wait for listeners. */
   messages: 1 / 8,
-  /** What this process has published lately, for peers that are behind. */
+  /** Messages that this process published recently, kept for peers that are behind. */
   log: 1 / 8,
   /** The topics that this process and the others subscribe to. */
   subscriptions: 5 / 16,
-  /** What the members say about themselves: who is online, handlers, and where objects are. */
+  /**
+   * The state that members publish about themselves: presence, handlers and the locations of
+   * objects.
+   */
   members: 1 / 4,
   maps: 1 / 4,
   limiters: 1 / 4,
@@ -45,13 +57,13 @@ export type ShareName = keyof typeof memoryShares
 
 export interface ShareStats {
   readonly bytes: number
-  /** What it may grow to while the total allows. */
+  /** The maximum size of this share, if the total budget has room. */
   readonly maxBytes: number
   /** How often something was refused or dropped for lack of room. */
   readonly refused: number
 }
 
-/** The memory that hearsay keeps in this process. */
+/** Statistics on hearsay's memory use in this process. */
 export interface MemoryStats {
   readonly bytes: number
   /** Half of the heap limit. */
@@ -59,27 +71,33 @@ export interface MemoryStats {
   readonly shares: Readonly<Record<ShareName, ShareStats>>
 }
 
-/** What the shares of one node have in common. */
+/** The memory pool that all shares of one node draw from. */
 interface Pool {
-  /** What is left beyond the guaranteed parts. */
+  /** The free bytes, excluding the part that is guaranteed to each share. */
   bytes: number
   readonly guaranteedBytes: number
   readonly clock: Clock
   refused(share: Share): void
 }
 
-/** One part of the memory budget. It counts real bytes, also those of buffers outside the heap. */
+/**
+ * One part of the memory budget. It counts actual bytes, including buffers outside the JavaScript
+ * heap.
+ */
 export class Share {
   readonly name: ShareName
   readonly maxBytes: number
   bytes = 0
   refused = 0
-  /** Whether it limits each name, with `admit`. */
+  /** Whether this share also limits each name (such as a topic or handler) through `admit`. */
   hasNames = false
   private readonly pool: Pool
   private readonly meters: { readonly read: () => number; bytes: number }[] = []
   private pressedAt = Number.NEGATIVE_INFINITY
-  /** What all other names held when one came near its allowance, for as long as it may still be. */
+  /**
+   * The bytes used by all other names when one name came close to its limit. It is cleared when
+   * that name can no longer be close to the limit.
+   */
   private othersBytes: number | undefined
 
   constructor(name: ShareName, maxBytes: number, pool: Pool) {
@@ -88,7 +106,7 @@ export class Share {
     this.pool = pool
   }
 
-  /** How much more it can get now. Other shares can reduce that. */
+  /** How many more bytes this share can take now. Growth of other shares can reduce this. */
   get room(): number {
     const { pool } = this
     this.measure()
@@ -105,7 +123,7 @@ export class Share {
     )
   }
 
-  /** Takes the bytes if they fit. */
+  /** Reserves the bytes if they fit, and returns whether they did. */
   reserve(bytes: number): boolean {
     if (bytes > this.room) return this.refuse()
     this.add(bytes)
@@ -113,8 +131,9 @@ export class Share {
   }
 
   /**
-   * Takes the bytes for a name that holds `heldBytes` already, unless it holds more than is left. So
-   * one name gets half of the share at most, and a quiet one finds room beside many busy ones.
+   * Reserves bytes for a name, such as a topic, that already uses `heldBytes`. It is refused if the
+   * name uses at least as much as is still free. One name thus gets at most half of the share, and
+   * a quiet name finds room beside many busy ones.
    */
   admit(bytes: number, heldBytes: number): boolean {
     const { room } = this
@@ -140,7 +159,10 @@ export class Share {
     this.add(-bytes)
   }
 
-  /** Counts a structure that knows its own size. It has to check `room` before it grows. */
+  /**
+   * Includes a data structure that reports its own size. The structure must check `room` before it
+   * grows.
+   */
   track(read: () => number): void {
     this.meters.push({ read, bytes: 0 })
   }
@@ -163,7 +185,7 @@ export class Share {
   }
 }
 
-/** The one budget for everything that a node keeps. */
+/** The memory budget of a node, which covers all data that the node keeps. */
 export class Memory {
   readonly shares: Readonly<Record<ShareName, Share>>
   private readonly maxBytes: number

@@ -2,44 +2,56 @@ import { attached, detached } from '@hearsay/memberlist/internal'
 import { type Place, Queue } from '../../common/queue.ts'
 import type { Clock, Runtime } from '../../runtime/runtime.ts'
 
-/** The application's callbacks get at least this much of each turn of the event loop. */
+/** The minimum time that the application's callbacks get in each turn of the event loop. */
 const SLICE_MS = 10
-/** Beside an application that works in long steps, they get at most this much. */
+/**
+ * The maximum time that callbacks get in one turn, when the application's other work also runs in
+ * long steps.
+ */
 const LONGEST_SLICE_MS = 2_500
-/** A lease has room for a delay of this length on top of the holder's steps. */
+/**
+ * After callbacks have run for longer than this, we check whether leases need renewing. A lease
+ * tolerates a shorter delay in addition to its holder's own steps.
+ */
 const LONG_RUN_MS = 100
 /**
- * What follows an `await` runs after the callback has returned, where the clock cannot be checked.
- * So promises get to run after this many asynchronous callbacks, which take 50 ms at 1 ms each.
+ * The maximum number of async callbacks that are started before pending promises get to run. Code
+ * after an `await` runs once the callback has returned, where we cannot check the clock. At 1 ms
+ * each, a batch takes 50 ms.
  */
 export const BATCH = 50
 
-/** Work that is done step by step, in turn with other such work. */
+/** Work that runs one step at a time, taking turns with other jobs. */
 export interface Job {
   isScheduled: boolean
   /** Does one step. Returns whether there is more to do. It must not throw. */
   step(): boolean
 }
 
-/** Keeps long slices from costing a lease. */
+/** Limits the length of a time slice, so that a lease does not expire during it. */
 export interface Limit {
   /**
-   * How long callbacks may run from now on.
+   * Returns how much longer callbacks may run.
    * @param turnMs how long the application's last step and the callbacks have taken in this turn
    */
   spareMs(turnMs: number): number
-  /** Callbacks have run for long, and a step of the application may follow before any timer. */
+  /**
+   * Renews leases if needed. Called after callbacks have run for a long time, because the
+   * application may block again before any timer fires.
+   */
   renewIfDue(): void
 }
 
 /**
- * Gives the application's callbacks a slice of each turn of the event loop. What does not fit waits
- * in jobs, which take turns. Timers and hearsay's own messages run between slices, so leases are
- * renewed however much work waits.
+ * Limits how long the application's callbacks, such as listeners and handlers, run in each turn of
+ * the event loop. That time is called a slice. Work that does not fit waits in jobs, which take
+ * turns. Timers and hearsay's own messages run between slices, so leases are renewed however much
+ * work is waiting.
  *
- * A slice is as long as the application's other work since the last one. A **run** is the time from
- * a callback until the promises that follow it have run, and counts against the slice. All other
- * time counts as the application's, but only while a deferred task keeps the loop from sleeping.
+ * A slice lasts as long as the application's other work took since the previous slice. A **run** is
+ * the time from a callback until the promises that follow it have run, and it counts against the
+ * slice. All other time counts as the application's, but only while a deferred task keeps the event
+ * loop from sleeping.
  */
 export class Slices {
   limit: Limit | undefined
@@ -47,16 +59,24 @@ export class Slices {
   private readonly afterPromises: Runtime['afterPromises']
   private readonly jobs = new Queue<Job>()
   private readonly calls = new TaskQueue(this)
-  /** `idle`: no task is deferred. `ending`: the turn's last run is in progress. */
+  /**
+   * The state of the current turn. In `idle`, no end-of-turn task is scheduled. In `ending`, the
+   * turn's last run is in progress.
+   */
   private turn: 'idle' | 'open' | 'ending' = 'idle'
-  /** Undefined between runs. */
+  /** The time at which the current run must end, or undefined between runs. */
   private runEndsAt: number | undefined
-  /** When the run began, or up to when the application's time was counted. */
+  /**
+   * The start of the current run or, between runs, the time up to which `applicationMs` is counted.
+   */
   private countedAt = 0
-  /** The time that the application, and the runs, have taken in this turn. */
+  /**
+   * The time spent in this turn by the application's other work (`applicationMs`) and by runs
+   * (`usedMs`).
+   */
   private applicationMs = 0
   private usedMs = 0
-  /** What the callbacks have left of the application's time in the previous turn. */
+  /** Slice time that the callbacks earned in the previous turn but did not use. */
   private carriedMs = 0
   private lastApplicationMs = 0
   private allRunsMs = 0
@@ -72,18 +92,21 @@ export class Slices {
     return this.isEarly && this.unsettled < BATCH
   }
 
-  /** Whether the slice of this turn has time left. Jobs that wait get it first. */
+  /** Whether this turn's slice has time left. Waiting jobs have priority over new callbacks. */
   get isEarly(): boolean {
     if (this.runEndsAt !== undefined) return this.clock.now() < this.runEndsAt
     return this.jobs.size === 0 && this.beginRun()
   }
 
-  /** The time that callbacks have taken since the process began. */
+  /** The total time spent in callbacks since the process started. */
   get callbacksMs(): number {
     return this.allRunsMs + (this.runEndsAt === undefined ? 0 : this.clock.now() - this.countedAt)
   }
 
-  /** A timer has found that the thread was blocked, perhaps while no time was being counted. */
+  /**
+   * Called when a timer detects that the thread was blocked. If no turn was being measured, the
+   * block counts as the application's time.
+   */
   blocked(durationMs: number): void {
     if (this.turn !== 'idle') return
     this.openTurn(0)
@@ -95,7 +118,7 @@ export class Slices {
     this.unsettled++
   }
 
-  /** Lets promises run before the next callback. */
+  /** Ends the current batch, so that pending promises run before the next callback. */
   endBatch(): void {
     this.unsettled = BATCH
   }
@@ -140,7 +163,8 @@ export class Slices {
   private closeTurn(): void {
     this.countApplication()
     const { applicationMs, carriedMs, usedMs } = this
-    // After a slow callback the next turn is counted too, or `blocked` would blame the application.
+    // After a slow callback, measure the next turn too. Otherwise `blocked` would count that delay
+    // as the application's time.
     if (this.jobs.size === 0 && applicationMs + usedMs <= SLICE_MS) this.turn = 'idle'
     else this.openTurn(Math.max(0, Math.min(applicationMs, carriedMs + applicationMs - usedMs)))
   }
@@ -151,7 +175,7 @@ export class Slices {
     this.countedAt = now
   }
 
-  /** Returns false if the slice is used up. */
+  /** Starts a run of callbacks. Returns false if the slice is used up. */
   private beginRun(): boolean {
     if (this.turn === 'idle') this.openTurn(0)
     else this.countApplication()
@@ -176,7 +200,8 @@ export class Slices {
     }
     this.unsettled = 0
     this.afterPromises(this.continueRun)
-    // The run may have begun within a request of the application.
+    // Leave the current async context, because the run may have begun inside one of the
+    // application's requests.
     detached(() => this.runBatch())
   }
 
@@ -200,7 +225,10 @@ export class Slices {
   }
 }
 
-/** Tasks that run in order, in slices. Each counts as asynchronous, and must not throw. */
+/**
+ * A queue of tasks that run in order, within time slices. Each task counts as an async callback,
+ * and must not throw.
+ */
 export class TaskQueue implements Job {
   isScheduled = false
   private readonly slices: Slices
@@ -210,12 +238,12 @@ export class TaskQueue implements Job {
     this.slices = slices
   }
 
-  /** Whether a task that is added now runs within the call. */
+  /** Whether `run` would execute a task immediately. */
   get mayRun(): boolean {
     return this.tasks.size === 0 && this.slices.hasTime
   }
 
-  /** Runs the task now if there is time and none waits, and otherwise later. */
+  /** Runs the task now if the slice has time and no other task is waiting. Otherwise queues it. */
   run(task: () => void): void {
     if (!this.mayRun) {
       this.add(task)
@@ -231,7 +259,7 @@ export class TaskQueue implements Job {
     return this.tasks.push(task)
   }
 
-  /** Returns false if the task has run already. */
+  /** Cancels a queued task. Returns false if it has already run. */
   remove(place: Place<() => void>): boolean {
     return this.tasks.remove(place)
   }

@@ -4,7 +4,10 @@ import type { CancelTimer, Clock } from '../../runtime/runtime.ts'
 import type { Memory, Share } from './memory.ts'
 import { type Slices, TaskQueue } from './slices.ts'
 
-/** What a waiting call takes beside its data: its promises, closures and timer, and the caller's. */
+/**
+ * The memory overhead of a pending call, excluding its data: promises, closures and a timer, both
+ * ours and the caller's.
+ */
 const CALL_BYTES = 2_048
 
 export interface WaitParts {
@@ -13,7 +16,7 @@ export interface WaitParts {
   readonly slices: Slices
 }
 
-/** What the calls of one name hold. */
+/** The number and total size of the pending calls for one name, such as a handler. */
 interface Account {
   readonly name: string
   calls: number
@@ -21,19 +24,23 @@ interface Account {
 }
 
 /**
- * The waiting calls of one feature. Each is admitted by the memory budget, where a busy name uses up
- * only its own allowance. Calls that give up together are ended in slices.
+ * Limits the memory used by one feature's pending calls. Each name has its own allowance, so a busy
+ * name cannot starve other names. When many calls time out or abort together, they are rejected in
+ * time slices.
  */
 export class WaitBudget {
   /** The number of calls that wait. */
   size = 0
   readonly clock: Clock
-  /** Runs what rejects a call. */
+  /** The queue for callbacks that reject pending calls. */
   readonly endings: TaskQueue
   private readonly share: Share
   private readonly accounts = new Map<string, Account>()
   private bytes = 0
-  /** It stays without calls, so that one call after another does not change the map. */
+  /**
+   * The most recently used account. It is kept even without calls, so that sequential calls do not
+   * add and delete a map entry each time.
+   */
   private latest: Account | undefined
 
   constructor({ clock, memory, slices }: WaitParts) {
@@ -43,13 +50,15 @@ export class WaitBudget {
   }
 
   /**
-   * Admits a call, which has to `end` its wait. Returns undefined if the call must be refused.
-   * @param dataBytes what the call keeps beyond `CALL_BYTES`
+   * Admits a call, which must later call `end` on the result. Returns undefined if the call must be
+   * refused.
+   * @param dataBytes the memory that the call uses in addition to `CALL_BYTES`
    */
   begin(name: string, dataBytes = 0): Wait | undefined {
     const account = this.accountOf(name)
     const bytes = CALL_BYTES + dataBytes
-    // A feature with ever new names gets three quarters of the share, and leaves the rest to others.
+    // Limit the feature as a whole to three quarters of the share, even if each of its calls uses a
+    // new name.
     if (!this.share.admit(bytes, Math.max(account.bytes, this.bytes / 3))) return undefined
     this.bytes += bytes
     account.calls++
@@ -97,18 +106,24 @@ export class Wait {
     return this.account.calls
   }
 
-  /** Calls `giveUp` after the timeout, unless the wait has ended. It replaces an earlier timeout. */
+  /**
+   * Calls `giveUp` after the timeout, unless the wait has ended. A second call replaces the
+   * timeout.
+   */
   limit(timeoutMs: number, giveUp: () => void): void {
     this.cancelTimer?.()
     this.cancelTimer = this.waits.clock.after(timeoutMs, () => this.unlessOver(giveUp))
   }
 
-  /** Calls `giveUp` when the signal aborts, unless the wait has ended. It must not be aborted yet. */
+  /**
+   * Calls `giveUp` when the signal aborts, unless the wait has ended. The signal must not be
+   * aborted yet.
+   */
   watch(signal: AbortSignal, giveUp: () => void): void {
     this.stopWatching = onAbort(signal, () => this.unlessOver(giveUp))
   }
 
-  /** Frees its memory, timer and listener. A second call does nothing. */
+  /** Ends the wait and frees its memory, timer and abort listener. A second call does nothing. */
   end(): void {
     if (this.isOver) return
     this.isOver = true

@@ -2,57 +2,80 @@ import { anything } from '../../common/shapes.ts'
 import type { MemberState } from './member-state.ts'
 
 interface Sign {
-  /** The entry of the member state that shows the capability. It is part of the wire. */
+  /**
+   * The id of the member state entry that announces the capability. It is part of the wire
+   * protocol.
+   */
   readonly entry: string
-  /** The field of that entry which has to be true. Without one, any value will do. */
+  /**
+   * The field of that entry that must be true. If this is omitted, any value of the entry counts.
+   */
   readonly field?: string
 }
 
 /**
- * What only some releases can do. A new capability gets an entry of its own, which its feature
- * announces. Some older ones are known by an entry that their release set for another purpose.
+ * The protocol features that only some releases support. Each new capability gets its own member
+ * state entry, which its feature announces. Some older capabilities are inferred from an entry that
+ * their release set for another purpose.
  */
 const CAPABILITIES = {
   // Since 0.2.
-  /** It runs singletons under a lease, and pulls claims. */
+  /** The member runs singletons under a lease, and fetches claims from its peers. */
   leases: { entry: 'lease-store' },
-  /** It answers whether it stays, when a leaving process has given it the maps. */
+  /** The member tells a leaving process, after receiving its maps, whether it is staying. */
   mapStays: { entry: 'lease-store' },
-  /** It counts rate limits in binary batches, and announces how far it has moved them. */
+  /**
+   * The member counts rate limits in binary batches, and announces its progress in moving counters
+   * to their owners.
+   */
   limiterBatches: { entry: 'limiter' },
 
   // Since 0.3.
-  /** It takes part in the lease protocol that has a leader. */
+  /** The member takes part in the leader-based lease protocol. */
   epochs: { entry: 'lease-epochs' },
-  /** It asks whether another process has moved its rate limits, and answers that. */
+  /**
+   * The member asks peers whether they have moved their rate-limit counters, and answers such
+   * requests.
+   */
   limiterAsks: { entry: 'limiter-asks' },
 
   // Since 0.4.
-  /** As `limiterBatches`, for NestJS's throttler. */
+  /** The equivalent of `limiterBatches` for NestJS's throttler. */
   throttlingBatches: { entry: 'throttling' },
-  /** As `limiterAsks`, for NestJS's throttler. */
+  /** The equivalent of `limiterAsks` for NestJS's throttler. */
   throttlingAsks: { entry: 'throttling-asks' },
-  /** It claims a key on request, which shows whether two processes share their store. */
+  /**
+   * The member makes a test claim on request, which shows whether two processes use the same lease
+   * store.
+   */
   storeTrials: { entry: 'store-identity', field: 'answersTrials' },
 
   // Since 0.5.
-  /** It acknowledges a notice of writes to maps that it lacks, and hands over its maps on request. */
+  /**
+   * The member acknowledges a notice that it is missing map writes, and sends its maps on request.
+   */
   writeNotices: { entry: 'write-notices' },
 
   // Since 0.6.
-  /** It remembers the counts of keys that others own, and exchanges them with its peers. */
+  /**
+   * The member remembers the rate-limit counts of keys that other processes own, and exchanges them
+   * with its peers.
+   */
   limiterRemembers: { entry: 'remembers-limiter' },
-  /** As `limiterRemembers`, for NestJS's throttler. */
+  /** The equivalent of `limiterRemembers` for NestJS's throttler. */
   throttlingRemembers: { entry: 'remembers-throttling' },
 
   // Since 0.7.
-  /** It reads takes that their caller has numbered. */
+  /** The member understands rate-limit `take` requests that carry a sequence number. */
   limiterNumbers: { entry: 'numbers-limiter' },
 } as const satisfies Record<string, Sign>
 
 export type Capability = keyof typeof CAPABILITIES
 
-/** Tells what another process can do. No feature infers that from anything else. */
+/**
+ * Reports which protocol features another process supports. Features must ask here, and never infer
+ * this in another way.
+ */
 export class Capabilities {
   private readonly state: MemberState
 
@@ -65,7 +88,9 @@ export class Capabilities {
     this.state.set(CAPABILITIES[capability].entry, true)
   }
 
-  /** It is false until the member's state has arrived. */
+  /**
+   * Whether the member supports the capability. Returns false until the member's state has arrived.
+   */
   has(member: string, capability: Capability): boolean {
     const { entry, field }: Sign = CAPABILITIES[capability]
     const value = this.state.get(member, entry)
@@ -73,7 +98,10 @@ export class Capabilities {
     return (value as Record<string, unknown> | null | undefined)?.[field] === true
   }
 
-  /** It is false, too, until the member's state has arrived. */
+  /**
+   * Whether the member is known not to support the capability. Like `has`, returns false until its
+   * state has arrived.
+   */
   lacks(member: string, capability: Capability): boolean {
     return this.state.instanceOf(member) !== undefined && !this.has(member, capability)
   }

@@ -3,9 +3,12 @@ import type { Clock } from '../../runtime/runtime.ts'
 import type { MemberState } from './member-state.ts'
 import type { Membership } from './membership.ts'
 
-/** A statement that a process has sent can still run in a database after that process has ended. */
+/** How long a database may still execute a statement after the process that sent it has ended. */
 const STATEMENT_MS = 1_000
-/** The leases of a process that takes longer to end have to run out. */
+/**
+ * How long we wait for an exiting process to end. If it takes longer, its leases are left to
+ * expire.
+ */
 export const LONGEST_EXIT_MS = 60_000
 const PING_INTERVAL_MS = 100
 const MAX_EXITING = 1_000
@@ -18,17 +21,24 @@ interface Parts {
 }
 
 /**
- * Decides when the goodbye of another process counts. `exit` listeners and worker threads still run
- * after it. So if work under a lease was unfinished, the goodbye counts only a second after the process
- * has ended. Its kernel shows that by closing the link, or else by refusing the gossip port.
+ * Decides when another process's goodbye means that its leases can be freed. The process's `exit`
+ * listeners and worker threads still run after the goodbye. So if it had unfinished work under a
+ * lease, we wait until one second after it has really ended. We detect the end when its link closes
+ * or, without a link, when its gossip port refuses connections.
  */
 export class Exits {
-  /** Emits, possibly several times, when nothing runs under the leases of that process any more. */
+  /**
+   * Emits when no more work can run under the leases of a process. It may emit several times for
+   * one process.
+   */
   readonly ended: Emitter<[name: string, instanceId: string, wasAwaited: boolean]>
-  /** This process exits with unfinished work under a lease. */
+  /** True if this process is exiting with unfinished work under a lease. */
   hasUnfinishedWork = false
   private readonly node: Parts
-  /** By instance id: what is going to show the end of a process. */
+  /**
+   * How we will detect each exit, by instance id: its link closes, or its gossip port refuses
+   * connections.
+   */
   private readonly watches = new Map<string, 'link' | 'port'>()
 
   constructor(node: Parts) {
@@ -42,7 +52,8 @@ export class Exits {
       }
     })
     membership.closedPorts.add((name, instanceId) => {
-      // A proxy or a firewall can refuse too, so an open link has the last word.
+      // Ignore the refusal if we are watching the link, because a proxy or firewall can also refuse
+      // connections.
       if (this.watches.get(instanceId) === 'port') this.closed(name, instanceId)
     })
   }
@@ -53,16 +64,18 @@ export class Exits {
   }
 
   /**
-   * The process seems to have ended. A firewall or a proxy can close its link too, so it is pinged
-   * during the wait: its gossip thread answers for as long as it runs.
-   * @param travelMs how long the last ping took, since the process may end while one is on its way
+   * Called when an exiting process seems to have ended. A firewall or proxy could also have closed
+   * its link, so we ping it while we wait. Its gossip thread answers for as long as the process
+   * runs.
+   * @param travelMs how long the last ping took, since the process may end while a ping is in
+   * flight
    */
   closed(name: string, instanceId: string, travelMs = 0): void {
     const { clock, membership, state } = this.node
     const sentAt = clock.now()
     let isRunning = false
     const stopListening = membership.answeringPorts.add((_name, pinged) => {
-      // A restarted process answers to the same name.
+      // Ignore replies from a restarted process, which answers to the same name.
       if (pinged !== instanceId || (state.instanceOf(name) ?? instanceId) !== instanceId) return
       isRunning = true
       stopListening()
@@ -71,7 +84,8 @@ export class Exits {
       clock.after(PING_INTERVAL_MS, () => this.closed(name, instanceId, tookMs))
     })
     membership.pingPort({ name, instanceId }, STATEMENT_MS)
-    // Timers run before messages are read, and the answer may have come during a block.
+    // Defer the decision, because a reply may have arrived while we were blocked, and timers run
+    // before messages are read.
     clock.after(STATEMENT_MS + travelMs, () =>
       clock.defer(() => {
         stopListening()
@@ -80,7 +94,10 @@ export class Exits {
     )
   }
 
-  /** Another process may have passed it on, and one of release 0.5 does so without waiting. */
+  /**
+   * Handles an ordinary goodbye. It is ignored while we wait for the link to close, because release
+   * 0.5 forwards goodbyes without waiting for the exit.
+   */
   private bye(name: string, instanceId: string): void {
     if (this.watches.get(instanceId) !== 'link') this.ended.emit(name, instanceId, false)
   }

@@ -1,15 +1,23 @@
 import { Emitter } from '../../common/emitter.ts'
 
-/** How many goodbyes may wait for their counterpart. One that is dropped counts as a failure. */
+/**
+ * The maximum number of goodbyes that wait for their confirmation. A dropped goodbye counts as a
+ * failure.
+ */
 const MAX_UNMATCHED = 1_000
 
 /**
- * Tells a process that has certainly ended from one that gossip only says has left. Gossip's goodbye
- * names no instance, so an old one can pass for that of a running namesake whose clock is behind. The
- * process's own `bye`, on a link or by packet, does name it, and may come before, after, or several times.
+ * Distinguishes a process that has certainly ended from one that only gossip reports as having
+ * left. Gossip's leave message has no instance id, so an old one can be mistaken for that of a
+ * running process with the same name whose clock is behind. The process's own `bye` message, sent
+ * on a link or by packet, does have the id. It may arrive before or after the gossip, and more than
+ * once.
  */
 export class Goodbyes {
-  /** Like a departure, but a goodbye is `failed` until a `bye` confirms it, and then `left`. */
+  /**
+   * Emits for each departure. A graceful leave is reported as `failed` until a `bye` confirms it,
+   * and then as `left`.
+   */
   readonly verdicts: Emitter<[name: string, instanceId: string | undefined, 'left' | 'failed']>
   private readonly unmatched = new Map<string, { instanceId: string; from: 'gossip' | 'process' }>()
 
@@ -17,7 +25,10 @@ export class Goodbyes {
     this.verdicts = new Emitter(failed)
   }
 
-  /** A verdict that came now would be taken for one on the member that is listed. */
+  /**
+   * Forgets an unconfirmed leave when the name is present again, because a late verdict would be
+   * applied to the new member.
+   */
   present(name: string): void {
     if (this.unmatched.get(name)?.from === 'gossip') this.unmatched.delete(name)
   }

@@ -9,10 +9,13 @@ import type { Requests } from '../requests/requests.ts'
 import { type Change, type Listing, MemberState } from './member-state.ts'
 import type { Membership } from './membership.ts'
 
-/** Changes are published on this topic, and a request of the same name fetches a page. */
+/**
+ * The topic on which state changes are published, and also the handler that returns a page of the
+ * state.
+ */
 const NAME = 'hearsay:directory'
 
-/** Stands for a member that has links, but does not use this package. */
+/** The empty state that we assume for a member that has links, but does not use this package. */
 const NO_STATE: Listing = { life: '', version: 0, entries: [] }
 
 interface Parts {

@@ -5,13 +5,16 @@ import { oncePerTurn, sleep } from '../../common/timing.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 import type { Share } from '../load/memory.ts'
 
-/** One entry of a member's state. Without a `value` it stands for a removal. */
+/** One entry of a member's state. An entry without a `value` means that it was removed. */
 export interface Entry {
   readonly id: string
   readonly value?: unknown
 }
 
-/** The entries that a member has changed. `version` counts these messages. */
+/**
+ * A message with the entries that a member has changed. `version` increases by one with each
+ * message.
+ */
 export interface Change {
   /** The instance id. The field has this name on the wire. */
   readonly life: string
@@ -41,9 +44,12 @@ export interface MemberStateHost {
   publish(change: Change): void
   /** Requests a page of a member's state. Resolves with undefined if there is no answer. */
   fetch(member: string, after: string): Promise<Listing | undefined>
-  /** Another instance has taken the name, so the member must be reported as gone and as new. */
+  /**
+   * Called when another instance has taken the member's name, so that it must be reported as gone
+   * and then as new.
+   */
   restarted(member: string): void
-  /** The state of this member is known now. */
+  /** Called when a complete copy of this member's state has arrived. */
   synced(member: string): void
   addressOf(member: string): string | undefined
   failed(error: unknown): void
@@ -62,28 +68,34 @@ class PeerStateCopy {
   version = 0
   readonly entries = new Map<string, unknown>()
   isFetching = false
-  /** The changes that arrived during a fetch. Bound: `MAX_BUFFERED`. */
+  /** The changes that arrived during a fetch, up to `MAX_BUFFERED`. */
   buffered: Change[] = []
   /** Whether a change may have been missed since the last fetch began. */
   isOutdated = false
-  /** An entry was dropped for lack of memory, and another fetch is planned. */
+  /** True if an entry was dropped for lack of memory, and another fetch is scheduled. */
   isPartial = false
 }
 
 const RETRY_MS = 1_000
 /** Entries that were dropped for lack of memory are fetched again after this long. */
 const PARTIAL_MS = 10_000
-/** What an entry takes beside its id. A feature with large values counts those itself. */
+/**
+ * The memory overhead of an entry, excluding its id. A feature with large values accounts for them
+ * itself.
+ */
 const ENTRY_BYTES = 200
 const MAX_BUFFERED = 1_000
-/** A response may have 16 MiB, and an entry has a little over 8 KiB at most. */
+/**
+ * Keeps a page within the 16 MiB limit of a response, since an entry has at most a little over 8
+ * KiB.
+ */
 const ENTRIES_PER_PAGE = 1_000
 const ENTRIES_PER_CHANGE = 100
 
 /**
- * The state that each process keeps about itself and all others can read, such as its handlers and
- * who is online there. The others fetch it once and then apply each change in order. A process that
- * misses a change fetches it again.
+ * The state that each process publishes about itself, such as its handlers and its online users.
+ * Peers fetch the whole state once, and then apply each change in order. A peer that misses a
+ * change fetches the whole state again.
  */
 export class MemberState {
   private readonly host: MemberStateHost
@@ -93,7 +105,10 @@ export class MemberState {
   private readonly unpublished = new Map<string, Entry>()
   private readonly limits: [prefix: string, hasRoom: (value: unknown) => boolean][] = []
   private readonly publishSoon: () => void
-  /** Our ids in the order of the pages, as of the latest request for a first page. */
+  /**
+   * The sorted ids of our own entries, used for paging. The list is rebuilt whenever a first page
+   * is requested.
+   */
   private sortedIds: string[] = []
   private self = ''
   private hasStopped = false
@@ -126,14 +141,14 @@ export class MemberState {
     return this.members.get(member)?.entries.get(id)
   }
 
-  /** Returns undefined until the member's state has arrived. */
+  /** Returns the member's instance id, or undefined until its state has arrived. */
   instanceOf(member: string): string | undefined {
     return this.members.get(member)?.instanceId
   }
 
   /**
-   * Reports each entry with this prefix that any process, this one included, sets or removes. A value
-   * that is not accepted is counted, and reported as none.
+   * Calls the listener when any process, including this one, sets or removes an entry with this
+   * prefix. An invalid value is counted as malformed and treated as undefined.
    */
   watch<Value>(
     prefix: string,
@@ -150,12 +165,18 @@ export class MemberState {
     })
   }
 
-  /** Keeps a new or larger entry of another process with this prefix only if there is room for it. */
+  /**
+   * Adds a memory check for peers' entries with this prefix. A new or larger entry is stored only
+   * if `hasRoom` returns true.
+   */
   limit(prefix: string, hasRoom: (value: unknown) => boolean): void {
     this.limits.push([prefix, hasRoom])
   }
 
-  /** Scans all entries, so it is for diagnostics only. */
+  /**
+   * Lists all members' entries with this prefix. It scans every entry, so use it only for
+   * diagnostics.
+   */
   list(prefix: string): MemberEntry[] {
     const all: MemberEntry[] = []
     for (const [member, { entries }] of this.members) {
@@ -164,7 +185,10 @@ export class MemberState {
     return all
   }
 
-  /** An entry that is set after the first page reaches the caller as a change. */
+  /**
+   * Returns one page of our own state. An entry that is added after the first page reaches the
+   * caller as a change instead.
+   */
   listing(after = ''): Listing {
     this.flush()
     const { version, entries: all } = this.own
@@ -206,7 +230,7 @@ export class MemberState {
     }
   }
 
-  /** Some changes of this member may be missing. */
+  /** Fetches the member's state again, because we may have missed some of its changes. */
   missed(member: string): void {
     const replica = this.members.get(member)
     if (replica === undefined || replica === this.own || this.hasStopped) return
@@ -238,14 +262,16 @@ export class MemberState {
   }
 
   /**
-   * Applies page after page, so that a large state does not block the event loop. The result counts
-   * as the first page's version. Later changes do no harm where a later page has them already.
+   * Fetches and applies a member's state one page at a time, so that a large state does not block
+   * the event loop. The result gets the version of the first page. Applying later changes is
+   * harmless even if a later page already included them.
    */
   private async fetchAll(member: string, replica: PeerStateCopy): Promise<boolean> {
     const first = await this.host.fetch(member, '')
     if (first === undefined || this.members.get(member) !== replica) return false
     if (replica.instanceId !== undefined && replica.instanceId !== first.life) {
-      // An instance at another address may be a successor or a namesake. Gossip decides which.
+      // An instance at another address may be a replacement or a name conflict. Leave that decision
+      // to gossip.
       const address = this.host.addressOf(member)
       if ((first.address ?? address) === address) this.host.restarted(member)
       return false

@@ -23,7 +23,7 @@ export interface Member {
   readonly host: string
   /** The gossip port. */
   readonly port: number
-  /** The `meta` that it gave to `joinCluster`. */
+  /** The `meta` option that the process passed to `joinCluster`. */
   readonly meta: Readonly<Record<string, unknown>>
 }
 
@@ -37,26 +37,34 @@ export type MemberListener = (event: { readonly member: Member }) => unknown
 /** The number of departed members whose names are remembered, for better error messages. */
 const MAX_GONE = 1_000
 
-/** The present members, as reported by the member on its own thread. */
+/**
+ * The main thread's view of the current members. It is updated by messages from the gossip member,
+ * which usually runs on a worker thread.
+ */
 export class Membership {
   /** The gossip port on this machine. It differs from `self.port` if ports are mapped. */
   boundPort = 0
-  /** Emits when another member has joined or changed, before the application hears of it. */
+  /**
+   * Emits when another member has joined or changed, before the application's listeners are called.
+   */
   readonly present: Emitter<[member: PlainMember]>
   readonly absent: Emitter<[name: string, how: 'left' | 'failed']>
-  /** Emits just before `absent`, if the verdict is provisional. See `ProvisionalFailures`. */
+  /** Emits just before `absent` if the failure is provisional. See `ProvisionalFailures`. */
   readonly failsEarly: Emitter<[name: string]>
-  /** Emits when such a member has not come back in time. */
+  /** Emits when a member whose failure was provisional has not come back in time. */
   readonly staysFailed: Emitter<[name: string]>
-  /** Emits when a member is suspected, or has refuted that. A postponed verdict is a suspicion. */
+  /**
+   * Emits when a member is suspected, or has refuted the suspicion. A postponed failure (see
+   * `postponed`) also counts as a suspicion.
+   */
   readonly suspicions: Emitter<[name: string, isSuspected: boolean]>
   /** Emits when a process of another application has contacted us. */
   readonly otherApps: Emitter<[host: string | undefined]>
-  /** Emits when another process says that this one lacks its writes to maps. */
+  /** Emits when another process notifies us that we are missing its map writes. */
   readonly notices: Emitter<[from: string]>
-  /** Emits when another process has said by packet that it leaves. */
+  /** Emits when another process has announced by UDP packet that it is leaving. */
   readonly byes: Emitter<[from: string, instanceId: string, isExiting: boolean]>
-  /** Emits when a port that `watchPort` was given has refused a connection. */
+  /** Emits when a port that is watched with `watchPort` has refused a connection. */
   readonly closedPorts: Emitter<[name: string, instanceId: string]>
   /** Emits when a member has answered `pingPort`. */
   readonly answeringPorts: Emitter<[name: string, instanceId: string]>
@@ -75,8 +83,8 @@ export class Membership {
   private readonly returning = new Map<string, PlainMember>()
   private readonly gone = new Set<string>()
   /**
-   * The members that stay listed despite an early verdict, because their link is open. A crash closes
-   * the link too, so the verdict is probably about a proxy before the gossip port.
+   * Members with a provisional failure that we still list, because their link is open. A crash
+   * would close the link too, so the likely cause is a failed proxy in front of the gossip port.
    */
   private readonly postponed = new Set<string>()
   private readonly hasLink: (name: string) => boolean
@@ -114,7 +122,10 @@ export class Membership {
     this.thread = runtime.startMember((message) => this.hear(message))
   }
 
-  /** Opens the member. If it throws, the caller has to leave. @throws HearsayError ERR_START */
+  /**
+   * Opens the gossip member. If this throws, the caller must still call `leave`. @throws
+   * HearsayError ERR_START
+   */
   async open(request: OpenRequest | undefined): Promise<Member> {
     const answer = new Promise<FromMember>((resolve) => (this.opened = resolve))
     this.thread.send({ type: 'open', request })
@@ -142,13 +153,14 @@ export class Membership {
     return this.byName.get(name)
   }
 
-  /** Whether the application of this member hangs, although the member itself answers. */
+  /** Whether the member's main thread is blocked, although its gossip thread still answers. */
   isStuck(name: string): boolean {
     return this.plain.get(name)?.isStuck ?? false
   }
 
   /**
-   * All present members, this one included, sorted by name. The same array until something changes.
+   * All current members, including this one, sorted by name. The same array is returned until the
+   * membership changes.
    */
   get members(): readonly Member[] {
     this.snapshot ??= Object.freeze(
@@ -172,22 +184,29 @@ export class Membership {
     return this.emitters[event].add(listener)
   }
 
-  /** Another process has this name now: reports that the old one failed and the new one joined. */
+  /**
+   * Called when a new process has taken over this name. Reports that the old process failed and the
+   * new one joined.
+   */
   restarted(name: string): void {
     const member = this.plain.get(name)
     if (member === undefined) return
     this.remove(name, 'failed')
     this.returning.set(name, member)
-    // Code that compares the members once a turn has to see that the old one is gone.
+    // Add it in the next turn, so that code which compares the members once per turn sees that the
+    // old process is gone.
     this.clock.defer(() => {
       if (this.returning.delete(name)) this.add(member)
     })
   }
 
-  /** The link to the member has ended, so an early verdict on it counts now. */
+  /**
+   * Called when the link to a member has closed. A postponed failure of that member now takes
+   * effect.
+   */
   unlinked(name: string): void {
     if (!this.postponed.has(name)) return
-    // A replacement of the link opens within the same call.
+    // Check in the next turn, because a replacement link opens within the same call.
     this.clock.defer(() => {
       if (!this.hasLink(name) && this.postponed.delete(name)) this.failEarly(name)
     })
@@ -202,7 +221,10 @@ export class Membership {
     this.thread.send({ type: 'use-store', store })
   }
 
-  /** @param addresses or `search`, to look wherever a member may have restarted */
+  /**
+   * @param addresses the addresses to join, or `search` to try every address at which a member may
+   * have restarted
+   */
   join(addresses: readonly string[] | 'search'): Promise<JoinReport> {
     return new Promise((resolve) => {
       const id = ++this.lastJoinId
@@ -211,7 +233,10 @@ export class Membership {
     })
   }
 
-  /** Sends a notice once. If the member acknowledges it before `forgetNotice`, `noted` is called. */
+  /**
+   * Sends a notice of missing map writes, without retries. `noted` is called if the member
+   * acknowledges it before `forgetNotice`.
+   */
   notify(name: string, id: string, noted: () => void): void {
     this.sentNotices.set(id, noted)
     this.thread.send({ type: 'notify', name, id })
@@ -246,7 +271,7 @@ export class Membership {
     await this.thread.stop()
   }
 
-  /** Leaves while the process is exiting. */
+  /** Leaves synchronously, for use while the process is exiting. */
   leaveNow(withinMs: number, bye: Bye, tails: readonly AddressedTail[]): void {
     this.thread.leaveNow(withinMs, { type: 'leave', bye, tails })
   }
@@ -254,7 +279,7 @@ export class Membership {
   private hear(message: FromMember): void {
     switch (message.type) {
       case 'opened':
-        // This is stored at once, because the next message may be about this member.
+        // Store our own member immediately, because the next message may refer to it.
         this.own = snapshotOf(message.self)
         this.boundPort = message.boundPort
         this.byName.set(this.own.name, this.own)
@@ -332,7 +357,7 @@ export class Membership {
 
   private add(plain: PlainMember): void {
     if (plain.name === this.own?.name) {
-      // This machine may have another address now.
+      // This is an update of our own member, whose address may have changed.
       this.own = snapshotOf(plain)
       this.byName.set(plain.name, this.own)
       this.snapshot = undefined
@@ -368,7 +393,10 @@ function snapshotOf({ name, host, port, meta }: PlainMember): Member {
   return Object.freeze({ name, host, port, meta: Object.freeze(metaOf(meta)) })
 }
 
-/** The metadata of other programs may be anything. */
+/**
+ * Parses a member's metadata. Other programs may send anything, so data that is not a JSON object
+ * becomes `{}`.
+ */
 function metaOf(bytes: Uint8Array): Record<string, unknown> {
   try {
     const value: unknown = JSON.parse(Buffer.from(bytes).toString('utf8'))

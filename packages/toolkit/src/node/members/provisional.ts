@@ -3,10 +3,10 @@ import type { MemberState } from './member-state.ts'
 import type { Membership } from './membership.ts'
 
 interface Failure {
-  /** Undefined if its state had not arrived. */
+  /** The failed member's instance id, or undefined if its state had not arrived. */
   readonly instanceId: string | undefined
   readonly wasLeaving: boolean
-  /** Gossip lists the name again, but it is not known yet whether that is the same process. */
+  /** True if gossip lists the name again, but we do not know yet whether it is the same process. */
   isListed: boolean
   readonly waiting: (() => void)[]
 }
@@ -18,19 +18,27 @@ interface Parts {
 }
 
 /**
- * The members whose `fail` came early, and may be false although their link has ended too. Ownership,
- * requests and presence follow such a verdict at once. Whatever would lose data or run twice waits for
- * `confirmed` instead, which comes no sooner than probes and suspicion would have found the failure.
+ * Tracks provisional failures. Such a failure is reported early, before the normal failure
+ * detection has finished, and may be wrong even though the member's link has closed too. Ownership,
+ * requests and presence react to it immediately. Features that could lose data or run work twice
+ * wait for `confirmed` instead, which comes no sooner than probes and suspicion would have detected
+ * the failure.
  */
 export class ProvisionalFailures {
-  /** Emits while the member and its state are still there. */
+  /** Emits when a provisional failure begins, before the member and its state are removed. */
   readonly began: Emitter<[name: string]>
-  /** Emits when the verdict is no longer provisional, whatever the outcome. */
+  /**
+   * Emits when a failure is no longer provisional, whether it was confirmed or the member came
+   * back.
+   */
   readonly ended: Emitter<[name: string]>
   /** Emits when a member has left or has failed for good, with the instance id that it had. */
   readonly confirmed: Emitter<[name: string, instanceId: string | undefined, 'left' | 'failed']>
   private readonly state: MemberState
-  /** Bound: the members that gossip lists, or has listed in the last seconds. */
+  /**
+   * The provisional failures. Their number is bounded by the members that gossip lists or listed in
+   * the last few seconds.
+   */
   private readonly byName = new Map<string, Failure>()
 
   constructor(node: Parts, isLeaving: (name: string) => boolean) {
@@ -72,7 +80,10 @@ export class ProvisionalFailures {
     })
   }
 
-  /** Those that can take over from a leaving process, if they come back. */
+  /**
+   * The provisionally failed members that were not leaving. If they come back, they can take over
+   * from a leaving process.
+   */
   get staying(): string[] {
     return [...this.byName].flatMap(([name, { wasLeaving }]) => (wasLeaving ? [] : name))
   }
@@ -85,14 +96,20 @@ export class ProvisionalFailures {
     return this.byName.size
   }
 
-  /** Resolves when the member is back or has failed for good. Undefined: there is nothing to wait for. */
+  /**
+   * Resolves when a provisionally failed member is back or has failed for good. Returns undefined
+   * if there is nothing to wait for.
+   */
   whileAbsent(name: string): Promise<void> | undefined {
     const failure = this.byName.get(name)
     if (failure?.isListed !== false) return undefined
     return new Promise((resolve) => failure.waiting.push(resolve))
   }
 
-  /** The member's state has arrived, and shows whether it is the same process. */
+  /**
+   * Called when a member's state has arrived. Its instance id shows whether the same process has
+   * come back.
+   */
   synced(name: string): void {
     const failure = this.byName.get(name)
     if (failure === undefined) return

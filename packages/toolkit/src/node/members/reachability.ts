@@ -9,12 +9,13 @@ import type { Standing } from './view.ts'
 
 const STANDING = 'hearsay:standing'
 const INTERVAL_MS = 500
-/** The number of members that are asked about those that we cannot reach. */
+/** How many members we ask about the members that we cannot reach. */
 const WITNESSES = 3
 
 /**
- * Deals with members that gossip counts as present while no link gets through. Their standing is
- * fetched from other members, so that all processes still agree on who the oldest ones are.
+ * Handles members that are alive according to gossip, but that we cannot reach by link. We ask
+ * other members for their rank and whether they are leaving, so that all processes still agree on
+ * which processes are the oldest.
  */
 export class Reachability implements Feature {
   private readonly node: ClusterNode

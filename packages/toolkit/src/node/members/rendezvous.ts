@@ -1,7 +1,7 @@
 /**
- * Finds the owner of a key by rendezvous hashing: each member has a number for each key, and the
- * member with the highest number owns it. All processes that see the same members agree without a
- * message. When one leaves, only its keys move.
+ * Finds the owner of a key by rendezvous hashing: the key is hashed with each member's name, and
+ * the member with the highest hash owns it. Processes that see the same members agree without
+ * exchanging messages. When a member leaves, only its own keys move.
  */
 export function ownerOf(key: string, members: readonly string[]): string | undefined {
   const begun = hashesOf(members)
@@ -18,7 +18,10 @@ export function ownerOf(key: string, members: readonly string[]): string | undef
   return owner
 }
 
-/** The owner of a key and those next in rank. When one of them leaves, only the ones behind it move up. */
+/**
+ * Returns the top `count` members for a key, the owner first. When one of them leaves, only the
+ * members ranked below it move up.
+ */
 export function ownersOf(key: string, members: readonly string[], count: number): string[] {
   const owners: string[] = []
   let left = members
@@ -33,7 +36,10 @@ export function ownersOf(key: string, members: readonly string[], count: number)
 
 const known = new WeakMap<readonly string[], readonly number[]>()
 
-/** What is hashed first is the member, which is the same for every key. */
+/**
+ * Returns the cached hash of each member's name. The name is hashed before the key, so this part is
+ * the same for every key.
+ */
 function hashesOf(members: readonly string[]): readonly number[] {
   const cached = known.get(members)
   if (cached !== undefined) return cached
@@ -42,7 +48,7 @@ function hashesOf(members: readonly string[]): readonly number[] {
   return hashes
 }
 
-/** FNV-1a over the UTF-16 units. */
+/** Computes FNV-1a over the UTF-16 code units, continuing from the hash `value`. */
 function hash(text: string, value: number): number {
   for (let index = 0; index < text.length; index++) {
     value = Math.imul(value ^ text.charCodeAt(index), 0x01000193)
@@ -50,7 +56,7 @@ function hash(text: string, value: number): number {
   return value
 }
 
-/** FNV alone hardly changes the high bits. */
+/** Mixes the bits of a hash, because FNV alone hardly changes the high bits. */
 function mixed(value: number): number {
   value = Math.imul(value ^ (value >>> 16), 0x85ebca6b)
   value = Math.imul(value ^ (value >>> 13), 0xc2b2ae35)

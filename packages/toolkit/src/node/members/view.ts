@@ -8,16 +8,19 @@ import type { Membership } from './membership.ts'
 import { ProvisionalFailures } from './provisional.ts'
 import { ownerOf, ownersOf } from './rendezvous.ts'
 
-// These ids of the member state are part of the wire.
+// These ids of member state entries are part of the wire protocol.
 const RANK = 'ready'
 const LEAVING = 'ends'
-/** Set while a process has joined, but a short outage may be hiding older ones from it. */
+/**
+ * The entry that is set while a process has joined, but a short outage may be hiding older
+ * processes from it.
+ */
 export const UNSURE = 'unsure'
 export const HANDLES = 'handles:'
 
-/** Where a member is in its life cycle. Both fields only ever change once. */
+/** A member's stage in its lifecycle. Each field changes at most once. */
 export interface Standing {
-  /** Its position in the order of joining. Agents and joining processes have none. */
+  /** The member's position in the order of joining. Agents and joining processes have no rank. */
   readonly rank: number | undefined
   readonly isLeaving: boolean
 }
@@ -26,7 +29,7 @@ export interface Standing {
 export interface Process extends Standing {
   readonly name: string
   readonly rank: number
-  /** Gossip says that its main thread is blocked. */
+  /** Whether gossip reports that the process's main thread is blocked. */
   readonly isStuck: boolean
 }
 
@@ -46,14 +49,17 @@ interface Snapshot {
   readonly candidates: Map<string | undefined, readonly string[]>
 }
 
-/** What this node believes about the processes: their order, and which of them may own keys. */
+/**
+ * This node's view of the application's processes: the order in which they joined, and which of
+ * them may own keys.
+ */
 export class View {
   /** Emits after each turn in which the view may have changed. */
   readonly changes: Emitter<[]>
   readonly provisional: ProvisionalFailures
   private readonly node: Parts
   private readonly emitSoon: () => void
-  /** What other members reported about those that we cannot reach. */
+  /** The status of members that we cannot reach, as reported by other members. */
   private readonly relayed = new Map<string, Standing>()
   private cached: Snapshot | undefined
   private wasStuck = false
@@ -85,7 +91,7 @@ export class View {
     return this.snapshot.active
   }
 
-  /** The members that gossip counts as present, but whose state has not reached us. */
+  /** The members that are alive according to gossip, but whose state has not reached us. */
   get unknown(): readonly string[] {
     return this.snapshot.unknown
   }
@@ -95,10 +101,10 @@ export class View {
   }
 
   /**
-   * The members that stay, in the order in which they take over from one that goes. With the youngest
-   * first, a rolling deploy moves everything once. Those that have not joined come last: a deploy may
-   * end a process while its replacement is still joining. After them come those whose failure is
-   * provisional.
+   * Returns the members that are not leaving, in the order in which they should take over from a
+   * leaving process. With the youngest first, a rolling deploy moves everything only once. Members
+   * that are still joining follow, because a deploy may stop a process before its replacement has
+   * joined. Members whose failure is provisional come last.
    */
   successors(first: 'youngest' | 'oldest' = 'youngest'): string[] {
     const joined = first === 'oldest' ? this.joined : this.joined.toReversed()
@@ -107,19 +113,20 @@ export class View {
     return [...names].filter((name) => !this.isLeaving(name))
   }
 
-  /** Makes this process the youngest of those that have joined. */
+  /** Announces that this process has joined, with a rank that makes it the youngest. */
   enter(): void {
     this.node.state.set(RANK, (this.joined.at(-1)?.rank ?? 0) + 1)
   }
 
-  /** Gives up the keys of this process. */
+  /** Announces that this process is leaving, which gives up its keys. */
   retire(): void {
     this.node.state.set(LEAVING, true)
   }
 
   /**
-   * The processes that may own keys, or that have this handler. One that is leaving is left out,
-   * unless all are. So is this one right after it was stuck, because others have taken over its keys.
+   * Returns the processes that may own keys, optionally only those with the given handler. Leaving
+   * processes are excluded, unless no other process remains. This process is also excluded right
+   * after it was stuck, because its peers have taken over its keys.
    */
   candidates(handler?: string): readonly string[] {
     const { lag, membership, state } = this.node
@@ -137,7 +144,8 @@ export class View {
       ({ name, isLeaving }) => !isLeaving && !(this.wasStuck && name === membership.self.name),
     )
     const names = (staying.length > 0 ? staying : all).map(({ name }) => name)
-    // Callers can ask for any number of names that nobody handles, so those are not cached.
+    // Do not cache empty results, because callers could ask for any number of handlers that do not
+    // exist.
     if (names.length > 0) candidates.set(handler, names)
     return names
   }
@@ -150,7 +158,10 @@ export class View {
     return this.hasMinimum ? ownersOf(key, this.candidates(handler), count) : []
   }
 
-  /** What the member itself has told us. */
+  /**
+   * Returns a member's status according to its own state, or undefined if that state has not
+   * arrived.
+   */
   standingOf(name: string): Standing | undefined {
     const { state } = this.node
     if (state.instanceOf(name) === undefined) return undefined
@@ -159,7 +170,7 @@ export class View {
     return { rank: typeof rank === 'number' ? rank : undefined, isLeaving }
   }
 
-  /** Takes another member's word for one that we cannot reach. */
+  /** Records the status of an unreachable member, as reported by another member. */
   relay(name: string, standing: Standing): void {
     const former = this.relayed.get(name)
     const next = merged(standing, former) ?? standing
@@ -168,13 +179,15 @@ export class View {
     this.invalidate()
   }
 
-  /** The member's own state has arrived. */
+  /** Called when a member's own state has arrived. */
   reset(name: string): void {
     this.dropRelayed(name)
     this.provisional.synced(name)
   }
 
-  /** The member has gone, or its own state has arrived, so what others said of it is void. */
+  /**
+   * Discards second-hand reports about a member, because it has gone or its own state has arrived.
+   */
   private dropRelayed(name: string): void {
     this.relayed.delete(name)
     this.invalidate()

@@ -7,18 +7,24 @@ import type { Clock } from '../../runtime/runtime.ts'
 import type { Share } from '../load/memory.ts'
 import { BATCH, type Job, type Slices } from '../load/slices.ts'
 
-/** Receives the messages of one topic. It detaches the application's listeners itself. */
+/**
+ * Receives the messages of one topic. It is responsible for calling the application's listeners
+ * outside the current async context.
+ */
 export interface Subscription {
-  /** @param bytes about how large the value was on the wire */
+  /** @param bytes the approximate size of the value on the wire */
   deliver(value: unknown, from: string, headers?: string, bytes?: number): void
   gap(from: string, reason: GapReason): void
 }
 
-/** A subscription that may have ended while its messages waited. */
+/**
+ * The target of queued messages. `subscription` becomes undefined if it ends while its messages are
+ * waiting.
+ */
 export interface Receiver {
   readonly topic: string
   subscription: Subscription | undefined
-  /** The size of its entries in the queue. Only the inbox changes it. */
+  /** The total size of this topic's queued messages. Only the inbox changes it. */
   backlogBytes: number
 }
 
@@ -31,52 +37,65 @@ export interface InboxHost {
 }
 
 const inboxLimits = {
-  /** With more than this waiting, its publisher is asked to slow down. */
+  /** A publisher is asked to slow down when more than this many of its bytes are queued. */
   publisherBytes: 1024 * 1024,
-  /** An overflow frees at least this part of the queue, so that its cost is spread over many messages. */
+  /**
+   * An overflow frees at least this fraction of the queue, so that its cost is spread over many
+   * messages.
+   */
   freedPart: 1 / 8,
-  /** It need not free more than this, so that it does not hold up the event loop. */
+  /**
+   * An overflow need not free more than this many bytes, which limits how long it blocks the event
+   * loop.
+   */
   freedBytes: 16 * 1024 * 1024,
-  /** A message that has waited for so long causes a warning, at most once a minute. */
+  /** A message that has waited this long causes a warning, at most once a minute. */
   lateMs: 2_000,
-  /** The warning names the application's other work as the cause if it took this part of the wait. */
+  /**
+   * The warning blames the application's other work if that work took more than this fraction of
+   * the wait.
+   */
   busyPart: 1 / 3,
 } as const
 
-/** About what an entry takes in memory beside its data. */
+/** The approximate memory overhead of a queue entry, excluding its data. */
 const ENTRY_BYTES = 512
-/** A decoded buffer takes this much beside its bytes. */
+/** The memory overhead of a decoded buffer, excluding its bytes. */
 const BUFFER_BYTES = 128
 
 interface Entry {
   readonly receiver: Receiver
   readonly from: string
-  /** These three are set when it has to wait. */
+  /** `since`, `callbacksMsBefore` and `bytes` are set only when the entry is queued. */
   since: number
   callbacksMsBefore: number
   bytes: number
   readonly messageBytes: number
   readonly headers: string | undefined
   done: (() => void) | undefined
-  /** It counts only while there are no `values`. */
+  /** The encoded messages, or the reason for a gap. It is ignored once `values` is set. */
   content: Messages | GapReason
-  /** The messages, once they are decoded, and how many of them were delivered. */
+  /** The decoded messages. `index` is the number that have been delivered. */
   values: unknown[] | undefined
   index: number
 }
 
 /**
- * Calls listeners at once, until they have used the slice of this turn of the event loop. The rest
- * waits in one queue for all topics and publishers, in the order of arrival. It waits here and not in
- * the socket, so requests and timers never wait behind a slow listener.
+ * Delivers incoming messages to listeners. Listeners are called immediately until they have used up
+ * this turn's time slice. The remaining messages wait in one queue for all topics and publishers,
+ * in order of arrival. They wait here instead of in the socket, so requests and timers never wait
+ * behind a slow listener.
  */
 export class Inbox implements Job {
   isScheduled = false
   private readonly host: InboxHost
   private readonly entries = new Queue<Entry>()
-  /** The queued entries with a `done` that was not called yet. */
+  /** The queued entries whose `done` callback has not been called yet. */
   private readonly awaited = new Queue<Entry>()
-  /** Resumes the `for await` loops that have a message and wait for the next slice. */
+  /**
+   * Callbacks that resume the `for await` loops that have a message and are waiting for the next
+   * time slice.
+   */
   private readonly loops = new Queue<() => void>()
   private readonly backlogs = new Set<Receiver>()
   private readonly bytesByPublisher = new Map<string, number>()
@@ -87,7 +106,10 @@ export class Inbox implements Job {
     this.host = host
   }
 
-  /** @param done called when all of it was delivered or dropped, or has waited for `holdUpMs` */
+  /**
+   * @param done called when all the messages have been delivered or dropped, or have waited for
+   * `holdUpMs`
+   */
   add(receiver: Receiver, from: string, content: Entry['content'], done?: () => void): void {
     const isGap = typeof content === 'string'
     const entry: Entry = {
@@ -113,20 +135,23 @@ export class Inbox implements Job {
     return new Promise((resolve) => this.loops.push(resolve))
   }
 
-  /** Delivers everything from that publisher, however long it takes. */
+  /** Delivers all queued messages from one publisher now, ignoring the time slice. */
   flush(from: string): void {
-    // Listeners may change the queue.
+    // Iterate over a copy, because listeners may change the queue.
     for (const place of [...this.entries.places()]) {
       if (place.isQueued && place.item.from === from) this.advance(place, false)
     }
   }
 
-  /** Drops everything that waits. */
+  /** Drops all queued messages. */
   clear(): void {
     for (const place of this.entries.places()) this.remove(place)
   }
 
-  /** Resumes loops, or delivers from the first entry. Returns whether more waits. */
+  /**
+   * Resumes waiting loops, or delivers messages from the first entry. Returns whether more work is
+   * waiting.
+   */
   step(): boolean {
     const { entries, loops } = this
     const first = entries.firstPlace
@@ -146,7 +171,10 @@ export class Inbox implements Job {
     if (this.deliver(place.item, isSliced)) this.remove(place)
   }
 
-  /** Returns false if the slice was over before the entry's end. */
+  /**
+   * Delivers an entry's messages. Returns false if the time slice ended before all of them were
+   * delivered.
+   */
   private deliver(entry: Entry, isSliced: boolean): boolean {
     const { slices } = this.host
     const { receiver, from, content } = entry
@@ -155,7 +183,8 @@ export class Inbox implements Job {
     if (typeof content !== 'string') entry.values ??= decodeValues(content)
     const { values } = entry
     if (values === undefined) {
-      // A run that cannot be decoded had the right numbers, so only its own messages are lost.
+      // Report a gap. If the batch could not be decoded, its sequence numbers were still valid, so
+      // only its own messages are lost.
       receiver.subscription.gap(from, typeof content === 'string' ? content : 'missed')
       return true
     }
@@ -170,7 +199,8 @@ export class Inbox implements Job {
     const { share, clock, slices } = this.host
     keep(entry, clock.now())
     entry.callbacksMsBefore = slices.callbacksMs
-    // A topic gets half of the share, and all of them three quarters. The rest is for loops and maps.
+    // One topic may use half of the memory share, and all topics together three quarters. The rest
+    // is for `for await` loops and map changes.
     const fits = share.admit(entry.bytes, Math.max(entry.receiver.backlogBytes, this.bytes / 3))
     if (!fits) share.add(entry.bytes)
     this.entries.push(entry)
@@ -180,7 +210,10 @@ export class Inbox implements Job {
     if (!fits) this.overflow(entry.since)
   }
 
-  /** Drops the oldest messages of the largest backlogs. The first loss of each publisher becomes a gap. */
+  /**
+   * Drops the oldest messages of the topics with the largest backlogs. The first dropped entry of
+   * each publisher stays queued as a gap event.
+   */
   private overflow(now: number): void {
     const losers = largestBacklogs(this.backlogs, this.bytes)
     for (const place of this.entries.places()) {
@@ -201,7 +234,7 @@ export class Inbox implements Job {
     if (this.entries.remove(place)) this.release(place.item)
   }
 
-  /** Frees the messages. If the entry stays queued, it is a gap: one for each topic and publisher. */
+  /** Frees an entry's messages. If the entry stays in the queue, it is delivered as a gap. */
   private release(entry: Entry): void {
     this.host.share.release(entry.bytes)
     this.count(entry, -entry.bytes)
@@ -212,7 +245,10 @@ export class Inbox implements Job {
     while (this.awaited.size > 0 && this.awaited.first?.done === undefined) this.awaited.shift()
   }
 
-  /** A backlog delays the publishes of this process no longer than it delays those of a peer. */
+  /**
+   * Calls `done` for entries that have waited `holdUpMs`, so that a backlog delays our own
+   * `publish` calls no longer than a peer's.
+   */
   private endWaits(now: number): void {
     const { awaited } = this
     for (let entry = awaited.first; entry !== undefined; entry = awaited.first) {
@@ -231,7 +267,7 @@ export class Inbox implements Job {
     else this.backlogs.delete(receiver)
     if (bytes > 0) this.bytesByPublisher.set(from, bytes)
     else this.bytesByPublisher.delete(from)
-    // A backlog is reported again while it lasts, because the publisher may have a new link.
+    // Keep reporting the backlog while it lasts, because the publisher may have a new link.
     const isBehind = bytes > inboxLimits.publisherBytes
     if (isBehind || before > inboxLimits.publisherBytes) this.host.setBacklog(from, isBehind)
   }
@@ -254,11 +290,11 @@ export class Inbox implements Job {
 /** A topic that loses messages in an overflow. */
 interface Loser {
   readonly keptBytes: number
-  /** The publishers whose gap is in the queue. */
+  /** The publishers for which a gap is already queued. */
   readonly publishers: Set<string>
 }
 
-/** The fewest topics that free enough if each loses up to half of its backlog. */
+/** Chooses the fewest topics that free enough memory if each loses up to half of its backlog. */
 function largestBacklogs(receivers: Iterable<Receiver>, totalBytes: number): Map<Receiver, Loser> {
   const { freedPart, freedBytes } = inboxLimits
   const losers = new Map<Receiver, Loser>()
@@ -276,7 +312,7 @@ export function averageBytes(messages: Messages): number {
   return Math.ceil((messages.length ?? messages.data.length) / Math.max(1, messages.count))
 }
 
-/** An earlier message of the same run may have ended the subscription. */
+/** Delivers one message, unless an earlier message of the same batch has ended the subscription. */
 function deliverTo({ receiver, from, headers, messageBytes }: Entry, value: unknown): void {
   receiver.subscription?.deliver(value, from, headers, messageBytes)
 }
@@ -287,14 +323,18 @@ function finish(entry: Entry): void {
   done?.()
 }
 
-/** The data is a view of what the socket read, so an entry that waits needs a copy. */
+/**
+ * Prepares an entry for the queue. Its data must be copied, because it is a view into the socket's
+ * read buffer.
+ */
 function keep(entry: Entry, now: number): void {
   entry.since = now
   entry.bytes = ENTRY_BYTES
   if (typeof entry.content === 'string') return
   const { form, count, data } = entry.content
   entry.bytes += data.length + (entry.headers?.length ?? 0)
-  // Decoding bytes is a copy already. Other values would take more memory than their encoding.
+  // Decode byte arrays now, since decoding copies them anyway. Other values stay encoded, which
+  // takes less memory.
   if (form === BYTES) entry.values ??= decodeValues(entry.content)
   if (entry.values !== undefined) entry.bytes += count * BUFFER_BYTES
   entry.content = entry.values === undefined ? { form, count, data: Buffer.from(data) } : 'missed'

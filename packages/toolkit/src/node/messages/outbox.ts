@@ -8,29 +8,35 @@ import type { KeepAlive } from '../lifecycle/keep-alive.ts'
 
 /** The result of `publish`. */
 export interface Published {
-  /** How many processes listen. */
+  /** The number of processes that subscribe to the topic. */
   readonly receivers: number
 }
 
 export interface OutboxHost {
   readonly clock: Clock
-  /** The size of the largest message. */
+  /** The maximum size of a message. */
   readonly messageBytes: number
-  /** Sends to the other processes. */
+  /** Sends the publications to the other processes. */
   send(publications: readonly Publication[]): void
   isSubscribed(topic: string): boolean
-  /** Whether it is one of hearsay's own topics, which are in no order with the application's. */
+  /**
+   * Whether this is one of hearsay's internal topics, whose messages are not ordered relative to
+   * the application's.
+   */
   isIndependent(topic: string): boolean
-  /** How many processes may get a message although their subscriptions are not known. */
+  /**
+   * The number of processes that may receive a message, although their subscriptions have not
+   * arrived yet.
+   */
   unknownReceivers(topic: string): number
-  /** Delivers to this process. */
+  /** Delivers the publication to this process's own subscribers. */
   deliver(publication: Publication, done: (receivers: number) => void): void
 }
 
-/** Consecutive messages of one topic that travel together, and share a promise. */
+/** Consecutive messages of one topic that are sent together, and share one promise. */
 class OutgoingRun extends RunBuilder implements Publication {
   readonly topic: string
-  /** Whether this process should get them, too. */
+  /** Whether the messages are also delivered to this process. */
   readonly self: boolean
   readonly headers: string | undefined
   isIndependent = false
@@ -61,7 +67,10 @@ class OutgoingRun extends RunBuilder implements Publication {
     this.tally(receivers + this.host.unknownReceivers(this.topic))
   }
 
-  /** Called twice: for the other processes, and for this one. */
+  /**
+   * Adds to the receiver count. It is called once for the peers and once for this process, and the
+   * second call resolves the promise.
+   */
   tally(receivers: number): void {
     if (this.receivers === undefined) {
       this.receivers = receivers
@@ -73,16 +82,17 @@ class OutgoingRun extends RunBuilder implements Publication {
 }
 
 /**
- * The first message in a turn of the event loop goes to the others at once. Later ones are collected
- * in order and sent together, as one frame for each peer. This process gets its own when the turn
- * ends. Bound: what the application publishes in one turn.
+ * Batches outgoing messages. The first message in a turn of the event loop is sent immediately.
+ * Later messages are collected in order and sent together, as one frame per peer. This process
+ * receives its own messages at the end of the turn. The outbox never holds more than the
+ * application publishes in one turn.
  */
 export class Outbox {
   private readonly host: OutboxHost
   private readonly keepAlive: KeepAlive
-  /** The runs that have not been sent. Only the last one can grow. */
+  /** The batches that have not been sent yet. Messages are only appended to the last one. */
   private collected: OutgoingRun[] = []
-  /** What went to the others in this turn. */
+  /** The batches that were sent to the peers in this turn. */
   private sent: OutgoingRun[] = []
   private hasCollected = false
   private isEnding = false
@@ -97,15 +107,20 @@ export class Outbox {
     const piece = encodePiece(value)
     const limit = this.host.messageBytes
     if ('data' in piece) checkSize(piece.data.length, limit)
-    // No character takes more than three bytes.
+    // Count the bytes only if the text could exceed the limit. A UTF-16 code unit needs at most
+    // three bytes.
     else if (piece.text.length * 3 > limit) checkSize(Buffer.byteLength(piece.text), limit)
     if (!self || !fillsRun(piece)) return this.append(topic, piece, self, headers)
-    // The links copy the bytes at once, but this process would read them only after this turn.
+    // The links copy a large byte array immediately, but local subscribers read it only after this
+    // turn, so they need a copy.
     const isHeardHere = this.host.isSubscribed(topic)
     return this.append(topic, isHeardHere ? encodeValue(value) : piece, isHeardHere, headers)
   }
 
-  /** There may be no other turn: sends what waits, and at once what listeners publish because of it. */
+  /**
+   * Sends all pending messages, and turns off batching for later ones, because the event loop may
+   * not run again.
+   */
   end(): void {
     this.isEnding = true
     this.flush()
@@ -135,7 +150,8 @@ export class Outbox {
   }
 
   private collect(): void {
-    // TLS takes one write in a turn. What the running code publishes can still be part of it.
+    // Send in a microtask. TLS performs one write per turn, and messages from the currently running
+    // code can still be part of it.
     if (!this.hasCollected) void Promise.resolve().then(this.sendCollected)
     this.hasCollected = true
   }
@@ -152,7 +168,10 @@ export class Outbox {
     this.host.send(runs)
   }
 
-  /** Ends the turn. */
+  /**
+   * Runs at the end of the turn. Sends the remaining messages, and delivers this turn's messages
+   * locally.
+   */
   private readonly flush = (): void => {
     this.sendCollected()
     this.hasCollected = false

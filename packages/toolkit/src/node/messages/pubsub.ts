@@ -10,12 +10,12 @@ import { averageBytes, Inbox, type Receiver, type Subscription } from './inbox.t
 import { Outbox, type Published } from './outbox.ts'
 import { UnknownSubscribers } from './unknown-subscribers.ts'
 
-/** What a subscription takes, with its topic and one listener. */
+/** The estimated memory use of a subscription, including its topic and one listener. */
 function bytesOf(topic: string): number {
   return 1_200 + topic.length
 }
 
-/** Every heap takes a message of this size. */
+/** A message of this size is always allowed, however small the heap is. */
 const LEAST_MESSAGE_BYTES = 1024 * 1024
 
 interface Subscribed extends Receiver {
@@ -23,11 +23,17 @@ interface Subscribed extends Receiver {
   ready: Promise<void> | undefined
 }
 
-/** Publishes to all processes, and routes what arrives to the subscription of its topic. */
+/**
+ * Publishes messages to all processes, and routes incoming messages to the subscription of their
+ * topic.
+ */
 export class PubSub {
-  /** Is called before messages go to the links, so that earlier writes to maps go first. */
+  /** Called before messages are sent, so that earlier map writes can be sent first. */
   beforeSend: (() => void) | undefined
-  /** Sends changes that wait for the end of the turn. It is called once, by `sendChanges`. */
+  /**
+   * A callback that sends presence changes which would otherwise wait for the end of the turn. It
+   * is called once, before the next message or request.
+   */
   pendingChanges: (() => void) | undefined
   readonly unknownSubscribers: UnknownSubscribers
   private readonly receivers = new SegmentedMap<string, Subscribed>()
@@ -35,7 +41,7 @@ export class PubSub {
   private readonly inbox: Inbox
   private links: LinkNode | undefined
   private readonly shares: Memory['shares']
-  /** The size of the largest message that this process sends or takes. */
+  /** The maximum size of a message that this process sends or accepts. */
   readonly messageBytes: number
   private self = ''
 
@@ -87,14 +93,17 @@ export class PubSub {
     return this.outbox.add(topic, value, self, headers)
   }
 
-  /** Puts the pending changes on the links, so that a request or a response comes after them. */
+  /**
+   * Sends pending presence changes now, so that they arrive before the next request or response.
+   */
   sendChanges(): void {
     if (this.takeChanges()) this.outbox.sendCollected()
   }
 
   /**
-   * A topic has one subscription in a node. An urgent one, which is the default for hearsay's own,
-   * gets its messages at once, however far the application's listeners are behind.
+   * Subscribes to a topic. A node has one subscription per topic. An urgent subscription, the
+   * default for hearsay's internal topics, gets its messages immediately, however far the
+   * application's listeners are behind.
    * @throws HearsayError ERR_TOO_LARGE, ERR_OVERLOAD
    */
   subscribe(topic: string, subscription: Subscription, isUrgent = true): void {
@@ -119,7 +128,10 @@ export class PubSub {
     await receiver.ready
   }
 
-  /** For a `for await` loop that has used up the slice. No message is delivered until it goes on. */
+  /**
+   * Lets a `for await` loop that has used up its time slice wait for the next one. No message is
+   * delivered until the loop resumes.
+   */
   nextSlice(): Promise<void> {
     return this.inbox.nextSlice()
   }
@@ -136,7 +148,8 @@ export class PubSub {
   deliver(topic: string, from: string, run: Messages): void {
     const receiver = this.receivers.get(topic)
     if (receiver?.isUrgent === false) {
-      // A peer with a larger heap can send what this process could not decode. JSON adds brackets.
+      // A peer with a larger heap can send a message that is too large for us to decode. The 2
+      // extra bytes are JSON's brackets.
       const fits = averageBytes(run) <= this.messageBytes + 2 || this.shares.messages.refuse()
       this.inbox.add(receiver, from, fits ? run : 'missed')
       return
@@ -152,13 +165,13 @@ export class PubSub {
     else receiver?.subscription?.gap(from, reason)
   }
 
-  /** Sends what is queued, because there may be no other turn of the event loop. */
+  /** Sends and delivers our queued messages now, because the event loop may not run again. */
   end(): void {
     this.outbox.end()
     this.inbox.flush(this.self)
   }
 
-  /** The node has left, so messages that still wait reach no listener. */
+  /** Drops undelivered messages after the node has left. */
   close(): void {
     this.inbox.clear()
   }

@@ -6,9 +6,10 @@ import type { Clock } from '../../runtime/runtime.ts'
 import { listNames } from '../health.ts'
 
 /**
- * The processes that this one found while it joined, and whose subscriptions have not arrived. They may
- * have subscribed long ago, and then still get what is published meanwhile. A publish waits for them
- * only for a second, so it counts them as receivers rather than report that nobody listens.
+ * Tracks the processes that we found while joining, and whose subscriptions have not arrived yet.
+ * They may have subscribed long ago, in which case they still receive messages that are published
+ * in the meantime. A publish waits only one second for their subscriptions. After that it counts
+ * them as receivers, instead of wrongly reporting that the topic has none.
  */
 export class UnknownSubscribers {
   private readonly names = new Set<string>()
@@ -29,7 +30,10 @@ export class UnknownSubscribers {
     this.names.delete(name)
   }
 
-  /** How many to add to the receivers of a publish that has just ended its wait. */
+  /**
+   * Returns how many of these processes to add to the receiver count of a publish that has just
+   * finished waiting.
+   */
   count(topic: string, links: LinkNode | undefined): number {
     const { names } = this
     if (names.size === 0 || links === undefined) return 0

@@ -3,21 +3,24 @@ import type { Share } from '../load/memory.ts'
 import type { WaitParts } from '../load/wait-budget.ts'
 import type { Caller } from './caller.ts'
 
-/** What a request takes beside its data, while it waits or runs. */
+/** The memory overhead of a waiting or running request, excluding its data. */
 export const REQUEST_BYTES = 2_048
-/** This part of a request's timeout is kept for the way there and back. */
+/** The fraction of a request's timeout that is reserved for the network round trip. */
 const TRANSIT = 0.1
 
 /**
- * Decides which requests a handler or an object takes on. It refuses those that do not fit its part
- * of the memory budget, and those that would be answered too late. An overloaded queue thus spends its
- * time on requests that somebody still waits for.
+ * Decides which requests a handler or an object accepts. It refuses requests that do not fit its
+ * part of the memory budget, and requests that would be answered too late. An overloaded queue thus
+ * spends its time on requests whose callers are still waiting.
  */
 export class RequestAdmission {
   private readonly clock: Clock
   private readonly share: Share
   private bytes = 0
-  /** The last two durations of each method, since one slow call says nothing about the next. */
+  /**
+   * The last two durations of each method. We use the shorter one, since a single slow call does
+   * not predict the next.
+   */
   private durations: Map<string, readonly [number, number]> | undefined
 
   constructor({ clock, memory }: WaitParts) {
@@ -25,7 +28,7 @@ export class RequestAdmission {
     this.share = memory.shares.requests
   }
 
-  /** Counts the bytes until `release`, if they fit. */
+  /** Reserves memory for a request until `release`. Returns false if it does not fit. */
   admit(bytes: number): boolean {
     if (!this.share.admit(bytes, this.bytes)) return false
     this.bytes += bytes
@@ -37,13 +40,19 @@ export class RequestAdmission {
     this.share.release(bytes)
   }
 
-  /** A request has to wait, so durations are recorded from now on. Returns when it must be answered. */
+  /**
+   * Called when a request has to wait. Starts recording durations, and returns the request's
+   * deadline.
+   */
   queued({ timeoutMs }: Caller): number {
     this.durations ??= new Map()
     return this.clock.now() + (1 - TRANSIT) * timeoutMs
   }
 
-  /** The queue has run empty, so its durations say nothing about the next one. */
+  /**
+   * Called when the queue is empty. Discards the recorded durations, which may not apply to the
+   * next backlog.
+   */
   emptied(): void {
     this.durations = undefined
   }

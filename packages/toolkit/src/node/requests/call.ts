@@ -16,10 +16,13 @@ export interface AskOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Chooses the member for a request, and chooses again if that one is gone or no longer the owner. */
+/**
+ * Chooses the member for a request. It is asked again if that member is gone or no longer owns the
+ * key.
+ */
 export interface Route {
   pick(): string | undefined
-  /** Whether `pick` may find nobody only because this process does not know the others yet. */
+  /** Whether `pick` may fail only because this process has not met all its peers yet. */
   isIncomplete?(): boolean
   /** The key that the member must own. */
   readonly key: string | undefined
@@ -28,16 +31,28 @@ export interface Route {
 export interface CallHost {
   readonly clock: Clock
   readonly waits: Pick<WaitBudget, 'endings'>
-  /** Returns a function that cancels the request, and tells whether it was never sent. */
+  /**
+   * Sends the request. Returns a function that cancels it, and that returns true if it had not been
+   * sent yet.
+   */
   dispatch(member: string, request: OutgoingRequest): () => boolean
 }
 
-/** How long two members may disagree on the owner of a key before they see the same members. */
+/**
+ * The delay before a request is routed again. Members may disagree about a key's owner for about
+ * this long.
+ */
 const AGAIN_MS = 50
-/** A member without the handler has removed it, or has restarted, and the view will soon show that. */
+/**
+ * The outcomes after which a request is routed again. A member without the handler has removed it
+ * or has restarted, and our view will soon show that.
+ */
 const MISROUTED: readonly RequestResult['outcome'][] = ['not-owner', 'no-handler', 'unsent']
 
-/** One request with a promise for its value. It goes to another member only if nothing has run. */
+/**
+ * One outgoing request and the promise of its result. It is retried at another member only if no
+ * handler has run.
+ */
 export class Call implements OutgoingRequest {
   readonly handler: string
   readonly key: string | undefined
@@ -69,7 +84,8 @@ export class Call implements OutgoingRequest {
     this.host = host
     this.to = to
     this.handler = handler
-    // A longer key still chooses the member, but that member cannot check it.
+    // An overlong key still selects the member, but is not sent, so that member cannot verify that
+    // it is the owner.
     this.key = key !== undefined && fitsName(key) ? key : undefined
     this.headers = headers
     this.form = content.form
@@ -142,7 +158,10 @@ export class Call implements OutgoingRequest {
     })
   }
 
-  /** Tries again if the route was out of date: another member owns the key, or this one is gone. */
+  /**
+   * Schedules a retry if the route was out of date, because another member owns the key or the
+   * chosen member is gone.
+   */
   private retries({ outcome }: RequestResult): boolean {
     const { to } = this
     if (typeof to === 'string' || !MISROUTED.includes(outcome)) return false
@@ -159,8 +178,8 @@ export class Call implements OutgoingRequest {
   }
 
   /**
-   * The error is made in a callback of a promise that the caller's promise already follows, so that
-   * its stack trace includes the `await` of the caller.
+   * Rejects the call. The error is created in a callback of a promise that the caller's promise
+   * already follows, so that its stack trace includes the caller's `await`.
    */
   private fail(error: () => Error): void {
     const reject = (): never => {
@@ -174,5 +193,5 @@ export class Call implements OutgoingRequest {
 }
 
 function ignore(): void {
-  // Nothing to do.
+  // Intentionally empty: a placeholder callback.
 }

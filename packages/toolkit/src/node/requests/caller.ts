@@ -1,8 +1,8 @@
 import { detached } from '@hearsay/memberlist/internal'
 
-/** What a handler gets besides the data. */
+/** Information about a request, which a handler gets as its second argument. */
 export interface Asking {
-  /** The name of the member that asks. */
+  /** The name of the member that sent the request. */
   readonly from: string
   /** Aborts when the caller no longer waits for the answer. */
   readonly signal: AbortSignal
@@ -12,13 +12,16 @@ export interface Asking {
   readonly isGone?: boolean
 }
 
-/** The sender of a request. A signal is expensive and rarely used, so it is made on demand. */
+/**
+ * The sender of a request. Its AbortSignal is created on demand, because signals are expensive and
+ * rarely used.
+ */
 export class Caller implements Asking {
   readonly from: string
   readonly headers: string | undefined
   readonly timeoutMs: number
   isGone = false
-  /** Is called once, when the request is answered or given up. */
+  /** Called once, when the request is answered or cancelled. */
   onEnd: (() => void) | undefined
   private controller: AbortController | undefined
 

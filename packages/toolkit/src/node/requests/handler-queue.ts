@@ -9,7 +9,7 @@ import { OVERLOAD } from './responses.ts'
 
 type Response = OutgoingResponse | Promise<OutgoingResponse>
 
-/** Runs the requests for one of the application's handlers, in order and in slices. */
+/** Runs the requests for one of the application's handlers in order, within time slices. */
 export class HandlerQueue {
   private readonly clock: Clock
   private readonly slices: Slices
@@ -43,7 +43,7 @@ export class HandlerQueue {
     bytes: number,
   ): Promise<OutgoingResponse> {
     const { admission, waiting } = this
-    // The data is a view of what the socket read.
+    // Copy the data, because it is a view into the socket's read buffer.
     const content = { form, data: data.length > 0 ? Buffer.from(data) : data, value }
     if (!waiting.isScheduled) admission.emptied()
     const deadline = admission.queued(caller)

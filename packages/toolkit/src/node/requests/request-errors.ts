@@ -3,7 +3,7 @@ import { decodeOne } from '../../codec/values.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { causeOf } from './responses.ts'
 
-/** Marks an error as one after which no handler has run, unless it says so itself. */
+/** Sets `mayHaveRun` to false on a HearsayError, unless it is already set. */
 export function unsent<Thrown>(error: Thrown): Thrown {
   if (!(error instanceof HearsayError)) return error
   return Object.assign(error, { mayHaveRun: error.mayHaveRun ?? false })

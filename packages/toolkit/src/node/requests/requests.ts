@@ -22,7 +22,7 @@ import { isThenable, NO_HANDLER, OVERLOAD, returned, threw } from './responses.t
 
 export type { Asking, AskOptions, Route }
 
-/** Answers what other processes ask. */
+/** A function that answers requests from `cluster.ask`. */
 export type Handler<Data = never, Result = unknown> = (
   data: Data,
   asking: Asking,
@@ -41,7 +41,7 @@ export interface RequestHost extends WaitParts {
   links(): Pick<LinkNode, 'request' | 'send' | 'respond'> | undefined
   owns(key: string, handler: string): boolean
   countMalformed(): void
-  /** Sends the changes to presences that must arrive before the next request or response. */
+  /** Sends pending presence changes, which must arrive before the next request or response. */
   sendChanges?(): void
 }
 
@@ -52,21 +52,27 @@ const MALFORMED = threw({
 })
 const NOT_OWNER = { ...NO_HANDLER, outcome: 'not-owner' } as const
 
-/** hearsay's own requests may exceed the links' limits by this factor, so a flood cannot stop them. */
+/**
+ * hearsay's internal requests may exceed the links' limits by this factor, so that a flood of
+ * application requests cannot block them.
+ */
 const OWN_HEADROOM = 3
-/** A handler with few requests in flight gets this factor, so that a busy one cannot starve it. */
+/**
+ * Requests to a handler with few calls in flight may exceed the links' limits by this factor, so
+ * that a busy handler cannot starve them.
+ */
 const QUIET_HEADROOM = 1.5
 const QUIET_CALLS = 256
 
-/** The headroom on the links for a waiting call of the application. */
+/** Returns the factor by which an application's call may exceed the links' limits. */
 export function headroomOf({ callsOfName }: Wait): number {
   return callsOfName <= QUIET_CALLS ? QUIET_HEADROOM : 1
 }
 
 export interface HandlerOptions {
   /**
-   * It runs the application's code, so its requests are admitted by the memory budget and run in
-   * slices. The handlers without this run at once, and are never refused.
+   * True if the handler runs the application's code. Its requests are then limited by the memory
+   * budget, and run in time slices. Other handlers run immediately, and never refuse a request.
    */
   readonly isSliced?: boolean
 }
@@ -76,15 +82,15 @@ interface Registration {
   readonly queue: HandlerQueue | undefined
 }
 
-/** The requests that this process sends, and its handlers for those of others. */
+/** Sends this process's requests, and passes incoming requests to its handlers. */
 export class Requests {
   readonly clock: Clock
   readonly waits: WaitBudget
-  /** Is called before a request, a response or a one-way message goes to another member. */
+  /** Called before a request, a response or a one-way message is sent to another member. */
   beforeSend: ((member: string, handler: string) => void) | undefined
   private readonly host: RequestHost
   private readonly handlers = new Map<string, Registration>()
-  /** Handlers that others wait for. */
+  /** The number of incoming requests whose callers are still waiting. */
   private running = 0
   private readonly idle: Condition
 
@@ -96,8 +102,9 @@ export class Requests {
   }
 
   /**
-   * A second handler of a name replaces the first. Returns a function that removes it, if it is
-   * still there. A request that the handler does not accept is counted and refused.
+   * Registers a handler, replacing any earlier handler with that name. Returns a function that
+   * removes it, unless it was replaced. A request that fails `accepts` is counted as malformed and
+   * refused.
    */
   handle<Data, Result>(
     name: string,
@@ -119,7 +126,10 @@ export class Requests {
     return this.register(name, responder, options)
   }
 
-  /** As `handle`, for those with an encoding of their own. Undefined from `decode` means malformed. */
+  /**
+   * Like `handle`, for a handler with its own encoding. `decode` returns undefined for a malformed
+   * request.
+   */
   respond<Request>(
     name: string,
     decode: (content: Content) => Request | undefined,
@@ -132,8 +142,8 @@ export class Requests {
   }
 
   /**
-   * Resolves with the handler's result, or rejects as `Cluster.ask` does. It does not keep the
-   * process alive.
+   * Sends an internal request. Resolves with the handler's result, or rejects as `Cluster.ask`
+   * does. It does not keep the process alive.
    */
   request(
     to: string | Route,
@@ -187,7 +197,7 @@ export class Requests {
     }
   }
 
-  /** Sends one request that is encoded already. Returns what `dispatch` does. */
+  /** Sends a request that is already encoded. Returns the same cancel function as `dispatch`. */
   requestBytes(
     member: string,
     { handler, key, timeoutMs, headers, form, data }: Omit<OutgoingRequest, 'settle'>,
@@ -197,7 +207,10 @@ export class Requests {
     return this.dispatch(member, { handler, key, timeoutMs, headers, headroom, form, data, settle })
   }
 
-  /** Returns a function that cancels the request, and tells whether it was never sent. */
+  /**
+   * Sends a request. Returns a function that cancels it, and that returns true if it had not been
+   * sent yet.
+   */
   dispatch(member: string, request: OutgoingRequest): () => boolean {
     if (member === this.host.self()) return this.dispatchLocally(member, request)
     this.sendWrites(member, request.handler)
@@ -233,7 +246,7 @@ export class Requests {
     { isSliced = false }: HandlerOptions = {},
   ): () => boolean {
     const { handlers } = this
-    // The requests that wait for a handler keep their order when it is replaced.
+    // Reuse the queue when a handler is replaced, so that waiting requests keep their order.
     const queue = isSliced ? (handlers.get(name)?.queue ?? new HandlerQueue(this.host)) : undefined
     handlers.set(name, { responder, queue })
     return () => handlers.get(name)?.responder === responder && handlers.delete(name)
@@ -256,13 +269,19 @@ export class Requests {
     if (!caller.isGone) this.handlerEnded()
   }
 
-  /** A handler that never answers ends when its caller gives up. */
+  /**
+   * Counts a request as finished. For a handler that never answers, this happens when its caller
+   * gives up.
+   */
   private handlerEnded(): void {
     this.running--
     if (this.running === 0) this.idle.notify()
   }
 
-  /** The data goes through the same encoding as to any other member. */
+  /**
+   * Handles a request to this process itself. The data is encoded and decoded as it is for any
+   * other member.
+   */
   private dispatchLocally(self: string, request: OutgoingRequest): () => boolean {
     const { handler, key, headers, timeoutMs } = request
     const caller = new Caller(self, headers, timeoutMs)
@@ -272,9 +291,10 @@ export class Requests {
       caller.abort()
       request.settle({ outcome: 'late', isUnsent: false })
     }
-    // If this thread was blocked, what the handler waits for may have come already.
+    // Defer the timeout. If this thread was blocked, the event that the handler awaits may already
+    // have arrived.
     const cancelTimer = this.clock.after(timeoutMs, () => this.clock.defer(late))
-    // As at any other member, the handler does not run within the call.
+    // Run the handler asynchronously, as it would run on any other member.
     const running = Promise.resolve().then(() =>
       caller.isGone ? OVERLOAD : this.run(handler, key, asReceived(request), caller),
     )
@@ -304,7 +324,10 @@ export class Requests {
     return queue.respond(content, caller, (kept) => this.call(handler, key, kept, caller))
   }
 
-  /** The handler or the owner may have changed while the request waited. */
+  /**
+   * Calls the handler. It is looked up and ownership is checked only now, since both may have
+   * changed while the request waited.
+   */
   private call(
     handler: string,
     key: string | undefined,

@@ -2,13 +2,19 @@ import type { OutgoingResponse } from '@hearsay/memberlist/links'
 import { encodeContent } from '../../codec/content.ts'
 import { HearsayError } from '../../common/errors.ts'
 
-/** Some messages have a whole query in them, or what it was about. */
+/**
+ * The maximum length of an error message that is sent to a caller. Some messages include a whole
+ * query or its data.
+ */
 const TEXT_LENGTH = 10_000
 
 export const NO_HANDLER = { outcome: 'no-handler', form: 0, data: new Uint8Array(0) } as const
 export const OVERLOAD = { ...NO_HANDLER, outcome: 'overload' } as const
 
-/** Query builders and promises of other realms are no instances of `Promise`. */
+/**
+ * Whether the value has a `then` method. Query builders and promises from other realms are not
+ * instances of `Promise`.
+ */
 export function isThenable(value: unknown): boolean {
   return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
 }
@@ -23,7 +29,10 @@ export function threw(error: unknown): OutgoingResponse {
   return { outcome: 'threw', ...encodeContent(described(error)) }
 }
 
-/** The part of an error that another process gets. Its other properties may be secret. */
+/**
+ * The fields of an error that are sent to another process. Other properties are omitted, because
+ * they may contain secrets.
+ */
 export interface Thrown {
   readonly name?: string | undefined
   readonly message: string
@@ -31,7 +40,10 @@ export interface Thrown {
   readonly stack?: string | undefined
 }
 
-/** An ERR_HANDLER that was thrown on stands for its cause, so the first caller gets the original. */
+/**
+ * Extracts the fields of an error that are sent to the caller. A rethrown ERR_HANDLER is replaced
+ * by its cause, so the first caller in a chain gets the original error.
+ */
 export function described(error: unknown): Thrown {
   try {
     const isPassedOn = error instanceof HearsayError && error.code === 'ERR_HANDLER'
@@ -48,7 +60,10 @@ export function described(error: unknown): Thrown {
   }
 }
 
-/** The stack is not enumerable, so a server that sends the cause on as JSON does not reveal it. */
+/**
+ * Rebuilds a remote handler's error. Its stack is not enumerable, so a server that serializes the
+ * error as JSON does not reveal it.
+ */
 export function causeOf(thrown: unknown): Error {
   const { name = 'Error', message, code, stack } = described(thrown ?? '')
   const cause = Object.defineProperty(new Error(message), 'message', { enumerable: true })

@@ -13,25 +13,39 @@ import type { AddressOutcome, JoinReport } from './messages.ts'
 
 /** How many ports after the default one are tried on a host that was listed without a port. */
 const FALLBACK_PORTS = 15
-/** A firewall may drop connections to those ports, so their silence is not waited out. */
+/**
+ * The short timeout for fallback ports, because a firewall may silently drop connections to them.
+ */
 const FALLBACK_TIMEOUT_MS = 2_000
 /** How often a member is joined again at an address that it does not advertise. */
 const REJOIN_MS = 30_000
-/** The first searches are repeated in every round, since an outage may be what refuses them. */
+/**
+ * For this long after the first search, a host's fallback ports are tried in every round, since an
+ * outage may be causing the refusals.
+ */
 const EAGER_MS = 10_000
-/** An address that refuses TCP gets this many pings on UDP, each this long after the last. */
+/** An address that refuses TCP connections gets this many UDP pings, `PING_MS` apart. */
 const PINGS = 4
 const PING_MS = 100
-/** An answer counts for this long, so that a round whose packets are lost changes nothing. */
+/**
+ * How long a UDP reply is remembered, so that packet loss in one round does not change the result.
+ */
 const ANSWER_MS = 3_000
-/** Why a join fails if the other end accepts the connection, and ends it without a word. */
+/**
+ * The error reasons which mean that the peer accepted the connection and closed it without
+ * replying.
+ */
 const CUT_OFF: readonly unknown[] = ['empty', 'ECONNRESET', 'EPIPE']
-/** An address counts as listed for three rounds. Between rounds, the member tries a vacated one. */
+/**
+ * How long a listed address remains a seed, which is three rounds. Between rounds, the member
+ * retries a seed whose process has gone.
+ */
 const LISTED_MS = 15_000
 
 /**
- * Joins the addresses that discovery lists, round after round. Rounds overlap, and share the lookups
- * and connections that are still running. In a settled cluster a round opens no connection.
+ * Joins the addresses that discovery lists, once per discovery round. Rounds may overlap, and then
+ * share the DNS lookups and connections that are in progress. In a stable cluster, a round opens no
+ * connections.
  */
 export class AddressJoiner {
   private readonly list: Memberlist
@@ -40,7 +54,7 @@ export class AddressJoiner {
   private readonly hasRegistry: boolean
   private readonly resolving = new Map<string, Promise<readonly JoinOutcome[]>>()
   private readonly joining = new Map<string, Promise<AddressOutcome>>()
-  /** Each entry is kept for `REJOIN_MS`. */
+  /** The outcomes of recent successful joins, by address. Each is kept for `REJOIN_MS`. */
   private readonly reached = new Map<string, AddressOutcome>()
   /** Hosts whose fallback ports were tried within `REJOIN_MS`. */
   private readonly searched = new Set<string>()
@@ -56,21 +70,23 @@ export class AddressJoiner {
     this.clock = clock
     this.hasFixedPort = hasFixedPort
     this.hasRegistry = hasRegistry
-    // The next process at that address has not been reached.
+    // Forget a departed member's address, so that the next process at that address is joined.
     for (const event of ['leave', 'fail'] as const) {
       list.on(event, ({ member }) => this.reached.delete(endpointText(member.host, member.port)))
     }
   }
 
-  /** Never rejects. */
+  /** Tries to join each address, and reports the outcomes. Never rejects. */
   async join(addresses: readonly string[]): Promise<JoinReport> {
     const { list } = this
     const targets = await shared(this.resolving, addresses.join(), () => list.resolve(addresses))
-    // A registry vouches for a process, not for its port, which any program here may take next.
+    // Do not keep a local address from a registry as a seed. Once its process ends, any other
+    // program on this machine may take the port.
     const isSeed = ({ resolved }: JoinOutcome): boolean =>
       !(this.hasRegistry && resolved !== undefined && this.isHere(resolved.host))
     list.addSeeds(targets.filter(isSeed), LISTED_MS)
-    // The first round also joins members that found us first, because that checks our name.
+    // The first round also joins members that found us first, because joining detects a name
+    // conflict.
     const others = this.isFirstRound ? [] : list.members.filter(({ local }) => !local)
     this.isFirstRound = false
     const known = new Set(others.map(({ host, port }) => endpointText(host, port)))
@@ -104,21 +120,22 @@ export class AddressJoiner {
     if (!isAnyPort || outcome.result === 'failed') return outcome
     if (!this.isAlone && !(outcome.result === 'refused' && this.takeSearchOf(host))) return outcome
     if (host !== this.list.local.host) return (await this.joinFallbackPorts(host)) ?? outcome
-    // Once is enough on our own host, since a process that starts there later finds us.
+    // Search our own host only once, since a process that starts here later will find us.
     if (!this.hasSearchedOwnHost) await this.joinFallbackPorts(host)
     this.hasSearchedOwnHost = true
     return { address, result: 'self' }
   }
 
   /**
-   * A refusal does not show that nobody is there if it comes from our own side: a service mesh sends
-   * all TCP to a sidecar, which may start after this process. UDP passes it by.
+   * Joins a listed address, and double-checks a refusal by UDP. A service mesh routes all outgoing
+   * TCP through a sidecar, which may start after this process and refuse connections until then.
+   * UDP bypasses the sidecar.
    */
   private async joinListed(host: string, port: number, name?: string): Promise<AddressOutcome> {
     const first = await this.joinEndpoint(host, port, name)
     if (first.result !== 'refused' || this.isHere(host)) return first
     if (!(await this.answersOnUdp(host, port))) return first
-    // That process may have started in between.
+    // Try TCP again, because the process may have started between the two attempts.
     const second = await this.joinEndpoint(host, port, name)
     if (second.result !== 'refused') return second
     const { address } = second
@@ -150,14 +167,18 @@ export class AddressJoiner {
     this.running.set(address, cancel)
   }
 
-  /** No network can hide a process on this machine, so any failure there is as good as a refusal. */
+  /**
+   * Whether the host is this machine. No network problem can hide a local process, so any local
+   * failure counts as a refusal.
+   */
   private isHere(host: string): boolean {
     return isLoopback(host) || host === this.list.local.host
   }
 
   /**
-   * The workers of one machine meet each other first, so having company does not show that a host
-   * without a known member is empty. It usually is, and is therefore searched seldom.
+   * Decides whether to search the fallback ports of a host that has no known member. Workers on one
+   * machine meet each other first, so having peers does not prove that such a host is empty. It
+   * usually is, so searches are rate-limited.
    */
   private takeSearchOf(host: string): boolean {
     const hasMember = this.list.members.some((each) => each.host === host)
@@ -169,7 +190,10 @@ export class AddressJoiner {
     return true
   }
 
-  /** After `pm2 reload` nobody has the default port: the old process held it at the start. */
+  /**
+   * Tries the ports after the default port. After `pm2 reload` no process has the default port,
+   * because the old process still held it when the new one started.
+   */
   private async joinFallbackPorts(host: string): Promise<AddressOutcome | undefined> {
     let found: AddressOutcome | undefined
     const attempts = Array.from({ length: FALLBACK_PORTS }, async (_, index) => {

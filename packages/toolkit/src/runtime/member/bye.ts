@@ -1,14 +1,14 @@
-// A process that leaves says `bye` on its links. It says so by gossip packet too, so that its leases are
-// freed even if a link is cut or far behind:
+// A leaving process sends `bye` on its links. It also sends a gossip packet, so that its leases are
+// freed even if a link is broken or far behind:
 //
-//     hearsay:bye INSTANCE NAME       no work runs under its leases any more
-//     hearsay:exit INSTANCE NAME      such work may run until the process has ended
+// - `hearsay:bye INSTANCE NAME`: no work runs under its leases any more.
+// - `hearsay:exit INSTANCE NAME`: such work may continue until the process has ended.
 import { type Memberlist, MemberlistError } from '@hearsay/memberlist'
 import type { Clock } from '@hearsay/memberlist/internal'
 import type { Bye, FromMember } from './messages.ts'
 
 const PACKET = /^hearsay:(bye|exit) (\w{1,40}) (.+)$/s
-/** It only has to open a connection, and the receiver ignores it. */
+/** A message whose only purpose is to open a connection. The receiver ignores it. */
 const PROBE = Buffer.from('hearsay:probe')
 const PROBE_INTERVAL_MS = 100
 
@@ -18,7 +18,10 @@ export function sendBye(list: Memberlist, bye: Bye): void {
   for (const member of to) list.send(member, packet).catch(() => undefined)
 }
 
-/** The process need not be listed, since gossip's goodbye may come first. */
+/**
+ * Reports incoming goodbye packets. The sender need not be a member any more, since gossip's leave
+ * message may arrive first.
+ */
 export function reportByes(list: Memberlist, tell: (message: FromMember) => void): void {
   list.on('message', ({ bytes }) => {
     const [, kind, instanceId, from] = PACKET.exec(Buffer.from(bytes).toString()) ?? []
@@ -36,7 +39,8 @@ export async function untilPortCloses(
 ): Promise<boolean> {
   const member = list.member(name)
   if (member === undefined) return false
-  // A successor may take the name at another address.
+  // Probe the current address instead of the name if possible, because a replacement may take the
+  // name at another address.
   const target = list.settings.requireNodeNames ? name : { host: member.host, port: member.port }
   const since = clock.now()
   while (clock.now() < since + forMs) {
@@ -45,7 +49,7 @@ export async function untilPortCloses(
       if (error.data['reason'] === 'ECONNREFUSED') return true
       if (error.code === 'ERR_CLOSED') break
     }
-    // A proxy may never refuse, so the probes become rarer.
+    // Back off, because a proxy in front of the port may never refuse.
     const pauseMs = Math.max(PROBE_INTERVAL_MS, (clock.now() - since) / 10)
     await new Promise<void>((resolve) => clock.after(pauseMs, resolve))
   }

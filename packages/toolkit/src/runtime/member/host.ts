@@ -25,17 +25,22 @@ import { HERE_MS, SEARCH_MS, STUCK_MS, StoreUse } from './messages.ts'
 import { answerNotices, sendNotice } from './notices.ts'
 
 const LEAVE_MS = 1_000
-/** Last words should arrive before the news that we left, but must not hold it up for longer. */
+/** How long the gossip leave waits for the links' final messages, which should arrive first. */
 const HEAD_START_MS = 250
-/** A provisional verdict is counted down in steps, so that a pause of this process uses up only one. */
+/**
+ * The timer of a provisional failure runs in steps of this length, so that a pause of this process
+ * uses up only one step.
+ */
 const COUNTDOWN_STEP_MS = 500
-/** memberlist's own message names only its option, which users of the toolkit rarely set. */
+/**
+ * Replaces memberlist's error message, which names only an option that toolkit users rarely set.
+ */
 const NO_ADDRESS =
   'it listens on all interfaces, as it does by default with a key, but none has an address that ' +
   'others could reach. Set HEARSAY_BIND=127.0.0.1 to stay on this machine, or HEARSAY_ADVERTISE ' +
   'to the address that others should use.'
 
-/** What the member's thread takes from its surroundings: from Node.js, or from a virtual network. */
+/** The environment of the member's thread, which is either Node.js or a virtual network. */
 export interface HostEnvironment {
   readonly clock: Clock
   /** Creates a member, with the sockets and the resolver of this environment. */
@@ -48,16 +53,19 @@ const systemEnvironment: HostEnvironment = {
     Memberlist.createIn({ ...defaultMemberEnvironment, clock: systemClock }, options),
 }
 
-/** Runs a member on any thread. Messages control it. */
+/**
+ * Runs the gossip member, on a worker thread or on the main thread. The node controls it through
+ * the messages in `messages.ts`.
+ */
 export class MemberHost {
   private readonly tell: (message: FromMember) => void
   private readonly isWatching: boolean
-  /** Run by somebody else, who joins others with it and leaves. */
+  /** An existing member that the caller runs. The caller is responsible for joining and leaving. */
   private readonly given: Memberlist | undefined
   private readonly environment: HostEnvironment
   private list: Memberlist | undefined
   private joiner: AddressJoiner | undefined
-  /** By name, for each provisional verdict. */
+  /** The timer of each provisional failure, by member name. */
   private readonly countdowns = new Map<string, CancelTimer>()
   private linkPort = 0
   private isStuck = false
@@ -189,7 +197,7 @@ export class MemberHost {
       // Gossip works without UDP, so one warning is enough.
       if (code === 'udp-blocked' && hasWarnedOfUdp) return
       hasWarnedOfUdp ||= code === 'udp-blocked'
-      // What gossip calls a label is `app` here.
+      // A gossip label mismatch means that the sender has a different `app`.
       if (code.startsWith('label-')) this.tell({ type: 'other-app', host })
       else this.tell({ type: 'warning', text })
     })
@@ -206,7 +214,7 @@ export class MemberHost {
     this.tell({ type: 'stays-failed', name })
   }
 
-  /** Reports the application as stuck if its next sign of life is overdue. */
+  /** Reports the application as stuck if the main thread's next heartbeat is overdue. */
   private watch(): void {
     const { clock } = this.environment
     const leftMs = this.heardAt + HERE_MS + STUCK_MS - clock.now()
@@ -215,7 +223,7 @@ export class MemberHost {
   }
 
   private setStuck(isStuck: boolean): void {
-    // An answer of the application's thread can arrive after its request to leave.
+    // A heartbeat from the main thread can arrive after its request to leave, and is then ignored.
     if (this.isStuck === isStuck || this.isLeaving) return
     this.isStuck = isStuck
     this.announce()
@@ -223,7 +231,7 @@ export class MemberHost {
 
   private announce(): void {
     const links = { port: this.linkPort, ...OWN_HANDSHAKES, isStuck: this.isStuck, ...this.store }
-    // A member that is given has its own store, or none.
+    // A member that the caller runs announces its own map store, if it has one.
     this.list?.announce({ links, ...(this.given === undefined && { map: true }) })
   }
 }
@@ -233,16 +241,18 @@ async function leave(clock: Clock, list: Memberlist, { bye, tails = [] }: Leave)
   await Promise.race([said, new Promise<void>((resolve) => clock.after(HEAD_START_MS, resolve))])
   sendBye(list, bye)
   await list.leave({ timeoutMs: LEAVE_MS }).catch(() => undefined)
-  // Nothing acknowledges it, and a lost one would delay the leases.
+  // Send the goodbye again. It is not acknowledged, and losing it would delay the release of our
+  // leases.
   sendBye(list, bye)
-  // An open TCP port tells the others that this process has not ended yet.
+  // When exiting with unfinished work, keep the TCP port open, which shows the peers that this
+  // process has not ended yet.
   const sent = bye.isExiting
     ? new Promise<void>((resolve) => clock.defer(resolve)).then(() => list.closePackets())
     : list.shutdown()
   await Promise.all([said, sent])
 }
 
-/** On the first host that this machine has. */
+/** Creates the member on the first of the requested hosts that can be bound. */
 async function openList(environment: HostEnvironment, request: OpenRequest): Promise<Memberlist> {
   const { name, hosts, port, otherThan, advertise, label, keys, meta, settings } = request
   const [secretKey, ...more] = keys
@@ -259,7 +269,8 @@ async function openList(environment: HostEnvironment, request: OpenRequest): Pro
         meta,
       })
       if (port === undefined && otherThan.includes(list.bound.port)) {
-        // While this one is held, the next one is tried.
+        // We must avoid this port. Keep it bound while we retry, so that the retry gets the next
+        // port.
         return await openList(environment, request).finally(() => list.shutdown())
       }
       for (const key of more) list.keyring?.add(key)

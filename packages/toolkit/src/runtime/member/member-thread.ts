@@ -2,25 +2,29 @@ import { Worker, type WorkerOptions } from 'node:worker_threads'
 import type { FromMember, Leave, SharedCounters, ToMember } from './messages.ts'
 import { workerProgram } from './worker-program.ts'
 
-/** The connection to the member, wherever it runs. */
+/** The main thread's handle on the gossip member, which runs on a worker or on the same thread. */
 export interface MemberThread {
   send(message: ToMember): void
   /** Leaves while the process exits, and blocks for at most this time plus `GIVE_UP_MS`. */
   leaveNow(withinMs: number, message: Leave): void
   stop(): Promise<void>
-  /** Whether a notice is on its way from the member. After a block, sockets may be read before it. */
+  /**
+   * Whether the member has posted a notice that this thread has not read yet. After a block, socket
+   * data may be processed before it.
+   */
   hasUnreadNotice?(): boolean
 }
 
-/** A thread that says nothing for so long cannot load its program. */
+/** If the worker sends no message for this long, we assume that it cannot load its program. */
 const START_MS = 30_000
 const TICK_MS = 1_000
 /** How long a member that has not left in time gets to close its UDP socket. */
 const GIVE_UP_MS = 500
 
 /**
- * Runs the program's text as a CommonJS module that needs only Node's own modules. That takes 4 MiB
- * less than a `data:` URL, and unlike `new Function` it works where code generation is disallowed.
+ * The worker's entry code, which runs the program text as a CommonJS module that requires only
+ * Node's built-in modules. This uses 4 MiB less than a `data:` URL and, unlike `new Function`,
+ * works where code generation is disallowed.
  */
 const LOADER = `
   const load = (name) => process.getBuiltinModule(name)
@@ -39,8 +43,8 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
   const failed = (reason: string): void => {
     hear({ type: 'not-opened', reason })
   }
-  // Ticks are counted instead of time, because a worker may not get started while this thread is
-  // blocked. However long a block lasts, it costs one tick.
+  // Count ticks instead of time, because a worker may be unable to start while this thread is
+  // blocked. A block of any length then counts as one tick.
   let ticks = 0
   const silence = setInterval(() => {
     if (++ticks < START_MS / TICK_MS) return
@@ -56,7 +60,8 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
     failed(error.message)
   })
   worker.unref()
-  // Node.js aborts the process if it ends a thread that is just receiving a UDP packet.
+  // Close the UDP socket first, because Node.js aborts the process if it ends a thread that is
+  // receiving a packet.
   const prepareEnd = (): void => {
     const hasEnded = worker.threadId < 0
     if (hasEnded || Atomics.load(hasLeft, 0) === 1) return
@@ -79,18 +84,21 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
 }
 
 function startWorker(counters: SharedCounters): Worker {
-  // Not `new Worker(…)`: `next build` looks for that to find the thread's program. It cannot know this
-  // address, takes all files of the package instead, and fails at the first one with types.
+  // Avoid the syntax `new Worker(…)`, which `next build` searches for to find a thread's program.
+  // It cannot resolve this path, so it would bundle every file of the package and fail on the first
+  // file with types.
   const start = (entry: string | URL, options: WorkerOptions): Worker =>
     Reflect.construct(Worker, [entry, { name: 'hearsay', ...options }])
   const program = workerProgram()
-  // From the sources, the thread needs the flags of this process, since one of them loads TypeScript.
+  // When running from source, the worker must inherit this process's flags, because one of them
+  // loads TypeScript.
   if (typeof program !== 'string') return start(program, { workerData: counters })
   return start(LOADER, {
     eval: true,
     workerData: { ...counters, program },
-    // What `--import` or NODE_OPTIONS loads may join the cluster. On this thread it would do so again,
-    // and start the next thread. And no thread accepts `--input-type`.
+    // Do not inherit flags. A module preloaded by `--import` or NODE_OPTIONS may join the cluster,
+    // and would do so again in the worker, starting yet another worker. Workers also reject
+    // `--input-type`.
     execArgv: [],
     env: { ...process.env, NODE_OPTIONS: '' },
   })

@@ -4,23 +4,40 @@ import type { AddressedTail, Handshakes } from '@hearsay/memberlist/links'
 // The messages between the application's thread and the member. The member may run on a thread of
 // its own, so they are plain data.
 
-/** After this time without a sign of life from the application's thread, the others take over. */
+/**
+ * If the main thread's heartbeat is late by this long, the process counts as stuck and its peers
+ * take over its keys.
+ */
 export const STUCK_MS = 2_000
-/** How long addresses get to answer a leaving process. One at which nobody listens refuses at once. */
+/**
+ * How long a leaving process waits for replies when it searches for a successor. An unused address
+ * refuses immediately.
+ */
 export const SEARCH_MS = 600
-/** How often the application's thread says that it runs. */
+/** How often the main thread sends a heartbeat to the member's thread. */
 export const HERE_MS = 500
 
-/** The store on which a member relies for its leases. Gossip carries it, so it is part of the wire. */
+/**
+ * Which lease store a member relies on. The value is gossiped, so it is part of the wire protocol.
+ */
 export const StoreUse = {
-  /** A release before 0.5, which says it only in its member state. */
+  /** The member runs a release before 0.5, which announces its store only in its member state. */
   unknown: 0,
-  /** Nobody has to wait for it: it decides nothing, or the peers know all that it holds. */
+  /**
+   * No process has to wait for this member, because it decides nothing or the peers know all of its
+   * leases.
+   */
   harmless: 1,
   peers: 2,
-  /** The same, and it has had claims of theirs. Newcomers without a link to it cannot know those. */
+  /**
+   * Like `peers`, and the member has also held claims from the peers. A new process without a link
+   * to it cannot know those claims.
+   */
   peersWithClaims: 3,
-  /** From here on, a value n means a coordinator alone, whose leases last 2ⁿ⁻¹ s at most. */
+  /**
+   * A value n from here up means that the member uses only a coordinator, with leases of at most
+   * 2ⁿ⁻¹ s.
+   */
   coordinator: 4,
   highest: 15,
 } as const
@@ -29,20 +46,26 @@ export function announcesPeers(storeUse: number | undefined): boolean {
   return storeUse === StoreUse.peers || storeUse === StoreUse.peersWithClaims
 }
 
-/** What a member announces that relies on a coordinator alone, with leases of this length. */
+/**
+ * Returns the `StoreUse` value for a member that uses only a coordinator, with leases of this
+ * length.
+ */
 export function coordinatorUse(leaseMs: number): number {
   const use = Math.ceil(Math.log2(leaseMs / 1_000)) + 1
   return Math.min(Math.max(use, StoreUse.coordinator), StoreUse.highest)
 }
 
-/** The longest lease of a member that announces a coordinator alone. */
+/** Returns the longest lease that a coordinator-only `StoreUse` value stands for. */
 export function announcedLeaseMs(storeUse: number): number {
   return 2 ** (storeUse - 1) * 1_000
 }
 
 export type StoreAnnouncement = Partial<Pick<PlainMember, 'storeUse' | 'storeTag'>>
 
-/** Memory that both threads share, for what the application's thread cannot wait for a message about. */
+/**
+ * Memory shared by both threads, for facts that the main thread must read without waiting for a
+ * message.
+ */
 export interface SharedCounters {
   readonly hasLeft: Int32Array
   /** How many messages of the type `notice` were posted. */
@@ -50,15 +73,18 @@ export interface SharedCounters {
 }
 
 export interface OpenRequest {
-  /** Undefined: host name and port. */
+  /** The member's name. If it is undefined, the host name and port are used. */
   readonly name: string | undefined
-  /** Tried one after the other, because a machine may have no IPv6. */
+  /** The addresses to bind, which are tried in order because a machine may have no IPv6. */
   readonly hosts: readonly string[]
-  /** Undefined: the next free one from 7946. */
+  /** The gossip port. If it is undefined, the first free port from 7946 is used. */
   readonly port: number | undefined
-  /** Ports that are not taken without being asked for. */
+  /** Ports to skip when a free port is chosen automatically. */
   readonly otherThan: readonly number[]
-  /** Each process enters its current address in a registry: the temporary folder or a coordinator. */
+  /**
+   * True if each process records its current address in a registry, which is the temporary folder
+   * or a coordinator.
+   */
   readonly hasRegistry?: boolean
   readonly advertise: BindOptions | undefined
   readonly label: string
@@ -67,32 +93,37 @@ export interface OpenRequest {
   readonly settings: Optional<Settings>
 }
 
-/** A member as the application sees it. */
+/** A member as plain data, in the form in which it is passed to the main thread. */
 export interface PlainMember {
   readonly name: string
   readonly host: string
   readonly port: number
   readonly meta: Uint8Array
-  /** The port for links. 0 if it has none. */
+  /** The member's port for links, or 0 if it has none. */
   readonly linkPort: number
   readonly handshakes: Handshakes | undefined
-  /** It keeps the replicated maps. */
+  /** Whether the member has a replica of the maps. */
   readonly keepsMaps: boolean
-  /** Its application's thread does not answer. */
+  /** Whether the member's main thread has stopped responding. */
   readonly isStuck: boolean
-  /** See `StoreUse`. */
+  /** The lease store that the member relies on. See `StoreUse`. */
   readonly storeUse: number
-  /** A hash of the id of its coordinator's store. */
+  /** A hash of the id of the store that the member's coordinator uses. */
   readonly storeTag: number | undefined
 }
 
-/** What happened at one address. A DNS name has one outcome for each of its addresses. */
+/**
+ * The result of trying to join one address. A DNS name has one outcome for each of its addresses.
+ */
 export interface AddressOutcome {
   readonly address: string
-  /** `refused`: no process of this cluster is there. `failed`: one may be, and was not reached. */
+  /**
+   * `refused` means that no process of this cluster is there. `failed` means that one may be there,
+   * but was not reached.
+   */
   readonly result: 'self' | 'joined' | 'refused' | 'failed' | 'unresolved'
   readonly problem?: string | undefined
-  /** For `failed`: a member there answers on UDP. */
+  /** True if the result is `failed`, but a member at the address answers on UDP. */
   readonly isRunning?: boolean | undefined
 }
 
@@ -102,21 +133,24 @@ export interface JoinReport {
   readonly nameTaken?: string | undefined
   /** The address of the other process that has our name, for as long as that process runs. */
   readonly nameHolder?: string | undefined
-  /** Set while others cannot reach the address that this process advertises. */
+  /** Describes the problem while peers cannot reach the address that this process advertises. */
   readonly addressProblem?: string | undefined
 }
 
-/** Which process leaves, and the members that should hear so. */
+/** A goodbye: which process is leaving, and which members to tell. */
 export interface Bye {
-  /** Default: this member. */
+  /** The name of the leaving member. It defaults to our own. */
   readonly name?: string
   readonly instanceId: string
   readonly to: readonly string[]
-  /** It exits with unfinished work under a lease, so the others have to wait until it has ended. */
+  /**
+   * True if the process exits with unfinished work under a lease, so its peers must wait until it
+   * has ended.
+   */
   readonly isExiting?: boolean
 }
 
-/** One process, told apart from earlier and later ones of its name. */
+/** Identifies one process, as distinct from earlier and later processes with the same name. */
 export interface Instance {
   readonly name: string
   readonly instanceId: string
@@ -129,51 +163,56 @@ export interface Leave {
 }
 
 export type ToMember =
-  /** A member that the caller runs needs no request. */
+  /** Opens the member. `request` is undefined if the caller already runs one. */
   | { readonly type: 'open'; readonly request: OpenRequest | undefined }
   | { readonly type: 'take-links'; readonly port: number }
   | { readonly type: 'use-store'; readonly store: StoreAnnouncement }
   | { readonly type: 'join'; readonly id: number; readonly addresses: readonly string[] | 'search' }
   | Leave
-  /** The time to leave is over, and the thread is about to be ended. It is answered by `left`. */
+  /**
+   * Sent when leaving has timed out and the thread is about to be terminated. The reply is `left`.
+   */
   | { readonly type: 'give-up' }
   | { readonly type: 'pass-on'; readonly bye: Bye }
-  /** Asks for `port-closed`, if the member's gossip port refuses a connection within the time. */
+  /**
+   * Watches a member's gossip port. The reply is `port-closed` if it refuses a connection within
+   * `forMs`.
+   */
   | ({ readonly type: 'watch-port'; readonly forMs: number } & Instance)
-  /** Asks for `port-answers`, if the member answers a ping by TCP within the time. */
+  /** Pings a member by TCP. The reply is `port-answers` if it responds within `forMs`. */
   | ({ readonly type: 'ping-port'; readonly forMs: number } & Instance)
   | { readonly type: 'notify'; readonly name: string; readonly id: string }
-  /** The application's thread runs. */
+  /** The main thread's heartbeat. */
   | { readonly type: 'here' }
 
 export type FromMember =
   | { readonly type: 'opened'; readonly self: PlainMember; readonly boundPort: number }
   | { readonly type: 'not-opened'; readonly reason: string }
-  /** One more, or one that changed. */
+  /** A member has joined or changed. */
   | { readonly type: 'present'; readonly member: PlainMember }
   | {
       readonly type: 'absent'
       readonly name: string
       readonly how: 'left' | 'failed'
-      /** The verdict may be false. Either `present` or `stays-failed` follows. */
+      /** True if the failure may be a false alarm. Either `present` or `stays-failed` follows. */
       readonly isProvisional?: boolean
     }
   | { readonly type: 'stays-failed'; readonly name: string }
   | { readonly type: 'suspicion'; readonly name: string; readonly isSuspected: boolean }
-  /** An attempt to join is over. If it reached anybody, the members are already known. */
+  /** A join attempt has finished. Any members that it found have already been reported. */
   | {
       readonly type: 'joined'
       readonly id: number
       readonly report: JoinReport
     }
   | { readonly type: 'warning'; readonly text: string }
-  /** A process there talks to us and belongs to another application. */
+  /** A process at this host has contacted us, but belongs to another application. */
   | { readonly type: 'other-app'; readonly host: string | undefined }
-  /** That member has released a lease without waiting for this process to confirm its writes. */
+  /** The sender has released a lease without waiting for this process to confirm its map writes. */
   | { readonly type: 'notice'; readonly from: string }
-  /** The member's thread of another process has acknowledged our notice. */
+  /** Another process's gossip thread has acknowledged our notice. */
   | { readonly type: 'noted'; readonly id: string }
-  /** That process has said itself that it leaves. */
+  /** A goodbye packet has arrived, which says that this process is leaving. */
   | {
       readonly type: 'bye'
       readonly from: string

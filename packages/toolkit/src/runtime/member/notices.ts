@@ -1,7 +1,6 @@
-// A notice tells a process that it lacks the sender's writes to maps. It goes by gossip packet, so that
-// the member's thread can acknowledge it while the application's thread is blocked:
-//
-//     hearsay:notice ID SENDER        hearsay:noted ID
+// A notice tells a process that it is missing the sender's map writes. It is sent as a gossip
+// packet, so that the member's thread can acknowledge it even while the main thread is blocked. The
+// notice is `hearsay:notice ID SENDER`, and the acknowledgement is `hearsay:noted ID`.
 import type { Memberlist } from '@hearsay/memberlist'
 import type { FromMember } from './messages.ts'
 
@@ -11,7 +10,10 @@ export function sendNotice(list: Memberlist, to: string, id: string): void {
   send(list, to, `hearsay:notice ${id} ${list.local.name}`)
 }
 
-/** A notice is acknowledged only after it was passed on. */
+/**
+ * Handles incoming notices and acknowledgements. A notice is acknowledged only after it has been
+ * posted to the main thread.
+ */
 export function answerNotices(list: Memberlist, tell: (message: FromMember) => void): void {
   list.on('message', ({ bytes }) => {
     const [, id, from, noted] = (PACKET.exec(Buffer.from(bytes).toString()) ?? []) as (
@@ -26,6 +28,6 @@ export function answerNotices(list: Memberlist, tell: (message: FromMember) => v
 }
 
 function send(list: Memberlist, to: string, text: string): void {
-  // The sender repeats a notice until it is acknowledged.
+  // Errors are ignored, because the sender repeats a notice until it is acknowledged.
   list.send(to, Buffer.from(text)).catch(() => undefined)
 }

@@ -4,8 +4,9 @@ import type { MemberThread } from './member-thread.ts'
 import type { FromMember } from './messages.ts'
 
 /**
- * Runs the member on the application's thread, where it answers only while that is not busy.
- * @param given a member that the application runs itself
+ * Runs the gossip member on the main thread, where it can answer only while the application is not
+ * busy.
+ * @param given an existing member that the caller runs
  */
 export function onThisThread(
   hear: (message: FromMember) => void,
@@ -16,7 +17,7 @@ export function onThisThread(
     send: (message) => {
       void host.hear(message)
     },
-    // Packets that are sent now would not leave the exiting process.
+    // Do nothing, because packets that are sent now would not get out before the process exits.
     leaveNow: () => undefined,
     stop: () => Promise.resolve(),
   }

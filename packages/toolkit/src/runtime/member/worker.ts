@@ -2,14 +2,15 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { MemberHost } from './host.ts'
 import type { SharedCounters, ToMember } from './messages.ts'
 
-// The member on its own thread, where it answers the others while the application is busy.
+// The entry point of the worker thread that runs the gossip member, so that it answers its peers
+// while the application is busy.
 
 const port = parentPort
 if (port !== null) {
   const { hasLeft, notices } = workerData as SharedCounters
   const host = new MemberHost((message) => {
     if (message.type === 'left') {
-      // The application's thread may be waiting for this in the last moment of the process.
+      // The main thread may be blocked in `Atomics.wait` for this, just before the process exits.
       Atomics.store(hasLeft, 0, 1)
       Atomics.notify(hasLeft, 0)
     }

@@ -7,18 +7,21 @@ interface Handler {
   readonly limitMs: number
 }
 
-/** A handler that was streaming often stops with its client, without ending the response. */
+/**
+ * How long we wait for a handler that was streaming. It often stops when its client disconnects,
+ * without ending the response.
+ */
 const STREAMING_MS = 5_000
 const MAX_HANDLERS = 1_000
 
 /**
- * The handlers whose clients have gone, and that have not ended their responses. Many never do, so
- * nothing tells whether they are still running.
+ * Tracks HTTP handlers whose clients have disconnected before the response was ended. Many handlers
+ * never end such a response, so we cannot tell whether they are still running.
  */
 export class Abandoned {
   private readonly handlers = new Set<Handler>()
 
-  /** The names of those whose clients have gone within this time. */
+  /** Returns the names of the requests whose clients disconnected within this time. */
   names(withinMs: number): string[] {
     const now = performance.now()
     const isRecent = ({ since, limitMs }: Handler): boolean =>
@@ -26,7 +29,7 @@ export class Abandoned {
     return [...this.handlers].filter(isRecent).map(({ name }) => `${name} (its client has gone)`)
   }
 
-  /** @param isPending the whole request had arrived, and the response had not begun */
+  /** @param isPending true if the whole request had arrived, and the response had not begun */
   add(name: string, response: ServerResponse | Http2ServerResponse, isPending: boolean): void {
     const { handlers } = this
     const limitMs = isPending ? Number.POSITIVE_INFINITY : STREAMING_MS
@@ -34,7 +37,7 @@ export class Abandoned {
     handlers.add(handler)
     const [oldest] = handlers
     if (handlers.size > MAX_HANDLERS) handlers.delete(oldest)
-    // A response without a connection emits no more events.
+    // Wrap `end` and `destroy`, because a response without a connection emits no more events.
     for (const method of ['end', 'destroy']) {
       const original = Reflect.get(response, method) as (...given: unknown[]) => unknown
       Reflect.set(response, method, (...given: unknown[]) => {

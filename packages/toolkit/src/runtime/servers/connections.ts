@@ -8,27 +8,36 @@ interface Exchange {
   readonly method: string | undefined
   readonly url: string | undefined
   readonly headers: IncomingHttpHeaders
-  /** Holds the response's content type, and is undefined until the response has begun. */
+  /**
+   * Returns the response's headers, including its content type, or undefined until the response has
+   * begun.
+   */
   readonly head: () => unknown
 }
 
 const EVENT_STREAM = 'text/event-stream'
 const POLLING_MARKS = [/[?&]EIO=/, /[?&]transport=polling\b/, /[?&]sid=/]
-/** Socket.IO's packets without content, such as the heartbeat of an idle client. */
+/** The maximum size of a Socket.IO packet without content, such as an idle client's heartbeat. */
 const EMPTY_PACKET_BYTES = 2
 
 /** The open connections of the application's servers, and the requests on them. */
 export class Connections {
   readonly abandoned = new Abandoned()
-  /** Of pipelined requests the last one is enough, because responses keep their order. */
+  /**
+   * The current request on each socket. With pipelining, tracking the last request is enough,
+   * because responses keep their order.
+   */
   private readonly sockets = new Map<Socket, Exchange | undefined>()
   private readonly streams = new Map<ServerHttp2Stream, Exchange>()
   private readonly responses = new WeakMap<Exchange, ServerResponse>()
-  /** The sockets under TLS or HTTP/2, which must not be ended behind that protocol's back. */
+  /**
+   * The raw sockets that carry TLS or HTTP/2. They must be closed through that protocol, not
+   * directly.
+   */
   private readonly carriers = new WeakSet<Socket>()
   private keepsAlive = true
   private isEnded = false
-  /** When a polling client of Socket.IO has last sent an event. */
+  /** When a Socket.IO client that uses polling last sent an event. */
   private eventAt = Number.NEGATIVE_INFINITY
 
   get size(): number {
@@ -68,7 +77,8 @@ export class Connections {
     if (this.sockets.has(socket) || socket.destroyed) return
     this.sockets.set(socket, undefined)
     if (isCarrier) this.carriers.add(socket)
-    // Before HTTP's own listener, `destroyed` still tells whether the handler has given up.
+    // Run before HTTP's own listener, while `response.destroyed` still shows whether the handler
+    // itself gave up.
     socket.prependOnceListener('close', () => {
       const exchange = this.sockets.get(socket)
       const response = exchange && this.responses.get(exchange)
@@ -82,7 +92,7 @@ export class Connections {
     this.addSocket(socket)
     const former = this.sockets.get(socket)
     if (!this.sockets.has(socket) || (former && this.responses.get(former)) === response) return
-    // `getHeader` does not know the headers that are passed to `writeHead`.
+    // Record the headers that are passed to `writeHead`, because `getHeader` does not return them.
     let written: unknown[] = []
     const writeHead = response.writeHead.bind(response) as (...given: unknown[]) => ServerResponse
     response.writeHead = (...given: unknown[]) => {
@@ -99,7 +109,8 @@ export class Connections {
     response.on('close', () => {
       if (this.sockets.get(socket) !== exchange) return
       this.sockets.set(socket, undefined)
-      // Its headers promised keep-alive, and a framework's `close` would wait for the idle connection.
+      // Close the socket. The stream's headers promised keep-alive, and a framework's `close` would
+      // wait for the idle connection.
       if (!this.keepsAlive && isEventStream(exchange)) endSocket(socket)
     })
   }
@@ -113,14 +124,20 @@ export class Connections {
     stream.once('close', () => this.streams.delete(stream))
   }
 
-  /** With the compatibility API, the handler of an HTTP/2 stream can be seen to end. */
+  /**
+   * Watches an HTTP/2 request for an abort. Only the compatibility API lets us see when its handler
+   * ends.
+   */
   addHttp2Request(request: Http2ServerRequest, response: Http2ServerResponse): void {
     const exchange = this.streams.get(request.stream)
     if (exchange !== undefined)
       request.once('aborted', () => this.abandon(exchange, response, true))
   }
 
-  /** A client that is told in a response to close cannot send its next request into the close. */
+  /**
+   * Adds `Connection: close` to responses, so that clients do not send another request on a
+   * connection that is about to close.
+   */
   endKeepAlive(): void {
     this.keepsAlive = false
     for (const exchange of this.sockets.values()) {
@@ -129,7 +146,10 @@ export class Connections {
     }
   }
 
-  /** Breaks them off. After a regular end of the response, a client might not reconnect. */
+  /**
+   * Aborts event streams and long polls. If their responses ended normally, the clients might not
+   * reconnect.
+   */
   cutSubscriptions(): void {
     for (const [socket, exchange] of this.sockets) {
       if (exchange !== undefined && isSubscription(exchange)) endSocket(socket)
@@ -139,7 +159,7 @@ export class Connections {
     }
   }
 
-  /** Sends what is buffered, and asks each client to close. */
+  /** Flushes buffered data, and asks each client to close its connection. */
   end(): void {
     this.isEnded = true
     this.cutSubscriptions()
@@ -165,25 +185,34 @@ export class Connections {
     response: ServerResponse | Http2ServerResponse,
     isReceived: boolean,
   ): void {
-    // The shutdown has cut this request off, and has reported that.
+    // Skip a request that the shutdown itself has cut off, because that was already reported.
     if (this.isEnded) return
-    // A pipe stops when its client goes, and never ends the response.
+    // Skip subscriptions and piped responses. A pipe stops when its client disconnects, and never
+    // ends the response.
     if (isSubscription(exchange) || response.listenerCount('unpipe') > 0) return
     this.abandoned.add(nameOf(exchange), response, isReceived && !response.headersSent)
   }
 }
 
-/** The method and the path. A query may hold secrets, so it is left out. */
+/**
+ * Describes a request by its method and path. The query is omitted, because it may contain secrets.
+ */
 function nameOf({ method, url = '' }: Exchange): string {
   return JSON.stringify(`${method} ${url.split('?')[0]}`.slice(0, 100))
 }
 
-/** A response that would not end soon, and whose client reconnects. */
+/**
+ * Whether the request is an event stream or a long poll, which would not end soon and whose client
+ * reconnects.
+ */
 function isSubscription(exchange: Exchange): boolean {
   return isEventStream(exchange) || isLongPoll(exchange)
 }
 
-/** Socket.IO holds such a request until it has something to send, which can take 25 s. */
+/**
+ * Whether the request is a Socket.IO long poll, which the server holds for up to 25 s until it has
+ * data to send.
+ */
 function isLongPoll({ method, url, head }: Exchange): boolean {
   return method === 'GET' && head() === undefined && isPolling(url)
 }
@@ -192,7 +221,10 @@ function isPolling(url = ''): boolean {
   return POLLING_MARKS.every((mark) => mark.test(url))
 }
 
-/** One that answers an ordinary POST, such as a model's reply in a chat, is running work instead. */
+/**
+ * Whether the response is a long-lived event stream. A stream that answers an ordinary POST, such
+ * as a chat model's reply, counts as running work instead.
+ */
 function isEventStream({ method, headers, head }: Exchange): boolean {
   const sent = head()
   if (sent === undefined) return false
@@ -201,7 +233,10 @@ function isEventStream({ method, headers, head }: Exchange): boolean {
   return isAskedFor && namesEventStream(sent)
 }
 
-/** Headers come as an object, a list or a list of pairs. */
+/**
+ * Whether the headers contain the event stream content type. They may be an object, a list or a
+ * list of pairs.
+ */
 function namesEventStream(value: unknown): boolean {
   if (typeof value === 'string') return value.startsWith(EVENT_STREAM)
   return typeof value === 'object' && value !== null && Object.values(value).some(namesEventStream)
@@ -211,7 +246,10 @@ function closeAfter(response: ServerResponse): void {
   if (!response.headersSent) response.setHeader('connection', 'close')
 }
 
-/** The application may still write to it, and that error must not end the process. */
+/**
+ * Ends a socket and ignores its errors. The application may still write to it, which must not crash
+ * the process.
+ */
 function endSocket(socket: Socket): void {
   if (!socket.writableEnded) socket.on('error', ignore).end()
 }

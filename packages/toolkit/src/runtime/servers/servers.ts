@@ -14,7 +14,8 @@ const SENDING_POLL_MS = 10
 const REQUESTS = 'http.server.request.start'
 
 /**
- * Reports the HTTP/1 requests of servers, also those for which a server emits no `request`.
+ * Reports the HTTP/1 requests of servers, including requests for which a server emits no `request`
+ * event.
  * @returns a function that stops watching
  */
 export function watchRequests(
@@ -33,7 +34,10 @@ export function watchRequests(
   return () => void unsubscribe(REQUESTS, add)
 }
 
-/** Frameworks and WebSocket servers have some of these methods, but not all. */
+/**
+ * Whether the value is a Node server. Frameworks and WebSocket servers have some of these methods,
+ * but not all.
+ */
 export function isServer(given: unknown): given is Server {
   const methods = ['listen', 'close', 'address', 'prependListener']
   return methods.every((name) => typeof Reflect.get(Object(given), name) === 'function')
@@ -55,12 +59,14 @@ export class Servers {
     if (this.all.has(server)) return
     this.all.add(server)
     const { connections } = this
-    // An upload goes to the application's listener for `checkContinue`, and not to `request`.
+    // Also use the diagnostics channel, because an upload may go to a `checkContinue` listener
+    // instead of `request`.
     this.stopRequests ??= watchRequests(connections, (each) => this.all.has(each as Server))
     const isTls = 'setSecureContext' in server
     const isHttp2 = 'updateSettings' in server
     server.prependListener('connection', (socket: Socket) => {
-      // Bun keeps listening while it sends a response, and new downloads would prolong that.
+      // On Bun we keep listening while a response is being sent. Refuse new connections, since new
+      // downloads would prolong that.
       if (isBun && this.isClosed) socket.destroy()
       else connections.addSocket(socket, isTls || isHttp2)
     })
@@ -68,7 +74,8 @@ export class Servers {
       connections.addSocket(socket, socket.alpnProtocol === 'h2'),
     )
     server.prependListener('session', (session: ServerHttp2Session) => this.addSession(session))
-    // A listener would switch on the compatibility API of an HTTP/2 server that does not use it.
+    // Adding a `request` listener would turn on the compatibility API of an HTTP/2 server that does
+    // not use it.
     if (isHttp2 && server.listenerCount('request') === 0) return
     server.prependListener('request', (request: unknown, response: unknown) => {
       if ((request as IncomingMessage).httpVersionMajor < 2) {
@@ -82,7 +89,7 @@ export class Servers {
     this.stopRequests?.()
   }
 
-  /** Accepts no more connections. Those that are open go on. */
+  /** Stops accepting connections. Open connections keep working. */
   stopListening(): void {
     this.isClosed = true
     // Bun's `close` cuts off a response that has ended but is still being sent.
@@ -92,15 +99,18 @@ export class Servers {
     }
     for (const server of this.all) {
       if (!server.listening) continue
-      // HTTP's own `close` also destroys the connections that it takes for idle: those whose next
-      // request is on its way, and those whose response has ended but is still being sent.
+      // Use net.Server's `close`. HTTP's version also destroys connections that it considers idle,
+      // even if their next request is in flight or their response is still being sent.
       if (isNodejs && server instanceof Server) Server.prototype.close.call(server)
       else server.close()
     }
     for (const session of this.sessions) session.close()
   }
 
-  /** Asks every client to close. An idle connection must not take a request that gets no response. */
+  /**
+   * Asks every client to close. Idle connections are closed first, so that they cannot accept a
+   * request that would get no response.
+   */
   endConnections(): void {
     for (const server of this.all) (server as Partial<HttpServer>).closeIdleConnections?.()
     this.connections.end()

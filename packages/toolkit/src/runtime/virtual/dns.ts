@@ -10,7 +10,7 @@ export class VirtualDns {
   readonly records = new Map<string, Set<string>>()
   /** How long an answer takes. */
   delayMs = 1
-  /** While this is set, every query fails with it. */
+  /** While this is set, every query fails with this error code. */
   failure: 'ENOTFOUND' | 'ESERVFAIL' | 'ETIMEOUT' | undefined
 
   add(name: string, host: string): void {

@@ -13,7 +13,7 @@ import type { VirtualWorld } from './world.ts'
 const GOSSIP_PORT = 7946
 
 export interface VirtualRuntimeOptions {
-  /** Tells the processes of one world apart, and selects their random numbers. */
+  /** Identifies the process within its virtual world, and seeds its random numbers. */
   readonly id: number
   readonly machine: VirtualMachine
   readonly clockError: ClockError
@@ -22,11 +22,14 @@ export interface VirtualRuntimeOptions {
   readonly heapBytes: number
 }
 
-/** What a process has sent on its links. */
+/** Counters of the data that a process has sent on its links. */
 export interface Traffic {
   bytes: number
   frames: number
-  /** The frames of one event to one peer share a write, as on a real socket. */
+  /**
+   * The number of socket writes. As on a real socket, frames sent to one peer during one event
+   * share a write.
+   */
   writes: number
 }
 
@@ -37,7 +40,7 @@ export class VirtualRuntime implements Runtime {
   readonly heapBytes: number
   readonly traffic: Traffic = { bytes: 0, frames: 0, writes: 0 }
   activity: Activity = 'idle'
-  /** Is called once, when the node has left or the process has ended. */
+  /** Called once, when the node has left or the process has ended. */
   onStopped: (() => void) | undefined
   /** Resolves when an exiting process no longer waits for its member to say goodbye. */
   goodbye: Promise<void> = Promise.resolve()
@@ -61,7 +64,7 @@ export class VirtualRuntime implements Runtime {
     this.memberThread = thread ? new VirtualThread(world, clockError) : this.clock
   }
 
-  /** Whether nothing that the process sends leaves its machine, because it has ended. */
+  /** Whether the process has ended, so that nothing it sends leaves its machine. */
   get isDisconnected(): boolean {
     return !this.machine.hasProcess
   }
@@ -130,7 +133,7 @@ export class VirtualRuntime implements Runtime {
     this.memberThread.block(durationMs)
   }
 
-  /** Like `pause`, but the monotonic clock and its timers stand still too. */
+  /** Like `pause`, but also stops the monotonic clock and its timers. */
   suspend(durationMs: number): void {
     for (const thread of new Set([this.clock, this.memberThread])) thread.suspend(durationMs)
   }

@@ -1,26 +1,36 @@
 import { realTimers } from '@hearsay/memberlist/internal'
 import { EventQueue } from '@hearsay/virtual'
 
-/** Messages on a LAN take less than this. If nothing is due so soon, none is in flight. */
+/**
+ * Messages on a LAN take less than this. If no event is due within this time, no message is in
+ * flight.
+ */
 const QUIET_MS = 2
-/** An application that sends without a pause must not hold up `settle` for good. */
+/**
+ * The time limit of `settle`, so that an application which sends continuously cannot block it
+ * forever.
+ */
 const LONGEST_SETTLE_MS = 250
-/** On a slow network, `settle` may take this many trips longer. */
+/** On a slow network, the time limit of `settle` grows by this many one-way trips. */
 const LONGEST_SETTLE_TRIPS = 12
-/** The real event loop gets a turn this often, so that the test runner can time a test out. */
+/**
+ * After this many events, the real event loop gets a turn, so that the test runner's timeout can
+ * fire.
+ */
 const EVENTS_PER_TURN = 4_096
 
 const { setImmediate, nextTick } = realTimers
 
 /**
- * Virtual time for code that uses promises. It runs one event, lets all microtasks finish, and runs
- * the next. Time moves while somebody holds it or messages are in flight, and otherwise stands still.
+ * Virtual time for code that uses promises. The scheduler runs one event, lets all microtasks
+ * finish, and then runs the next. Time advances while a `hold` is active or messages are in flight,
+ * and stands still otherwise.
  */
 export class Scheduler {
   now = 0
   /** The number of events that have run. */
   events = 0
-  /** What a message takes one way, in addition to the half millisecond of a LAN. */
+  /** The one-way latency of a message, in addition to the half millisecond of a LAN. */
   readonly latencyMs: number
   private readonly queue = new EventQueue<() => void>()
   private readonly settling: { readonly until: number; readonly resolve: () => void }[] = []
@@ -53,7 +63,7 @@ export class Scheduler {
     }
   }
 
-  /** Moves time until the promise settles. */
+  /** Advances time until the promise settles. */
   during<Result>(work: Promise<Result>): Promise<Result> {
     return work.finally(this.hold())
   }
@@ -64,7 +74,8 @@ export class Scheduler {
 
   /** Resolves when no message is in flight. Callers continue in the order in which they called. */
   settle(): Promise<void> {
-    // A connection that is being opened has written nothing yet.
+    // Allow a round trip for connections that are still being opened, and have not written anything
+    // yet.
     this.expectArrival(2)
     this.wake()
     const until = this.now + LONGEST_SETTLE_MS + LONGEST_SETTLE_TRIPS * this.latencyMs
@@ -84,7 +95,7 @@ export class Scheduler {
   }
 
   private async run(): Promise<void> {
-    // A tick that is requested from a microtask runs after all other microtasks.
+    // Start from a microtask, so that each `nextTick` below runs only after all other microtasks.
     await Promise.resolve()
     for (let events = 1; this.isRunning; events++) {
       const wait = events % EVENTS_PER_TURN === 0 ? setImmediate : nextTick

@@ -44,7 +44,10 @@ export class VirtualTransport implements Transport {
     })
   }
 
-  /** A proxy before this port goes down, and ends its connections. Returns a function that starts it. */
+  /**
+   * Simulates the failure of a proxy in front of this port, which resets its connections. Returns a
+   * function that restarts the proxy.
+   */
   stopProxy(): () => void {
     const { machine } = this
     if (!machine.listeners.delete(this.local.port)) return () => undefined

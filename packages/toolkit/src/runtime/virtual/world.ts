@@ -7,7 +7,9 @@ import {
 import { VirtualDns } from './dns.ts'
 import { Scheduler } from './scheduler.ts'
 
-/** What virtual runtimes share: time, the network with its machines, and DNS. */
+/**
+ * The environment that all virtual runtimes share: time, the network with its machines, and DNS.
+ */
 export class VirtualWorld extends Scheduler implements MachineWorld {
   readonly seed: number
   readonly network: VirtualNetwork
@@ -21,12 +23,15 @@ export class VirtualWorld extends Scheduler implements MachineWorld {
     this.network = new VirtualNetwork({ ...defaultNetwork, delayMs }, seed)
   }
 
-  /** Is called for every write to a socket. */
+  /** Called for every write to a socket, so that `settle` waits for the data to arrive. */
   streamBytes(): void {
     this.expectArrival(1)
   }
 
-  /** Resolves when a message to or from a server outside the cluster has arrived, if it ever does. */
+  /**
+   * Simulates a one-way trip to or from a server outside the cluster. With an infinite delay, it
+   * never resolves.
+   */
   trip(delayMs = 0): Promise<void> {
     this.expectArrival(1)
     return new Promise((resolve) => {
