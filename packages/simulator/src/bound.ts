@@ -5,8 +5,8 @@ import { pushPullIntervalMs, suspicionTimeoutMs } from '@hearsay/memberlist/engi
 const RECONNECT_BACKOFF = 8
 
 /**
- * SWIM probes each member within 2n - 1 periods. With n members probing, it is almost surely much
- * sooner.
+ * SWIM probes each member within 2n - 1 periods. With n members probing, every member is almost
+ * surely probed within this many periods.
  */
 const PROBE_PERIODS = 30
 

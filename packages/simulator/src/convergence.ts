@@ -3,13 +3,13 @@ import { sameRecord } from './checkers/agreement.ts'
 import type { SimulatedMember } from './world/member.ts'
 import type { World } from './world/world.ts'
 
-/** Whether every member sees as many others alive as there are. */
+/** Whether every running member counts as many live members as are really running. */
 export function allKnown({ members }: World): boolean {
   const live = members.filter(({ isLive }) => isLive)
   return live.every(({ running }) => running.statistics().members.alive === live.length)
 }
 
-/** Knows whether all members agree. Looks again only if a view has changed. */
+/** Checks whether all members agree, and caches the result until a view changes. */
 export class AgreementWatch {
   private seen = ''
   private held = false
@@ -30,7 +30,7 @@ export class AgreementWatch {
   }
 }
 
-/** Whether each of them sees exactly these members alive, with their current state. */
+/** Whether each of these members sees exactly these members as alive, with their current state. */
 function agreesIn(live: readonly SimulatedMember[]): boolean {
   // Compare the counts first: they are cheap, and mostly show a difference.
   for (const { running } of live) {

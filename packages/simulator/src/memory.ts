@@ -6,15 +6,20 @@ import type { Choice, Scenario, Step } from './scenario.ts'
 // These figures come from the peak memory of runs with 500 to 4,000 members, uncollected garbage
 // included.
 
-/** An empty runtime. */
+/** The memory of a Node process without any members. */
 const BASE_BYTES = 120e6
-/** A member with its engine, queues and counters. */
+/** The memory of one member with its engine, queues and counters. */
 const BYTES_PER_MEMBER = 60e3
-/** One member's entry for another: the columns, the probe list, and queued messages about it. */
+/**
+ * The memory of one member's entry for another: the table's columns, the probe list, and queued
+ * messages.
+ */
 const BYTES_PER_PAIR = 50
-/** What checkers remember about such an entry. */
+/** The additional memory that the checkers use for each pair of members. */
 const CHECKED_BYTES_PER_PAIR = 600
-/** With a topic: what the links know of each peer, and both ends of each link. */
+/**
+ * In a run with a topic, the memory of the links for each pair of members, and for each open link.
+ */
 const TOPIC_BYTES_PER_PAIR = 400
 const BYTES_PER_LINK = 10e3
 
@@ -52,7 +57,7 @@ function sizeOf(choice: Choice, members: number): number {
 /** Free memory, minus a reserve for the system. */
 export function usableBytes(): number {
   const limit = process.constrainedMemory()
-  // 0 or a huge number means that there is no limit.
+  // A limit of 0 or a huge number means that there is no limit.
   const bound = limit > 0 && limit < 2 ** 50 ? limit : Number.POSITIVE_INFINITY
   return Math.min(freemem(), bound) * 0.9
 }

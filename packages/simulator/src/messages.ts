@@ -29,11 +29,11 @@ export interface PacketMessage {
   readonly sequence?: number
   readonly node?: string
   readonly incarnation?: number
-  /** The accuser. */
+  /** The name of the member that made the accusation. */
   readonly from?: string
 }
 
-/** Types by the names of Go's messages. */
+/** The message types, by the names that Go's memberlist uses. */
 const types = {
   ping: PING,
   indirectPing: INDIRECT_PING,

@@ -13,7 +13,10 @@ export interface SimulateOptions {
   readonly progress?: ((virtualMs: number, ofMs: number) => boolean) | undefined
 }
 
-/** Members are numbered in the order in which they first started. `memberName` gives the name. */
+/**
+ * Receives the events of a run. Members are numbered in the order in which they first started, and
+ * `memberName` gives their names.
+ */
 export type Observer = (event: RunEvent) => void
 
 export type RunEvent =
@@ -23,7 +26,7 @@ export type RunEvent =
       readonly at: number
       readonly id: number
       readonly from: number
-      /** -1 if nobody has that address. */
+      /** The receiver's index, or -1 if no member has that address. */
       readonly to: number
       readonly bytes: Uint8Array
     }
@@ -55,19 +58,22 @@ export type RunEvent =
     }
   | { readonly type: 'timer'; readonly at: number; readonly member: number; readonly kind: string }
   /**
-   * A member's engine emitted an event: join, update, suspect, alive, fail, leave, forget, health,
-   * … Or its links told of a gap.
+   * A member's engine emitted an event, such as join, update, suspect, alive, fail, leave, forget
+   * or health, or its links reported a gap.
    */
   | {
       readonly type: 'told'
       readonly at: number
       readonly member: number
       readonly event: string
-      /** The member that it is about. -1: none, or an unknown name. */
+      /**
+       * The index of the member that the event is about, or -1 if there is none or its name is
+       * unknown.
+       */
       readonly subject: number
       readonly text: string
     }
-  /** A message from that address was refused. */
+  /** The member rejected a message from the address `from`. */
   | {
       readonly type: 'rejected'
       readonly at: number
@@ -88,7 +94,7 @@ export interface Violation {
   readonly checker: CheckerName
   readonly at: number
   readonly text: string
-  /** The member that saw it, or -1. */
+  /** The index of the member at which the violation was found, or -1. */
   readonly member: number
 }
 
@@ -98,7 +104,7 @@ export interface RunResult {
   readonly hash: string
   readonly events: number
   readonly virtualMs: number
-  /** False if `progress` ended it. */
+  /** False if the callback `progress` ended the run early. */
   readonly complete: boolean
   readonly violations: readonly Violation[]
   readonly measures: Measures
@@ -120,11 +126,14 @@ export interface Measures {
   readonly convergenceMs: number | undefined
   /** Joins, failures and leaves that members reported after all had started. */
   readonly viewChanges: number
-  /** By member: how many live members declared it failed although it was alive. */
+  /** For each member, how often it was declared failed although it was alive. */
   readonly wronglyFailed: Uint32Array
 }
 
-/** Over all subscribers. Times are from `publish` to the arrival. */
+/**
+ * The deliveries of the topic, summed over all subscribers. Times are from `publish` to the
+ * arrival.
+ */
 export interface TopicMeasure {
   delivered: number
   gaps: number
@@ -137,7 +146,7 @@ export interface CrashMeasure {
   readonly at: number
   readonly firstSuspectedAt: number | undefined
   readonly firstFailedAt: number | undefined
-  /** When the last surviving member declared it failed. */
+  /** When the last surviving member declared the crashed member failed. */
   readonly failedByAllAt: number | undefined
 }
 
@@ -156,20 +165,23 @@ export interface FalsePositives {
 export interface SpreadMeasure {
   readonly sentAt: number
   readonly from: number
-  /** How long it took to reach each other member, ascending. */
+  /** How long the message took to reach each other member, in ascending order. */
   readonly reachedMs: readonly number[]
-  /** How many members should get it. */
+  /** How many members should have received the message. */
   readonly of: number
 }
 
-/** In windows of one second. The value for a member is at index `window x members + member`. */
+/**
+ * Traffic counters in windows of one second. The value for a member is at index `window x members +
+ * member`.
+ */
 export interface Traffic {
   readonly windowMs: number
   readonly windows: number
   readonly members: number
   readonly packetsOut: Uint32Array
   readonly packetsIn: Uint32Array
-  /** Without the headers of UDP and IP. */
+  /** The bytes of the sent packets, without the headers of UDP and IP. */
   readonly packetBytesOut: Uint32Array
   readonly packetBytesIn: Uint32Array
   readonly streamBytesOut: Uint32Array

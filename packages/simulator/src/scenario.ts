@@ -4,20 +4,20 @@ import type { ScenarioRules } from './deprecated.ts'
 
 export type { Burst, Delay, Network, Range } from '@hearsay/virtual'
 
-/** Which members: by index, a number of random ones, a share of them, or all. */
+/** Selects members: by index, a number of random ones, a share of them, or all. */
 export type Choice =
   | readonly number[]
   | { readonly draw: number }
   | { readonly share: number }
   | 'all'
 
-/** In virtual ms from the start of the faults. From a pair, one is drawn. */
+/** A time in virtual ms. If it is a range, a random value is drawn from it. */
 export type Time = number | Range
 
 /**
- * What stands still. `process` (the default): everything, as with a long task or a stopped process.
- * `traffic`: only sending and receiving. Time-outs continue, as in Lifeguard's experiments, where a
- * thread is stuck in the network.
+ * The extent of a pause. `process` (the default) stops everything, as a long task or a stopped
+ * process does. `traffic` stops only sending and receiving while timeouts go on, as in Lifeguard's
+ * experiments, where a thread is stuck in the network.
  */
 export type Standstill = 'process' | 'traffic'
 
@@ -26,13 +26,13 @@ export type Step = { readonly at: Time } & (
   | {
       readonly do: 'crash'
       readonly who: Choice
-      /** When to start again. Default: never. */
+      /** How long the member stays down before it restarts. By default it never restarts. */
       readonly downMs?: Time
       /** Whether the new process knows the members that the old one knew. Default: false. */
       readonly memory?: boolean
       /**
-       * Only the process dies, as by `kill -9`: its host closes its connections and refuses new ones.
-       * Default: false, the host goes silent too.
+       * If true, only the process dies, as with `kill -9`: its host closes its connections and
+       * refuses new ones. By default the host goes silent too.
        */
       readonly hostLives?: boolean
     }
@@ -43,7 +43,7 @@ export type Step = { readonly at: Time } & (
       readonly memory?: boolean
       readonly staggerMs?: number
     }
-  /** The member stands still, then catches up. */
+  /** The member pauses, and then catches up. */
   | {
       readonly do: 'pause'
       readonly who: Choice
@@ -59,11 +59,12 @@ export type Step = { readonly at: Time } & (
       readonly forMs: Time
       readonly stops?: Standstill
     }
-  /** Adds a delay to all that these members send and receive. */
+  /** Adds a delay to everything that these members send and receive. */
   | { readonly do: 'slow'; readonly who: Choice; readonly extraMs: Range; readonly forMs?: Time }
   /**
-   * `whole`: these members and all others cannot reach each other. `partial`: only these and `from`
-   * cannot reach each other. `one-way`: these hear nothing from the others.
+   * Partitions the network. With `whole`, these members and all others cannot reach each other.
+   * With `partial`, only these members and `from` cannot. With `one-way`, these members receive
+   * nothing from the others.
    */
   | {
       readonly do: 'partition'
@@ -84,7 +85,10 @@ export type Step = { readonly at: Time } & (
       readonly offMs?: number
       readonly forMs?: Time
     }
-  /** Cuts one connection in one direction. */
+  /**
+   * Drops a share of the packets from the members `from` to the members `to`, in that direction
+   * only.
+   */
   | {
       readonly do: 'lossy-link'
       readonly from: Choice
@@ -127,9 +131,12 @@ export type Step = { readonly at: Time } & (
   | { readonly do: 'update-meta'; readonly who: Choice; readonly bytes?: number }
   /** New members join. */
   | { readonly do: 'join'; readonly count: number }
-  /** Leaves the cluster, and stops after `stopAfterMs` (default 5,000). */
+  /** The members leave the cluster, and stop after `stopAfterMs` (default 5,000). */
   | { readonly do: 'leave'; readonly who: Choice; readonly stopAfterMs?: number }
-  /** One after the other leaves, and comes back after `downMs` with other versions. */
+  /**
+   * The members leave one after another, and each restarts after `downMs` with another protocol
+   * version.
+   */
   | {
       readonly do: 'rolling-upgrade'
       readonly everyMs: number
@@ -157,13 +164,14 @@ export interface Scenario {
   readonly settings: Partial<Settings>
   readonly rules: ScenarioRules
   /**
-   * `bytes`: every message is encoded and decoded. `messages`: streams skip compression and
-   * encryption, so they have the size of the plain message.
+   * With `bytes`, every message is encoded and decoded. With `messages`, streams skip compression
+   * and encryption, so they have the size of the plain message.
    */
   readonly mode: 'bytes' | 'messages'
   readonly network: Network
   /**
-   * `joined`: all members know each other from the start. `bootstrap`: all join the first one at 0.
+   * With `joined`, all members know each other from the start. With `bootstrap`, all join the first
+   * member at time 0.
    */
   readonly start: 'joined' | 'bootstrap'
   /** With `joined`: how long to run before the steps and measurements begin. */
@@ -174,8 +182,8 @@ export interface Scenario {
   /** How long faults last. Then the network is healed, and every pause ends. */
   readonly safetyMs: number
   /**
-   * How long after that all members must agree. Default: `livenessBoundMs` of the settings. With 0,
-   * the run ends with the faults on, and nothing is checked at the end.
+   * How long after the heal all members must agree. Default: `livenessBoundMs` of the settings.
+   * With 0, the run ends without a heal, and the final checks are skipped.
    */
   readonly livenessMs?: number
   /** How long after the safety phase the run ends. Default: `livenessMs`. */
@@ -187,7 +195,7 @@ export interface Scenario {
   readonly zones?: number
 }
 
-/** If anybody publishes, all members have links and subscribe. */
+/** Whether a step publishes. If so, all members open links and subscribe to the topic. */
 export function hasTopic({ steps }: Scenario): boolean {
   return steps.some((step) => step.do === 'publish')
 }

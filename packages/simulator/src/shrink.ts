@@ -4,7 +4,7 @@ import type { CheckerName, Network, Scenario, Step } from './scenario.ts'
 import { simulate } from './simulate.ts'
 
 export interface ShrinkOptions {
-  /** How many runs it may take. Default: 400. */
+  /** The maximum number of runs that shrinking may take. Default: 400. */
   readonly maxRuns?: number | undefined
   /** Called before each run. Return false to stop with the best result so far. Default: none. */
   readonly progress?: ((runs: number, steps: number, nodes: number) => boolean) | undefined
@@ -97,7 +97,7 @@ class Shrinker {
     for (const change of changes) this.attempt(change)
   }
 
-  /** Tries without half of the steps, a quarter, and so on down to single steps. */
+  /** Tries to remove half of the steps, then a quarter, and so on down to single steps. */
   private fewerSteps(): void {
     for (let size = Math.ceil(this.best.steps.length / 2); size >= 1; size = Math.floor(size / 2)) {
       for (let start = 0; start < this.best.steps.length; ) {
@@ -139,7 +139,10 @@ class Shrinker {
   }
 }
 
-/** Without a setting, the others may contradict each other. Then there is no run. */
+/**
+ * Returns undefined if the scenario cannot run. After one setting is removed, the others may
+ * contradict each other.
+ */
 function simulateSafely(scenario: Scenario, seed: number): RunResult | undefined {
   try {
     return simulate(scenario, seed)

@@ -13,15 +13,22 @@ import { TopicMember } from './world/topic-member.ts'
 import { settingsOf, World } from './world/world.ts'
 import { ActionEvent } from './world/world-event.ts'
 
-/** How often the checkers look, and we test whether all agree, in virtual ms. */
+/**
+ * The intervals at which the checkers inspect the members and at which agreement is tested, in
+ * virtual ms.
+ */
 const LOOK_EVERY_MS = 1_000
 const CONVERGENCE_EVERY_MS = 100
 
 /**
- * How long replicas may take after all members know each other: two announcements and what follows.
+ * How long the replicas may take to converge after all members know each other: two announcements
+ * and the comparisons that follow.
  */
 const KEY_VALUE_BOUND_MS = 20_000
-/** The same for links: a silence, an attempt that hangs, and the longest wait for the next. */
+/**
+ * How long the links may take to recover: a silence timeout, a connection attempt that hangs, and
+ * the longest wait for a retry.
+ */
 const TOPIC_BOUND_MS = 45_000
 
 /**
@@ -124,7 +131,7 @@ export class Run {
     if (stops && world.violations.length > 0) this.isStopped = true
   }
 
-  /** The checks at the end of the run. */
+  /** Runs the checkers' final checks. */
   private finish(): void {
     if (this.isStopped) return
     for (const checker of this.world.checkers) checker.finish?.()
@@ -152,7 +159,7 @@ export class Run {
     })
   }
 
-  /** Notes since when all agree. A later disagreement starts it again. */
+  /** Records the time since which all members agree. A later disagreement resets that time. */
   private watchConvergence(healedAt: number): void {
     const { world, endMs } = this
     world.after(CONVERGENCE_EVERY_MS, () => {

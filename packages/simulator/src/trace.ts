@@ -52,13 +52,13 @@ export function traceAround(
   ]
 }
 
-/** The member that saw it, and those that the text names. */
+/** Returns the member at which a violation was found, and the members that its text names. */
 function membersIn({ member, text }: Violation): ReadonlySet<number> {
   const named = [...text.matchAll(/member-(\d{5})/g)].map(([, digits]) => Number(digits))
   return new Set(member < 0 ? named : [member, ...named])
 }
 
-/** Whether one of them changed its mind about another. */
+/** Whether the event is one of these members changing its view of another. */
 function isBelief(event: RunEvent, members: ReadonlySet<number>): boolean {
   return (
     event.type === 'told' &&
@@ -74,7 +74,7 @@ function concerns(event: RunEvent, members: ReadonlySet<number>, timers: boolean
     case 'arrived':
     case 'lost':
     case 'stream':
-      // Packets to each of them, and packets between them.
+      // Packets and streams to any of these members are shown.
       return members.has(event.to) || (members.has(event.from) && members.has(event.to))
     case 'told':
     case 'rejected':
@@ -87,7 +87,7 @@ function concerns(event: RunEvent, members: ReadonlySet<number>, timers: boolean
   }
 }
 
-/** One event as a line. */
+/** Formats an event as one line of a trace. */
 export function lineOf(event: RunEvent): string {
   const at = `${(event.at / 1_000).toFixed(3).padStart(9)} s`
   switch (event.type) {
@@ -116,12 +116,12 @@ function name(member: number): string {
   return member < 0 ? 'nobody' : memberName(member)
 }
 
-/** What is in a packet: `suspect member-00003 #7 by member-00001, ping`. */
+/** Lists the messages in a packet, as in `suspect member-00003 #7 by member-00001, ping`. */
 function messagesOf(bytes: Uint8Array): string {
   return messagesIn(bytes).map(describe).join(', ')
 }
 
-/** The type, and the member that it is about. */
+/** Formats a message as its type and the member that it is about. */
 function describe({ type, node, incarnation, from }: PacketMessage): string {
   const words: string[] = [type]
   if (node !== undefined) words.push(node)

@@ -23,7 +23,10 @@ export function agreement(world: Checked): Checker {
   }
 }
 
-/** What this observer gets wrong about a member that it knows. */
+/**
+ * Describes how the observer's entry for the subject is wrong. Returns undefined if it is right or
+ * missing.
+ */
 function differenceOf(observer: SimulatedMember, subject: SimulatedMember): string | undefined {
   const known = memberFor(observer, subject)
   if (known === undefined) return undefined

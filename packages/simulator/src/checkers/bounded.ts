@@ -1,6 +1,9 @@
 import type { Checked, Checker } from './checker.ts'
 
-/** Timers for an engine's own tasks, its probe and its relays, besides those for suspicions. */
+/**
+ * The timers allowed for an engine's periodic tasks, probe and relays. Timers for suspicions are
+ * extra.
+ */
 const OWN_TIMERS = 64
 const TIMERS_FOR_EACH_MEMBER = 8
 

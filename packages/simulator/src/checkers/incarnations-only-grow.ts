@@ -14,7 +14,10 @@ interface Known {
  * left, or has been dead for long.
  */
 export function incarnationsOnlyGrow(world: Checked): Checker {
-  /** By observer, then by name. Bound: the square of the number of members. */
+  /**
+   * The last incarnation that each observer knew for each name. The size is at most the square of
+   * the number of members.
+   */
   const highest = new Map<SimulatedMember, Map<string, Known>>()
   /** The version of each observer's table at its last full check. Most tables rarely change. */
   const checkedVersions = new Map<SimulatedMember, number>()

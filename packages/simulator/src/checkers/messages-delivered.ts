@@ -2,9 +2,9 @@ import type { UserMessage } from '../world/application.ts'
 import { type Checked, type Checker, stayed } from './checker.ts'
 
 /**
- * User messages: each one reaches every process that was running when it was sent and still is,
- * provided that the sender survived or somebody else got it. memberlist alone promises less, so
- * `application.ts` gossips messages on, and push/pulls bring what was missed.
+ * User messages: each message reaches every process that was running when it was sent and is still
+ * running, provided that the sender or one receiver survived. memberlist alone promises less, so
+ * `application.ts` relays messages, and its push/pulls deliver the ones that gossip missed.
  */
 export function messagesDelivered(
   world: Checked & { readonly userMessages: readonly UserMessage[] },

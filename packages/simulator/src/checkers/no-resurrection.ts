@@ -2,19 +2,19 @@ import type { SimulatedMember } from '../world/member.ts'
 import { type Checked, type Checker, memberFor, stayed } from './checker.ts'
 
 /**
- * Messages from before the last member learned of it may still be on their way, or wait in a
- * socket.
+ * For this long after the last member has learned of a crash, older messages may still be in
+ * transit or wait in a socket.
  */
 const UNDER_WAY_MS = 60_000
 
 /**
  * No resurrection: once all running members know that a member crashed, and old messages have
- * arrived, nobody sees it again until it restarts. While one member still believes in it, for
- * instance because it was cut off, it may convince others, so we wait for all. Members with forged
- * messages about them are left out.
+ * arrived, no view lists that member again until it restarts. A member that was cut off and missed
+ * the crash may convince others, so the check begins only when all know. Members that forged
+ * messages were about are exempt.
  */
 export function noResurrection(world: Checked): Checker {
-  /** Since when all members agree that it is gone. Bound: the members. */
+  /** For each crashed member, the time since which all others agree that it is gone. */
   const gone = new Map<SimulatedMember, number>()
   return {
     lifeChanged(member) {

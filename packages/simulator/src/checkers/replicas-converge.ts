@@ -22,7 +22,7 @@ export function replicasConverge(world: Checked): Checker {
   }
 }
 
-/** Each entry as bytes, by key. */
+/** Returns a member's entries by key, each encoded and in hexadecimal. */
 function entriesOf({ application }: SimulatedMember): ReadonlyMap<string, string> {
   const entries = new Map<string, string>()
   for (const write of application?.keyValue?.replica.state.entries.values() ?? []) {

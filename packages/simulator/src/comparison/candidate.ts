@@ -18,7 +18,7 @@ export interface Outcome extends Candidate {
   readonly results: readonly Result[]
 }
 
-/** Its short name in plots and tables, where the label does not fit. */
+/** Returns a candidate's short name for plots and tables, where its label does not fit. */
 export function letterOf(index: number): string {
   const letter = String.fromCharCode(65 + (index % 26))
   return index < 26 ? letter : `${letter}${Math.floor(index / 26)}`
@@ -32,7 +32,7 @@ export function outcomeOf(candidate: Candidate, runs: readonly RunSummary[]): Ou
 
 /** The goals that settings trade against each other. Lower is better for each. */
 export interface Objectives {
-  /** The figure for latency that this scenario has. */
+  /** The name of the figure that measures latency in this scenario. */
   readonly latency: FigureName | undefined
   readonly rows: readonly Objective[]
 }
@@ -42,7 +42,7 @@ export interface Objective {
   /** Healthy members that were declared failed, by any member. */
   readonly falsePositives: Estimate | undefined
   readonly bytes: Estimate | undefined
-  /** No other candidate is at least as good in all three, and better in one. */
+  /** Whether no other candidate is at least as good in all three goals, and better in one. */
   readonly isPareto: boolean
 }
 

@@ -57,7 +57,10 @@ function tradeOffChart(
   }
 }
 
-/** Starts at 0. An axis of counts goes to 1 at least, since there is no fraction of a failure. */
+/**
+ * Returns the values that an axis must include. It starts at 0, and an axis of counts goes up to at
+ * least 1.
+ */
 function showOf({ name }: Side): number[] {
   return name === 'falsePositives' ? [0, 1] : [0]
 }
@@ -69,7 +72,10 @@ function pointOf(row: Objective, label: string, x: Side, y: Side): Point[] {
   return [{ x: ex.value, y: ey.value, label, isChosen: row.isPareto, ...ranges }]
 }
 
-/** Not below 0, since none of these values can be negative. */
+/**
+ * Returns the ends of an error bar. The low end is at least 0, since none of these values can be
+ * negative.
+ */
 function interval({ low, high }: Estimate, from: 'xLow' | 'yLow', to: 'xHigh' | 'yHigh') {
   return Number.isFinite(low) && low < high ? { [from]: Math.max(0, low), [to]: high } : {}
 }

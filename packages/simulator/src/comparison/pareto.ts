@@ -1,6 +1,6 @@
 /**
- * The candidates that nobody beats: no other is at most as high in every value, and lower in one. A
- * missing value counts as the worst.
+ * Marks the candidates of the Pareto set. A candidate belongs to it unless another is at most as
+ * high in every value, and lower in one. A missing value counts as the worst.
  */
 export function paretoSet(candidates: readonly (readonly (number | undefined)[])[]): boolean[] {
   const costs = candidates.map((values) => values.map((value) => value ?? Number.POSITIVE_INFINITY))

@@ -10,10 +10,10 @@ export interface Sweep {
   readonly values: readonly (number | boolean)[]
 }
 
-/** More than this nobody can compare at a glance. */
+/** The maximum number of candidates in a sweep. A reader could not compare more. */
 export const MAX_CANDIDATES = 64
 
-/** The scenario with every combination of the values. */
+/** Returns one variant of the scenario for every combination of the swept values. */
 export function sweepCandidates(scenario: Scenario, sweeps: readonly Sweep[]): Candidate[] {
   calls.check('sweepCandidates', arguments)
   const base = calls.copy('sweepCandidates', scenario)

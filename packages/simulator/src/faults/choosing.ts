@@ -3,7 +3,9 @@ import type { Choice } from '../scenario.ts'
 import type { SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 
-/** The chosen members, from those that run and have not left, in the order of their indices. */
+/**
+ * Selects members from those that are running and have not left, and returns them in index order.
+ */
 export function choose(world: World, choice: Choice, draws: Generator): SimulatedMember[] {
   const candidates = world.members.filter((member) => member.isLive && !member.hasLeft)
   if (choice === 'all') return candidates
@@ -20,7 +22,7 @@ export function indicesOf(members: readonly SimulatedMember[]): number[] {
   return members.map(({ index }) => index)
 }
 
-/** A few of their names, for people. */
+/** Formats the names of up to six members for a report. */
 export function namesOf(members: readonly SimulatedMember[]): string {
   const shown = members.slice(0, 6).map(({ name }) => name)
   const more = members.length - shown.length

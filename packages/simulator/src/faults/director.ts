@@ -4,15 +4,18 @@ import type { SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 import { choose, indicesOf, namesOf } from './choosing.ts'
 
-/** What the steps use: the choice of members, random numbers, and a way to end a fault. */
+/**
+ * The services that the steps of a scenario use: choosing members, drawing random numbers, and
+ * ending faults.
+ */
 export class Director {
   readonly world: World
   readonly draws: Generator
-  /** After the heal, no new fault begins. */
+  /** Whether the faults have been healed. After that, no new fault begins. */
   isOver = false
-  /** Members that are down, and how each will start again. Bound: the members. */
+  /** The function that restarts each member that is down, by member index. */
   readonly starting = new Map<number, () => void>()
-  /** What to do shortly before the checks at the end. Bound: the steps. */
+  /** Actions that run shortly before the final checks. There is at most one for each step. */
   readonly afterRecovery: (() => void)[] = []
   private readonly changes = new Set<Partial<Network>>()
   private readonly original: Network
@@ -39,7 +42,7 @@ export class Director {
     this.world.fault(indicesOf(members), `${namesOf(members)} ${text}`)
   }
 
-  /** Ends the fault after this time, or at the heal. */
+  /** Calls `end` after `forMs`. Without `forMs`, the fault lasts until the heal. */
   during(forMs: Time | undefined, end: () => void): void {
     if (forMs !== undefined) this.world.after(this.time(forMs), end)
   }
@@ -53,7 +56,9 @@ export class Director {
     })
   }
 
-  /** Changes the network for a while. Of two changes, the later one counts. */
+  /**
+   * Changes the network for a while. If two changes set the same property, the later change wins.
+   */
   changeNetwork(change: Partial<Network>, forMs: Time | undefined): void {
     this.changes.add(change)
     this.applyChanges()

@@ -4,12 +4,12 @@ import type { World } from '../world/world.ts'
 import type { Director, Perform } from './director.ts'
 import { ForgedMessages, spoil } from './forged-messages.ts'
 
-/** How many packets a hostile member remembers, to send them again or to damage them. */
+/** How many packets a hostile member remembers, in order to replay or corrupt them. */
 const OVERHEARD = 64
 
 /**
- * Hostile members: each still does its part, but also sends forged, damaged and old messages, by
- * packet and by stream. They come from its own address or pretend to come from another.
+ * Makes members hostile. Each still runs the protocol, but also sends forged, corrupted and
+ * replayed messages, by packet and by stream. Some packets carry another member's source address.
  */
 export const performForge: Perform<'forge'> = (director, step) => {
   const { world } = director
@@ -24,7 +24,7 @@ export const performForge: Perform<'forge'> = (director, step) => {
   listen(world)
 }
 
-/** From now on, the last few packets are remembered. */
+/** Starts recording the last few packets on the network. */
 function listen(world: World): void {
   const heard: Uint8Array[] = []
   world.heard = heard

@@ -15,16 +15,19 @@ import type { Generator } from '@hearsay/virtual'
 import { addressOf, hostOf, PORT, type SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 
-/** Invented members. There are few, since more would only fill tables up to their bound. */
+/**
+ * The number of invented members. It is small, since more would only fill the tables up to their
+ * limit.
+ */
 const GHOSTS = 8
-/** Their addresses, which nobody has. */
+/** Invented members get addresses from this index on, which no real member has. */
 const GHOST_HOSTS_FROM = 60_000
 
 const VERSIONS = Uint8Array.of(1, 5, 2, 0, 0, 0)
 
 /**
- * Forged messages that can be read. Their names, addresses and incarnations are plausible, slightly
- * wrong, or at an extreme.
+ * Builds forged messages that are well-formed. Their names, addresses and incarnations are
+ * plausible, slightly wrong, or extreme.
  */
 export class ForgedMessages {
   private readonly world: World
@@ -48,14 +51,14 @@ export class ForgedMessages {
   }
 
   /**
-   * A push/pull with false entries about others. A member may say anything about itself, so lies
-   * about itself would be no fault of the others.
+   * Builds a push/pull with false entries about other members. A member may claim anything about
+   * itself, so the forger leaves out its own entry.
    */
   state(liar: SimulatedMember): Uint8Array {
     const { draws } = this
     const writer = new Writer(4_096)
     const entries = draws.whole(1, 6)
-    // Sometimes it announces more than it sends.
+    // Sometimes the header announces more entries than the message has.
     const promised = draws.chance(0.1) ? entries + draws.whole(1, 1_000_000) : entries
     writePushPullHeader(writer, promised, 0, draws.chance(0.3))
     for (let left = entries; left > 0; left--) {
@@ -86,7 +89,7 @@ export class ForgedMessages {
         writeSuspect(writer, this.incarnation(name), name, accuser.nameBytes)
         return
       case 2:
-        // If it came from the member itself, it would mean that it left.
+        // A dead message whose accuser is the member itself means that the member has left.
         writeDead(
           writer,
           this.incarnation(name),
@@ -111,7 +114,7 @@ export class ForgedMessages {
     }
   }
 
-  /** A random member, which may not exist. */
+  /** Picks a random member, which is sometimes an invented one. */
   private victim(except?: SimulatedMember): { readonly name: Uint8Array; readonly host: string } {
     const { draws, world } = this
     if (draws.chance(0.15)) {
@@ -123,7 +126,7 @@ export class ForgedMessages {
     return { name: victim.nameBytes, host: victim.host }
   }
 
-  /** Close to the real one, or an extreme value. */
+  /** Draws an incarnation that is either close to the member's real one or extreme. */
   private incarnation(name: Uint8Array): number {
     const { draws, world } = this
     const edges = [0, 1, 2 ** 31 - 1, 2 ** 31, 2 ** 31 + 2 ** 20, 3 * 2 ** 30, 0xffffffff]

@@ -2,7 +2,7 @@ import { isGone } from '@hearsay/memberlist/engine'
 import { hostOf, type SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 
-/** How many members every configuration names to join. They lead to the others. */
+/** How many seed members each member's configuration lists as join addresses. */
 export const SEEDS = 3
 
 /** Creates the members of the scenario and starts them. */
@@ -69,7 +69,9 @@ export function restart(
 
 const ADDRESSES_TO_JOIN = 16
 
-/** The addresses of all members that it knows, as it would write them to disk. */
+/**
+ * Returns the addresses of all peers that a member knows, as the member would save them to disk.
+ */
 export function knownHosts(member: SimulatedMember): string[] {
   return member.running
     .members()

@@ -32,7 +32,7 @@ export const performRestartAll: Perform<'restart-all'> = (director, step) => {
   }
 }
 
-/** It starts again at the heal at the latest: see `endFaults`. */
+/** Restarts a member after a delay. `endFaults` restarts it earlier if the heal comes first. */
 function startLater(
   director: Director,
   member: SimulatedMember,
@@ -87,7 +87,7 @@ function leave(director: Director, member: SimulatedMember, stopAfterMs: number)
   })
 }
 
-/** One after the other leaves, and comes back with the other version. */
+/** Makes the members leave one after another, and restarts each with the new protocol version. */
 export const performUpgrade: Perform<'rolling-upgrade'> = (director, step) => {
   const { world } = director
   const members = director.choose('all')
@@ -105,5 +105,5 @@ export const performUpgrade: Perform<'rolling-upgrade'> = (director, step) => {
 }
 
 function nothing(): void {
-  // Nobody waits for its broadcast.
+  // The simulation does not wait until the leave message has been gossiped.
 }

@@ -16,7 +16,7 @@ export const performBroadcast: Perform<'broadcast'> = (director, step) => {
   }
 }
 
-/** Sends to each of them directly; reliable messages go by stream. */
+/** Sends a message directly to each chosen receiver. Reliable messages use a stream. */
 export const performSend: Perform<'send'> = (director, step) => {
   const { world } = director
   const to = director.choose(step.to)
@@ -41,7 +41,7 @@ function send(
   else member.running.sendUserMessage(member.now, bytes, { host: to.host, port: to.port })
 }
 
-/** Its audience is the processes that run now. Members that left hear nothing more. */
+/** Creates a message whose audience is the processes that are running now and have not left. */
 function newMessage(world: World, from: SimulatedMember, bytes: number): UserMessage {
   const audience = new Int32Array(world.capacity)
   for (const { index, life, isLive, hasLeft } of world.members) {
@@ -72,7 +72,10 @@ export const performUpdateMeta: Perform<'update-meta'> = (director, step) => {
   }
 }
 
-/** A member that restarts goes on with it. One more message, long after the heal, has to reach all. */
+/**
+ * Makes members publish regularly, also after a restart. Long after the heal they publish one last
+ * message, which has to reach every subscriber.
+ */
 export const performPublish: Perform<'publish'> = (director, step) => {
   const { world } = director
   const members = director.choose(step.who)

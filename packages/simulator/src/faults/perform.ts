@@ -65,8 +65,8 @@ export function endFaults(director: Director): void {
 }
 
 /**
- * If all the seeds are gone for good, members that started later have nobody to join. An operator
- * would restart a seed, so we do.
+ * If all the seeds are gone for good, members that started later cannot join. An operator would
+ * restart a seed, so the simulator does too.
  */
 function reviveOneSeed({ world }: Director): void {
   const seeds = world.members.slice(0, SEEDS)

@@ -16,7 +16,7 @@ export interface PoolOptions {
   readonly signal?: AbortSignal | undefined
   /** Called a few times a second with the share of the work that is done, from 0 to 1. Default: none. */
   readonly onProgress?: ((share: number) => void) | undefined
-  /** Heap for each thread. Default: Node's own limit. */
+  /** The heap limit of each thread. Default: Node's own limit. */
   readonly heapMegabytes?: number | undefined
 }
 
@@ -128,7 +128,10 @@ function startWorker(
   })
 }
 
-/** One job's outcome. Undefined if it did not end in time after an abort. */
+/**
+ * Sends one job to a worker and resolves with its outcome, or with undefined if the job did not
+ * stop in time after an abort.
+ */
 function ask(
   worker: Worker,
   message: object,

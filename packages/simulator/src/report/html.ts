@@ -150,7 +150,10 @@ function timeSpace({ timeline, outcome }: Picture, { replay }: Report): string {
 </section>`
 }
 
-/** Only a `<` could end the script element early. */
+/**
+ * Embeds the timeline and the page's script. Only `<` is escaped, since nothing else could end the
+ * script element early.
+ */
 function script(timeline: Timeline): string {
   const data = JSON.stringify({ ...timeline, beliefNames: beliefs, kindNames: messageKinds })
   return `<script type="application/json" id="timeline">${data.replaceAll('<', '\\u003c')}</script>

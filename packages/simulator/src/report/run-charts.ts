@@ -95,7 +95,10 @@ function trafficChart(outcomes: readonly Outcome[]): Chart | undefined {
   }
 }
 
-/** Combines all runs: the mean of the means, or the highest maximum. */
+/**
+ * Combines the traffic of all runs for each second, as the mean of the means or the highest
+ * maximum.
+ */
 function bySecond(runs: readonly RunSummary[], field: 'mean' | 'max'): [number, number][] {
   const seconds = Math.min(...runs.map(({ bytesBySecond }) => bytesBySecond.length))
   if (!Number.isFinite(seconds)) return []

@@ -2,7 +2,7 @@ import { messagesIn } from '../messages.ts'
 import { memberName, type Observer, type RunEvent, type RunResult } from '../run.ts'
 import type { Scenario } from '../scenario.ts'
 
-/** What one member may believe about another. The page uses these numbers. */
+/** The states in which one member can see another. The page refers to them by index. */
 export const beliefs = ['unknown', 'alive', 'suspect', 'failed', 'left'] as const
 const told: Readonly<Record<string, number>> = {
   join: 1,
@@ -16,7 +16,10 @@ const told: Readonly<Record<string, number>> = {
 /** The kind of a packet, by its most important message. */
 export const messageKinds = ['ping', 'ack', 'gossip', 'suspect', 'alive', 'dead', 'user'] as const
 
-/** A run over time: what each member believed about one of them, and every message. Plain JSON. */
+/**
+ * The history of a run as plain JSON: how each member saw one chosen member (the subject), and
+ * every message.
+ */
 export interface Timeline {
   readonly seed: number
   readonly members: number
@@ -25,7 +28,10 @@ export interface Timeline {
   /** Whether all members knew each other at the start. */
   readonly isJoined: boolean
   readonly beliefs: readonly (readonly [member: number, atMs: number, belief: number])[]
-  /** `kind` is an index of `messageKinds`. `about` is 1 if it is about the subject. */
+  /**
+   * The recorded packets. `kind` is an index of `messageKinds`, and `about` is 1 if the packet is
+   * about the subject.
+   */
   readonly messages: readonly Message[]
   /** Messages were recorded until this time, since more would not fit. */
   readonly messagesUntilMs: number
@@ -42,7 +48,7 @@ type Message = readonly [
   isLost: 0 | 1,
 ]
 
-/** The kinds from here on carry news about a member. */
+/** The message kinds from this index on carry news about a member. */
 const FIRST_NEWS = messageKinds.indexOf('suspect')
 const MAX_BELIEFS = 100_000
 const MAX_MESSAGES = 40_000
@@ -51,8 +57,9 @@ const MAX_FAULTS = 2_000
 const LEAD_MS = 1_000
 
 /**
- * The subject of the picture: the member that a checker named, or the first that crashed, or the
- * one that was wrongly failed most often. Undefined: the first one that a fault hits.
+ * Chooses the member that the timeline shows: the member that a checker named, the first that
+ * crashed, or the one that was wrongly declared failed most often. If this returns undefined, the
+ * recorder takes the first member that a fault hits.
  */
 export function subjectOf({ violations, measures }: RunResult): number | undefined {
   const named = violations.find(({ member }) => member >= 0)?.member
@@ -137,7 +144,7 @@ export class TimelineRecorder {
     if (this.faults.length >= MAX_FAULTS) return
     const isAbout = this.subject !== undefined && members.includes(this.subject)
     this.faults.push([rounded(at), text, isAbout ? 1 : 0])
-    // A member that is not running believes nothing, not even about itself.
+    // A crashed member has no view, so its own row shows it as unknown.
     const isRunning = !/crash/.test(text)
     if (isAbout && !isRunning) this.beliefs.push([this.subject ?? 0, rounded(at), 0])
   }
@@ -171,7 +178,10 @@ const questions: Readonly<Record<string, (typeof messageKinds)[number]>> = {
   user: 'user',
 }
 
-/** A packet is shown by its news about the subject, or else by its first message. */
+/**
+ * Classifies a packet by its news about the subject, or by its first message if it has no such
+ * news.
+ */
 function contentOf(bytes: Uint8Array, subject: string): [kind: number, about: 0 | 1] {
   const messages = messagesIn(bytes)
   for (const message of messages) {

@@ -9,8 +9,9 @@ export interface Figure {
 }
 
 /**
- * One number for each run. Only runs are independent, so intervals are over runs. Values that are
- * measured many times within a run are first reduced to one.
+ * The figures that are computed once for each run. Only runs are independent, so confidence
+ * intervals are taken over runs. A value that is measured many times within a run is first reduced
+ * to one number.
  */
 export const figures = {
   firstDetectionMs: {
@@ -151,7 +152,7 @@ export const figureNames = Object.keys(figures) as FigureName[]
 
 export type RunFigures = Partial<Readonly<Record<FigureName, number>>>
 
-/** A value for people: `1.58 s`, `3.2 kB/s`. */
+/** Formats a value with its unit, as in `1.58 s` or `3.2 kB/s`. */
 export function valueText(value: number, unit: Unit): string {
   if (!Number.isFinite(value)) return value > 0 ? '∞' : value < 0 ? '-∞' : '?'
   switch (unit) {

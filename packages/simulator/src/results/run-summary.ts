@@ -3,7 +3,7 @@ import type { Scenario, Step } from '../scenario.ts'
 import { mean, percentile } from '../statistics/estimate.ts'
 import type { RunFigures } from './figures.ts'
 
-/** What we keep of a run: its figures and the data for plots. Plain JSON, a few kB. */
+/** The summary of a run: its figures and the data for plots. It is a few kB of plain JSON. */
 export interface RunSummary {
   readonly seed: number
   readonly hash: string
@@ -12,10 +12,13 @@ export interface RunSummary {
   readonly violations: readonly Violation[]
   readonly faults: readonly string[]
   readonly figures: RunFigures
-  /** For each crash, how long it took. */
+  /** For each crash, the time until the first member declared the failure. */
   readonly firstDetectionsMs: readonly number[]
   readonly detectionsByAllMs: readonly number[]
-  /** For all broadcasts: when the share index / (length - 1) of the members had it. */
+  /**
+   * How fast broadcasts spread: entry i is the time within which the share i / (length - 1) of all
+   * deliveries happened.
+   */
   readonly spreadCurveMs: readonly number[]
   /** For each second: bytes that a member sent and received, the mean and the maximum. */
   readonly bytesBySecond: readonly { readonly mean: number; readonly max: number }[]
@@ -26,7 +29,10 @@ const FAULTS_KEPT = 200
 const CRASHES_KEPT = 1_000
 const CURVE_POINTS = 101
 
-/** Only traffic during the faults counts, since afterwards the cluster is at rest. */
+/**
+ * Summarizes a run. Only the traffic during the faults counts, since afterwards the cluster is at
+ * rest.
+ */
 export function summarize(result: RunResult, { safetyMs, steps }: Scenario): RunSummary {
   const { seed, hash, virtualMs, complete, violations, faults, measures } = result
   // A run that was cut short has fewer windows.
@@ -58,12 +64,15 @@ export function summarize(result: RunResult, { safetyMs, steps }: Scenario): Run
   }
 }
 
-/** A member that returns before anybody notices says nothing about detection. */
+/**
+ * Whether a step restarts the members that it stops. They may return unnoticed, so such a run does
+ * not measure detection.
+ */
 function comesBack(step: Step): boolean {
   return step.do === 'restart-all' || (step.do === 'crash' && step.downMs !== undefined)
 }
 
-/** Members can only converge after something made their views differ. */
+/** Whether a step can make the views differ. Without such a step, convergence is not reported. */
 function divides({ do: what }: Step): boolean {
   return what !== 'broadcast' && what !== 'send' && what !== 'publish' && what !== 'crash'
 }

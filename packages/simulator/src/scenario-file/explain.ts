@@ -34,7 +34,7 @@ function known(found: unknown): string {
   return fields === undefined ? '' : `; "${String(found.do)}" takes ${fields.join(', ')}`
 }
 
-/** `steps[2].loss` */
+/** Formats a path into the file, as in `steps[2].loss`. */
 function pathText(path: readonly PropertyKey[]): string {
   return path
     .map((key, index) =>

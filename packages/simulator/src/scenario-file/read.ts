@@ -31,9 +31,10 @@ const namedRules = { ours: ourRules, go: goRules, swim: swimRules } as const
 export type Over = Optional<ScenarioRequest>
 
 /**
- * A scenario from the text of a file: one of its own, or one of the list with other settings.
- * @param source how the file is called in messages
- * @param over goes over what the file says
+ * Reads a scenario from the text of a file. The file either defines its own steps, or varies a
+ * named scenario.
+ * @param source the name of the file in error messages
+ * @param over values that override those in the file
  * @throws ScenarioError
  */
 export function readScenario(text: string, source: string, over: Over = {}): Scenario {

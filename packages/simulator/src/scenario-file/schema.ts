@@ -97,8 +97,9 @@ export type ScenarioFile = z.infer<typeof fileSchema>
 export type VariantFile = z.infer<typeof variantSchema>
 
 /**
- * The JSON schema for editors: `scenario.schema.json` in the package. What has an id is in it once;
- * numbers in place of ids would all change with each new setting.
+ * Builds the JSON schema for editors, which the package ships as `scenario.schema.json`. A part
+ * with an id appears in it only once. Generated ids would be numbers, and would all change with
+ * each new setting.
  */
 export function jsonSchema(): object {
   return z.toJSONSchema(z.union([fileSchema, variantSchema]), {

@@ -1,6 +1,9 @@
 import type { Scenario, Step } from '../scenario.ts'
 
-/** The first contradiction between fields, as a sentence. Undefined: there is none. */
+/**
+ * Describes the first contradiction between the fields of a scenario. Returns undefined if there is
+ * none.
+ */
 export function checkTogether({ nodes, safetyMs, steps }: Scenario): string | undefined {
   let members = nodes
   for (const [index, step] of steps.entries()) {

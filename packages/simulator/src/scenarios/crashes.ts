@@ -12,7 +12,8 @@ export const kill = namedScenario(
   'One process is killed, and its host lives on: how soon do all know?',
   20_000,
   ({ nodes }) => {
-    // Members choose whom to watch after a probe interval, and a millisecond for each member.
+    // Wait until the members have chosen which peers to watch. That takes a probe interval, plus a
+    // millisecond for each member.
     const from = 6_000 + nodes
     return { steps: [{ at: [from, from + 2_000], do: 'crash', who: { draw: 1 }, hostLives: true }] }
   },

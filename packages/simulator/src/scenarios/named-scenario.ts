@@ -19,7 +19,7 @@ export interface ScenarioRequest {
 /** A named scenario: a question, and the run that answers it. */
 export interface NamedScenario {
   readonly name: string
-  /** The question that it answers. */
+  /** The question that the scenario answers. */
   readonly answers: string
   /** How long faults last by default. */
   readonly forMs: number
@@ -28,7 +28,7 @@ export interface NamedScenario {
 
 type Parts = Partial<Scenario> & Pick<Scenario, 'steps'>
 
-/** @param parts what is special about it, for this request and duration */
+/** @param parts returns the steps and other fields that are specific to this scenario */
 export function namedScenario(
   name: string,
   answers: string,

@@ -30,7 +30,7 @@ export function incompleteBeta(x: number, a: number, b: number): number {
 
 const SMALLEST = 1e-300
 const PRECISION = 1e-15
-/** Far more than we need: it converges in about sqrt(max(a, b)) steps. */
+/** The limit on iterations is generous: the fraction converges in about sqrt(max(a, b)) steps. */
 const MAX_STEPS = 100_000
 
 function continuedFraction(x: number, a: number, b: number): number {

@@ -3,10 +3,10 @@ import { CONFIDENCE, type Estimate } from './estimate.ts'
 const RESAMPLES = 2_000
 
 /**
- * For figures that are not a plain mean, such as the ratio of two sums. We draw samples from the
- * sample and compute the figure for each. The middle 95 % of the results are the interval (Efron's
- * percentile method). The draws have a seed of their own, so the same values give the same
- * interval.
+ * Estimates a figure that is not a plain mean, such as the ratio of two sums. The values are
+ * resampled many times, and the figure is computed for each sample. The middle 95 % of the results
+ * are the interval (Efron's percentile method). The resampling has a fixed seed, so the same values
+ * give the same interval.
  */
 export function bootstrapEstimate<Value>(
   values: readonly Value[],
@@ -22,7 +22,10 @@ export function bootstrapEstimate<Value>(
   return { value: figure(values), low: at(tail), high: at(1 - tail), count: values.length }
 }
 
-/** Random whole numbers below the bound, always the same ones (mulberry32). */
+/**
+ * Returns a generator of whole numbers below the bound. It always yields the same sequence
+ * (mulberry32).
+ */
 function drawer(below: number): () => number {
   let state = 0x5eed
   return () => {

@@ -11,7 +11,10 @@ export function studentTQuantile(p: number, freedom: number): number {
   return solve((t) => studentT(t, freedom), p, 0, 1)
 }
 
-/** Above this, Student's t and the normal distribution agree to seven digits. */
+/**
+ * Above this many degrees of freedom, Student's t and the normal distribution agree to seven
+ * digits.
+ */
 const NEARLY_NORMAL = 1e7
 
 /** The quantile of the standard normal distribution, for 0.5 < p < 1. */

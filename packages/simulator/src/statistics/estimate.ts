@@ -5,7 +5,7 @@ export interface Estimate {
   readonly value: number
   readonly low: number
   readonly high: number
-  /** How many independent values it is based on. */
+  /** How many independent values the estimate is based on. */
   readonly count: number
 }
 

@@ -9,11 +9,11 @@ import { drawSteps } from './draw-steps.ts'
 const LENGTH_MS = 300_000
 
 /**
- * A scenario out of a seed: how many members, with which settings, which faults are on, and how
- * strong each is. Not all faults in every run (swarm testing: what is always on hides what only
- * shows without it), and within what the bound of the settings allows for.
+ * Draws a random scenario from a seed: the number of members, their settings, which faults occur,
+ * and how strong each is. Each run has only some kinds of fault, because a fault that is always on
+ * hides the bugs that show only without it (swarm testing).
  *
- * It is plain: what was drawn can be changed, and run again with the same seed.
+ * The result is plain data, so you can change it and run it again with the same seed.
  */
 export function drawScenario(seed: number): Scenario {
   calls.check('drawScenario', arguments)
@@ -45,7 +45,7 @@ export function drawScenario(seed: number): Scenario {
   }
 }
 
-/** Fast settings, so that the bound is within minutes. The others are random, within reason. */
+/** Draws random settings that are fast enough for the cluster to recover within minutes. */
 function drawSettings(draws: Generator): Partial<Settings> {
   const probeIntervalMs = draws.pick([200, 500, 1_000])
   return {
@@ -71,7 +71,7 @@ function drawSettings(draws: Generator): Partial<Settings> {
   }
 }
 
-/** In one run of four. Some messages are large enough to travel in parts. */
+/** Adds publishers in one run of four. Some messages are large enough to travel in parts. */
 function drawPublishing(seed: number): Step[] {
   const draws = new Generator(seed, 'swarm with a topic')
   if (!draws.chance(0.25)) return []

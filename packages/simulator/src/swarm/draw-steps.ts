@@ -180,8 +180,8 @@ const kinds: readonly FaultKind[] = [
 ]
 
 /**
- * The steps of a run, in order.
- * @param withLiars must be false with a key/value store, which believes every member
+ * Draws the steps of a run, sorted by time.
+ * @param withLiars must be false with a key/value store, which trusts every member
  */
 export function drawSteps(
   draws: Generator,
@@ -205,7 +205,7 @@ function timeOf({ at }: Step): number {
   return typeof at === 'number' ? at : at[0]
 }
 
-/** One member, or up to this share of them. */
+/** Chooses either one member, or up to the share `most` of all members. */
 function some(draws: Generator, nodes: number, most: number): Choice {
   return { draw: draws.chance(0.4) ? 1 : draws.whole(1, Math.max(1, Math.floor(nodes * most))) }
 }
@@ -216,7 +216,7 @@ function comesBack(draws: Generator): { downMs?: number; memory?: boolean } {
   return { downMs: draws.whole(10, 40_000), memory: draws.chance(0.5) }
 }
 
-/** Mostly the whole process, sometimes only its traffic. */
+/** Draws what a pause stops: usually the whole process, and sometimes only its traffic. */
 function standstill(draws: Generator): Standstill {
   return draws.chance(0.3) ? 'traffic' : 'process'
 }

@@ -1,47 +1,47 @@
 import type { Engine } from '@hearsay/memberlist/engine'
 import { EMPTY } from '@hearsay/memberlist/wire'
 
-/** The member below an application. */
+/** The member on which a simulated application runs. */
 export interface Base {
   readonly index: number
   readonly now: number
   readonly running: Engine
 }
 
-/** What the applications of all members know about each other's messages. */
+/** The list of user messages that the applications of all members share. */
 export interface Spreading {
   readonly now: number
   readonly userMessages: readonly UserMessage[]
 }
 
-/** Kind, id, length. */
+/** The minimum size of a user message. Its header has the kind and the id. */
 const HEADER_BYTES = 7
 const MESSAGE = 1
 
-/** A message that a member was told to send to everybody. */
+/** A message that one member has to get to all others. */
 export interface UserMessage {
   readonly id: number
   readonly from: number
   readonly at: number
   readonly bytes: number
-  /** Which process of each member was running when it was sent. By member. */
+  /** For each member, the number of the process that was running when the message was sent. */
   readonly audience: Int32Array
-  /** When each member had it first. NaN: it does not have it yet. */
+  /** When each member first received the message, or NaN if it has not received it yet. */
   readonly reachedAt: Float64Array
 }
 
 /**
- * An application like those of memberlist's users. memberlist itself guarantees little: only the
- * sender of a broadcast gossips it, a limited number of times. So, like Serf, each member that gets
- * a message for the first time broadcasts it as well. And as in the Go example, the next push/pull
- * brings what a member has missed. Together this reaches everybody who stays.
+ * A typical application of memberlist. memberlist itself guarantees little: only the sender of a
+ * broadcast gossips it, a limited number of times. So, as in Serf, each member relays a message
+ * that it gets for the first time. And as in the Go example, the next push/pull delivers the
+ * messages that a member has missed. Together these reach every member that stays.
  *
- * Bound: the messages of the scenario.
+ * The memory is limited by the number of messages in the scenario.
  */
 export class MessageApplication {
   private readonly world: Spreading
   private readonly member: Base
-  /** By id, in order of arrival. */
+  /** The ids of the messages that this member has, in order of arrival. */
   private readonly seen = new Set<number>()
   private noted: Uint8Array[] = []
 
@@ -58,7 +58,7 @@ export class MessageApplication {
     for (const bytes of this.noted.splice(0)) this.takeBytes(bytes)
   }
 
-  /** The ids of all that it has. */
+  /** Encodes the ids of all messages that this member has, for a push/pull. */
   localState(): Uint8Array {
     if (this.seen.size === 0) return EMPTY
     const bytes = new Uint8Array(this.seen.size * 4)

@@ -1,12 +1,15 @@
 import { SocketBuffer } from './socket-buffer.ts'
 import type { TimerEvent } from './world-event.ts'
 
-/** What waits while a process stands still. */
+/** The work that piles up while a process is paused. */
 export class PausedWork {
-  /** What others sent to it. */
+  /** The packets and streams that other members have sent to the paused process. */
   readonly arrived: SocketBuffer = new SocketBuffer()
   /** The timers that are late. */
   readonly timers: TimerEvent[] = []
-  /** What it could not send. Only time-outs send while a process stands still, so this is little. */
+  /**
+   * The sends that wait for the end of the pause. Only timeouts send during a pause, so there are
+   * few.
+   */
   readonly sends: (() => void)[] = []
 }

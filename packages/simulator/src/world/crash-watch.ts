@@ -9,7 +9,7 @@ export class CrashWatch implements CrashMeasure {
   firstSuspectedAt: number | undefined
   firstFailedAt: number | undefined
   failedByAllAt: number | undefined
-  /** Members that knew the crashed one, and are running. */
+  /** The running members that knew the crashed member and have not yet declared it failed. */
   private readonly waiting = new Set<number>()
 
   constructor(crashed: SimulatedMember, at: number, members: readonly SimulatedMember[]) {
@@ -34,7 +34,7 @@ export class CrashWatch implements CrashMeasure {
     this.excuse(observer, at)
   }
 
-  /** This member has noticed, or cannot notice any more. */
+  /** Stops waiting for an observer, because it has noticed the crash or is no longer running. */
   excuse(observer: number, at: number): void {
     if (this.waiting.delete(observer) && this.waiting.size === 0) this.failedByAllAt ??= at
   }

@@ -17,7 +17,7 @@ export class EventHash {
     this.second ^= this.second >>> 13
   }
 
-  /** All 64 bits of a double. */
+  /** Adds all 64 bits of a double to the hash. */
   time(value: number): void {
     number[0] = value
     this.word(words[0])
@@ -34,7 +34,10 @@ export class EventHash {
     this.word(length)
   }
 
-  /** One of the few words that kinds of events have; bound: as many as there are in the code. */
+  /**
+   * Adds the name of an event kind to the hash. The code has few such names, so their cache stays
+   * small.
+   */
   kind(text: string): void {
     let code = this.codes.get(text)
     if (code === undefined) {

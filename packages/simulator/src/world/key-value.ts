@@ -17,7 +17,7 @@ import type { Base } from './application.ts'
 /** The member that a store runs on top of. */
 export interface StoreBase extends Base {
   readonly name: string
-  /** Tells this process from the member's earlier ones. */
+  /** The number of this process, which distinguishes it from the member's earlier processes. */
   readonly life: number
   readonly wallClockMs: number
   after(delayMs: number, run: () => void): void
@@ -29,10 +29,10 @@ export interface Directory {
   readonly seed: number
 }
 
-/** A disk takes up to this long. */
+/** The longest time that a simulated disk write takes. */
 const SLOWEST_DISK_MS = 20
 
-/** What a process stored, for the one after it. */
+/** A simulated disk, which keeps a replica's records for the member's next process. */
 export class Disk {
   private readonly entries = new Map<string, Uint8Array>()
   private readonly meta = new Map<string, Uint8Array>()
@@ -46,7 +46,7 @@ export class Disk {
     for (const [name, record] of meta) this.meta.set(name, record)
   }
 
-  /** A replica that goes on where the stored one ended. */
+  /** Creates a replica from the stored records. */
   open(at: Instant, effects: ReplicaEffects, random: (below: number) => number): Replica {
     const meta = decodeMeta((name) => this.meta.get(name))
     const replica = new Replica({ settings: defaultKvSettings, effects, random }, meta)
@@ -66,9 +66,9 @@ export class KeyValueReplica implements ReplicaEffects {
   private readonly member: StoreBase
   private readonly disk: Disk
   private readonly draws: Generator
-  /** What changed within a call of the engine. */
+  /** The membership changes that arrived during a call of the engine, and are applied after it. */
   private noted: (() => void)[] = []
-  /** When the batch before is stored: they are in order. */
+  /** When the previous batch will be on disk. Batches are stored in order. */
   private storedAt = 0
 
   constructor(world: Directory, member: StoreBase, disk: Disk) {
@@ -108,12 +108,12 @@ export class KeyValueReplica implements ReplicaEffects {
     }
   }
 
-  /** Undefined deletes. */
+  /** Writes a key, or deletes it if the value is undefined. */
   write(key: string, value: Uint8Array | undefined): void {
     this.replica.write(this.instant, key, value, { ttlMs: 0, acks: 0, isTraced: false })
   }
 
-  // What the replica asks for.
+  // The effects that the replica requests.
 
   send(name: string, bytes: Uint8Array, token?: SendToken): void {
     this.member.sendByLink(name, bytes, () => {
@@ -139,6 +139,6 @@ export class KeyValueReplica implements ReplicaEffects {
   }
 
   emit(): void {
-    // The checkers look at what the replicas hold in the end.
+    // Events are ignored, since the checkers compare only the final contents of the replicas.
   }
 }

@@ -12,7 +12,7 @@ export class Measuring {
   bootstrapMs: number | undefined
   convergenceMs: number | undefined
   private readonly crashes: CrashWatch[] = []
-  /** The last crash of each member that somebody has not noticed yet. */
+  /** The last crash of each member, as long as some observer has not noticed it. */
   private readonly open = new Map<number, CrashWatch>()
   private viewChanges = 0
   private readonly wronglyFailed: Uint32Array
@@ -35,7 +35,7 @@ export class Measuring {
     this.silent(member, at)
   }
 
-  /** Nothing more is to be expected from it: it crashed, or left. */
+  /** Stops waiting for a member to notice crashes, because it has crashed or left itself. */
   silent(member: SimulatedMember, at: number): void {
     for (const watch of this.open.values()) {
       watch.excuse(member.index, at)

@@ -2,13 +2,13 @@ import { MessageApplication, type Spreading } from './application.ts'
 import { type Directory, type Disk, KeyValueReplica, type StoreBase } from './key-value.ts'
 
 /**
- * All that runs on top of one instance of a member: its messages, and a store where there is one. It
- * is called after the engine has returned, except for `received`.
+ * The application of one process of a member: its user messages and, in some scenarios, a store.
+ * Input that arrives during a call of the engine is queued, and `act` handles it afterwards.
  */
 export class MemberApplication {
   readonly messages: MessageApplication
   readonly keyValue: KeyValueReplica | undefined = undefined
-  /** Whether there may be something to do; mostly there is not. */
+  /** Whether any input is queued for `act`. Usually there is none. */
   private isNoted = false
 
   constructor(world: Spreading & Directory, member: StoreBase, disk: Disk | undefined) {
@@ -20,7 +20,7 @@ export class MemberApplication {
     member.after(0, () => keyValue.start())
   }
 
-  /** A user message has arrived, during a call of the engine. Only take note of it. */
+  /** Queues a user message, which arrives during a call of the engine. */
   received(bytes: Uint8Array): void {
     this.isNoted = true
     this.messages.received(bytes)
@@ -31,7 +31,7 @@ export class MemberApplication {
     this.keyValue?.memberChanged(name, isUp)
   }
 
-  /** Handles what was noted. */
+  /** Handles the queued messages and membership changes. */
   act(): void {
     if (!this.isNoted) return
     this.isNoted = false

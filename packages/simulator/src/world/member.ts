@@ -33,7 +33,7 @@ export const PORT = 7_946
 /** The wall clock of the world at virtual time 0. */
 const WALL_CLOCK_MS = Date.UTC(2026, 0, 1)
 
-/** What a member needs from its world. */
+/** The part of the simulation that a member depends on. */
 export interface MemberWorld extends WatchWorld {
   readonly seed: number
   readonly scenario: Scenario
@@ -69,17 +69,17 @@ export interface MemberWorld extends WatchWorld {
 }
 
 /**
- * A place in the virtual network, with one process after the other. It does for the engine what the
- * shell does in reality: late timers, repeated joins, the application.
+ * A host in the virtual network, which runs one process after another. It does the shell's job for
+ * the engine: it handles late timers, repeats joins, and runs the application.
  */
 export class SimulatedMember implements Effects {
-  // First, side by side in memory, what every event looks at: of a thousand members, each is long out
-  // of the cache when its turn comes.
+  // The fields that every event reads come first, so that they are adjacent in memory. Among a
+  // thousand members, each has left the CPU cache by the time of its next event.
   private readonly world: MemberWorld
   readonly index: number
-  /** The process that is running, if any. */
+  /** The engine of the running process, or undefined while the member is down. */
   engine: Engine | undefined
-  /** Counts the processes. What an earlier one has asked for is ignored. */
+  /** The number of the current process. Timers and replies for an earlier process are ignored. */
   life = 0
   isPaused = false
   /** Timers of this process that have not fired. */
@@ -87,9 +87,12 @@ export class SimulatedMember implements Effects {
   private clockOffsetMs: number
   private readonly clockRate: number
   application: MemberApplication | undefined
-  /** Outlives a crash. A process that starts with no memory gets an empty one. */
+  /**
+   * The store's disk, which outlives a crash. A process that restarts without memory gets an empty
+   * disk.
+   */
   disk: Disk | undefined
-  /** States that are on their way but not encoded yet. */
+  /** The push/pull messages that this member has sent, but whose encoding is still deferred. */
   private unwritten: Set<StateMessage> | undefined
   readonly host: string
   private readonly draws: Generator
@@ -99,24 +102,24 @@ export class SimulatedMember implements Effects {
   readonly port = PORT
   settings: Settings
   meta: Uint8Array | undefined
-  /** It has left in good order, and has not started again. */
+  /** Whether the member has left gracefully, and has not started again. */
   hasLeft = false
-  /** Its process has died and its host has not, so its port refuses connections. */
+  /** Whether the port refuses connections, because the process has died and its host has not. */
   refuses = false
   watches: SimulatedWatches | undefined
   /** A fault has hit this member during the run: a pause, slowness, loss or a partition. */
   isDisturbed = false
-  /** Others have forged messages about it. */
+  /** Whether a hostile member has forged messages about this member. */
   isForgedAbout = false
   /** When this process started. */
   startedAt = Number.NEGATIVE_INFINITY
-  /** How far its wall clock is wrong. */
+  /** The error of this member's wall clock. */
   wallOffsetMs = 0
   /** The addresses that this process was told to join. */
   joined: readonly string[] = []
   private highestIncarnation = 0
   private backlog = new PausedWork()
-  /** Whether time-outs continue while it stands still. */
+  /** Whether timeouts go on firing during the current pause. */
   private hasTimeouts = false
 
   constructor(world: MemberWorld, index: number, settings: Settings) {
@@ -137,8 +140,8 @@ export class SimulatedMember implements Effects {
   }
 
   /**
-   * Its own monotonic clock, which starts at another time and runs at a slightly different speed
-   * than the others.
+   * The member's monotonic clock, which has its own starting point and runs at a slightly different
+   * speed than those of other members.
    */
   get now(): number {
     return this.world.now * this.clockRate + this.clockOffsetMs
@@ -148,15 +151,15 @@ export class SimulatedMember implements Effects {
     return WALL_CLOCK_MS + this.world.now * this.clockRate + this.wallOffsetMs
   }
 
-  /** The engine. Only while the process is running. */
+  /** The engine of the running process. Reading this throws while the member is down. */
   get running(): Engine {
     if (this.engine === undefined) throw new Error(`${this.name} does not run`)
     return this.engine
   }
 
   /**
-   * The engine, for calls that may change its table: first encodes the states that are on their
-   * way.
+   * Returns the engine for a call that may change its member table. It first encodes the deferred
+   * push/pull messages, which must show the table as it was.
    */
   beforeChange(): Engine {
     if (this.unwritten !== undefined) for (const state of [...this.unwritten]) state.bytes()
@@ -183,7 +186,7 @@ export class SimulatedMember implements Effects {
     this.startedAt = world.now
     this.joined = []
     this.refuses = false
-    // Watches see nothing unless a process dies on a host that lives, so other runs go without.
+    // Crash watches detect only a process that dies on a live host, so other scenarios skip them.
     const isWatching = world.scenario.steps.some((step) => step.do === 'crash' && step.hostLives)
     this.watches = isWatching ? new SimulatedWatches(world, this) : undefined
     const engine = new Engine({
@@ -210,7 +213,10 @@ export class SimulatedMember implements Effects {
     })
   }
 
-  /** Ends without a word. Unless `hostLives`, nothing answers at its address any more. */
+  /**
+   * Kills the process without a leave message. Unless `hostLives` is true, its host stops answering
+   * too.
+   */
   crash(hostLives = false): void {
     if (this.engine === undefined) return
     this.refuses = hostLives
@@ -229,7 +235,10 @@ export class SimulatedMember implements Effects {
     this.running.remember(addresses)
   }
 
-  /** Tries all addresses. The engine asks for further attempts while nobody else is known. */
+  /**
+   * Tries to join all addresses. The engine requests further attempts as long as it knows no other
+   * member.
+   */
   join(addresses: readonly string[]): void {
     this.remember(addresses)
     this.joinOnce(addresses)
@@ -250,7 +259,7 @@ export class SimulatedMember implements Effects {
     this.after(this.world.streams.byLink(this, name, bytes), ended)
   }
 
-  /** Runs in so much virtual time, if the process that runs now still does. */
+  /** Runs a function after a virtual delay, unless the current process has ended by then. */
   after(delayMs: number, run: () => void): void {
     const { life } = this
     this.world.after(delayMs, () => {
@@ -258,7 +267,7 @@ export class SimulatedMember implements Effects {
     })
   }
 
-  // What the engine asks for.
+  // The effects that the engine requests.
 
   sendPacket(bytes: Uint8Array, host: string, _port: number): boolean {
     if (!this.isPaused) return this.world.send(this, bytes, host)
@@ -331,7 +340,7 @@ export class SimulatedMember implements Effects {
     else this.fire(event)
   }
 
-  /** Runs this now, or when the process continues; never if it ends before. */
+  /** Runs a function now, or at the end of the pause. It never runs if the process ends first. */
   whenAwake(run: () => void): void {
     if (this.engine === undefined) return
     if (this.isPaused) this.backlog.arrived.stream(() => this.whenAwake(run))
@@ -346,8 +355,8 @@ export class SimulatedMember implements Effects {
   }
 
   /**
-   * As in the shell: if a timer is late, the sockets come first, then the engine is told, then the
-   * timers fire. Go's processes trust their timers.
+   * Ends a pause. As in the shell, if a timer is late, the sockets are read first, then the engine
+   * learns of the stall, and then the timers fire. With Go's rules, the timers fire first.
    */
   wake(): void {
     if (!this.isPaused || this.engine === undefined) return
@@ -367,14 +376,17 @@ export class SimulatedMember implements Effects {
     this.backlog.arrived.drain()
   }
 
-  /** The network works again: send what waited. The process has lost no time. */
+  /**
+   * Ends a pause of only the traffic, and sends the waiting messages. The process itself has lost
+   * no time.
+   */
   private resumeTraffic(late: readonly TimerEvent[]): void {
     for (const send of this.backlog.sends.splice(0)) send()
     this.backlog.arrived.drain()
     for (const event of late) this.fire(event)
   }
 
-  /** The monotonic clock jumps forward. Timers that are due by then are late at once. */
+  /** Moves the monotonic clock forward. The timers that it skips fire at once, as late timers. */
   jump(byMs: number): void {
     const pending = this.world.takeTimersOf(this)
     this.clockOffsetMs += byMs
@@ -410,7 +422,7 @@ export function hostOf(index: number): string {
   return `10.${(number >> 16) & 0xff}.${(number >> 8) & 0xff}.${number & 0xff}`
 }
 
-/** Periodic tasks, which send something. All other timers are time-outs. */
+/** The timers of the periodic tasks that send messages. All other timers are timeouts. */
 const loops: ReadonlySet<Timer['kind']> = new Set(['probe', 'probe-again', 'gossip', 'sync'])
 
 export function addressOf(host: string): Uint8Array {

@@ -2,9 +2,9 @@ import { Buffer } from 'node:buffer'
 import type { Engine, StateEncoder } from '@hearsay/memberlist/engine'
 import type { EventHash } from './event-hash.ts'
 
-/** A message for a stream, before its layers are added. */
+/** The content of a stream, before compression and encryption. */
 export interface StreamContent {
-  /** With its type byte. */
+  /** Returns the encoded message, including its type byte. */
   bytes(): Uint8Array
   addTo(hash: EventHash): void
 }
@@ -25,7 +25,7 @@ export class PlainContent implements StreamContent {
   }
 }
 
-/** Whose state it is. */
+/** The member whose table a push/pull message contains. */
 interface Teller {
   readonly running: Engine
   writesLater(state: StateMessage): void
@@ -36,13 +36,13 @@ interface Teller {
 const SMALL_TABLE = 64
 
 /**
- * One side of a push/pull with the whole table. By Go's rules, most of them tell a member only what
- * it already knows. With ten thousand members, encoding and merging them would be most of the work.
- * So the message is encoded only if the receiver knows something else. If both tables say the same
- * and all members are alive, merging would change nothing except counters.
+ * One side of a push/pull with the whole member table. Under Go's rules, most push/pulls contain
+ * nothing new for the receiver. With ten thousand members, encoding and merging them would be most
+ * of the simulation's work. So the message is encoded only if the receiver's table differs. If both
+ * tables are equal and all members are alive, a merge would change only counters.
  *
- * The message says what the sender knew when it was created. So it is encoded, at the latest,
- * before the next call that changes the sender's table.
+ * The message must show the sender's table as it was when the message was created. So it is encoded
+ * at the latest before the next call that changes that table.
  */
 export class StateMessage implements StreamContent {
   readonly userState: Uint8Array
@@ -74,7 +74,7 @@ export class StateMessage implements StreamContent {
     return this.encoded
   }
 
-  /** It has arrived, or nobody waits for it any more. */
+  /** Cancels the deferred encoding, because the receiver does not need the bytes. */
   settle(): void {
     this.member.written(this)
   }
@@ -85,16 +85,20 @@ export class StateMessage implements StreamContent {
     hash.bytes(this.userState)
   }
 
-  /** Messages with the same key have the same length. Undefined: unknown. */
+  /**
+   * A cache key for the encoded size: messages with the same key have the same length. It is
+   * undefined unless all members are alive.
+   */
   get sizeKey(): string | undefined {
     return this.isAllAlive ? `${this.digest},${this.size},${this.userState.length}` : undefined
   }
 
-  /** Whether this member would learn nothing from it. */
+  /** Whether the receiver would learn nothing from this message. */
   isKnownTo({ running }: { readonly running: Engine }): boolean {
     if (this.size <= SMALL_TABLE || !this.isAllAlive) return false
     const { isAllAlive, isQuiet } = tableOf(running)
-    // What waits to be told would be known to be told elsewhere.
+    // If the receiver has queued gossip, a merge could show that some of that gossip has already
+    // spread.
     return isAllAlive && isQuiet && this.digest === digestOf(running)
   }
 }

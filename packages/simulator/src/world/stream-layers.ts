@@ -12,18 +12,18 @@ import { StateMessage, type StreamContent } from './state-message.ts'
 const ALL = Number.MAX_SAFE_INTEGER
 
 /**
- * Longer messages are sealed, to know their size, but not opened again. The tests of the wire
- * format show that this gives back the same message.
+ * Messages above this size are sealed to find their size, but are not opened again. The tests of
+ * the wire format show that opening returns the same message.
  */
 const OPENED_UP_TO_BYTES = 64 * 1024
 
-/** How many sizes we remember. Then we forget all of them. */
+/** The cache of message sizes is cleared when it reaches this many entries. */
 const MAX_KNOWN_SIZES = 4_096
 
 /** A message as its receiver reads it: the bytes from start to end follow the type byte. */
 export type Received = Pick<StreamMessage, 'bytes' | 'start' | 'end'>
 
-/** Decides which layers there are. */
+/** The settings that decide whether streams are compressed and encrypted. */
 export interface Sealing {
   readonly scenario: Scenario
   readonly security: PacketSecurity
@@ -39,9 +39,8 @@ export class StreamLayers {
   }
 
   /**
-   * How many bytes it takes on the wire. States of many members with the same content count as
-   * equally long, though their compressed size may differ by some bytes with the order of the
-   * entries.
+   * Returns the size of a message on the wire. Push/pulls with the same content count as equally
+   * long, although their compressed size may differ by some bytes with the order of the entries.
    */
   bytesOnWire(content: StreamContent, role: StreamRole): number {
     if (!(content instanceof StateMessage)) return this.sizeOf(content, role)

@@ -6,7 +6,10 @@ import type { SimulatedMember } from './member.ts'
 import { PlainContent, StateMessage, type StreamContent } from './state-message.ts'
 import { type Received, type Sealing, StreamLayers } from './stream-layers.ts'
 
-/** Entries of a push/pull in one go: in virtual time, all. */
+/**
+ * The number of entries that a merge handles in one step. In virtual time there is no need for
+ * slices.
+ */
 const ALL = Number.MAX_SAFE_INTEGER
 
 export type StreamKind = 'ping' | 'push-pull' | 'join' | 'user'
@@ -20,12 +23,12 @@ interface Asked {
   readonly kind: StreamKind
   readonly timeoutMs: number
   readonly question: StreamContent
-  /** At the one that was asked; undefined where there is no answer. */
+  /** Handles the request at the receiver. Returns undefined if the receiver sends no reply. */
   readonly serve: (to: SimulatedMember, question: StreamContent) => Answer | undefined
   readonly ending: ExchangeCallbacks<Answer>
 }
 
-/** What streams need from their world. */
+/** The part of the simulation that streams depend on. */
 interface StreamsWorld extends NetworkWorld, Sealing {
   readonly skipsKnownStates: boolean
   memberAt(host: string): SimulatedMember | undefined
@@ -41,8 +44,8 @@ interface StreamsWorld extends NetworkWorld, Sealing {
 }
 
 /**
- * What members say to each other by streams: fallback pings, push/pulls and user messages.
- * `Exchange` decides how long it takes and whether it fails.
+ * Simulates the TCP streams between members: fallback pings, push/pulls and user messages.
+ * `Exchange` decides how long a stream takes and whether it fails.
  */
 export class SimulatedStreams {
   private readonly world: StreamsWorld
@@ -133,8 +136,8 @@ export class SimulatedStreams {
   }
 
   /**
-   * Sends a message of the store over an open link. Lost segments are sent again, until the link is
-   * given up. Returns after how long the sender knows the outcome.
+   * Sends a message of the store over an open link. Lost segments are retransmitted until the link
+   * times out. Returns the delay after which the sender knows the outcome.
    */
   byLink(from: SimulatedMember, name: string, bytes: Uint8Array): number {
     const { network, now } = this.world
@@ -165,7 +168,7 @@ export class SimulatedStreams {
     return answer
   }
 
-  /** What to ask next, if anything. */
+  /** Merges the reply to a push/pull. Returns the follow-up request, if one is needed. */
   private takeAnswer(
     from: SimulatedMember,
     answer: StreamContent,
@@ -230,7 +233,10 @@ export class SimulatedStreams {
     })
   }
 
-  /** The same ending, but only for the process that has asked, and reported to observers. */
+  /**
+   * Wraps the callbacks of a stream, so that they report to the observer, and are skipped if the
+   * requesting process has ended.
+   */
   private noted(
     from: SimulatedMember,
     to: SimulatedMember,
@@ -262,7 +268,10 @@ function localStateOf(member: SimulatedMember): Uint8Array {
   return member.application?.messages.localState() ?? EMPTY
 }
 
-/** A state with all members is encoded only when necessary. Others are short. */
+/**
+ * Wraps a push/pull message. A message with the whole table is encoded only on demand, and the
+ * short ones at once.
+ */
 function contentOf(
   member: SimulatedMember,
   encoder: StateEncoder,
@@ -273,5 +282,5 @@ function contentOf(
 }
 
 function nothing(): void {
-  // Nobody waits for it.
+  // The sender does not wait for the outcome of these streams.
 }

@@ -17,14 +17,16 @@ export interface TopicWorld extends MachineWorld {
   readonly measuring: { readonly topic: TopicMeasure }
   /** One record for each process that ever ran. */
   readonly topicRecords: TopicRecord[]
-  /** The last process of each member. */
+  /** The most recent process of each member, by name. */
   readonly topicMembers: Map<string, TopicMember>
-  /** Called before the subscriber's record has it. */
+  /** Reports a delivery to the checkers, before it is added to the subscriber's record. */
   delivered(to: TopicMember, from: TopicRecord, number: number): void
   gapTold(to: TopicMember, from: string, reason: string): void
 }
 
-/** One process that subscribes to the topic of the run, by a real `LinkNode` on a virtual machine. */
+/**
+ * One process that subscribes to the run's topic, through a real `LinkNode` on a virtual machine.
+ */
 export class TopicMember {
   readonly index: number
   readonly record: TopicRecord
@@ -55,11 +57,11 @@ export class TopicMember {
   memberChanged(name: string, isUp: boolean): void {
     if (name === this.record.name) return
     if (isUp) this.links.present(name, name, LINK_PORT)
-    // Whether it left or failed matters only to requests.
+    // Only requests depend on whether the member left or failed, and this process sends none.
     else this.links.absent(name, false)
   }
 
-  /** The message says which process sent it, and its number there. */
+  /** Publishes a message that contains the id of this process and a sequence number. */
   publish(bytes: number): void {
     const writer = new ByteWriter().uint(this.id).uint(this.record.publishedAt.push(this.world.now))
     const data = writer.raw(new Uint8Array(Math.max(0, bytes - writer.length))).take()
@@ -70,7 +72,10 @@ export class TopicMember {
     this.links.leaveNow()
   }
 
-  /** Every other time its machine goes with it, so that nobody closes its connections. */
+  /**
+   * Ends the process. In half of the cases the machine dies too, so that its connections are never
+   * closed.
+   */
   end(): void {
     if (this.draws.chance(0.5)) this.machine.powerOff()
     else this.machine.endProcess()
@@ -139,5 +144,5 @@ function threadOf(member: StoreBase & Host): Clock & Host {
 }
 
 function ignore(): void {
-  // Nobody here sends requests, reads warnings or waits for a publication.
+  // The simulation sends no requests, reads no warnings and waits for no publication.
 }

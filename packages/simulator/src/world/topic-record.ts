@@ -1,18 +1,21 @@
 import type { TopicMeasure } from '../run.ts'
 
-/** What one process published and heard. Times are those of the world. */
+/**
+ * The messages that one process has published and received. Times are in the simulation's virtual
+ * time.
+ */
 export class TopicRecord {
   readonly name: string
   readonly subscribedAt: number
-  /** When it published each of its messages. They are numbered from 1. */
+  /** When the process published each of its messages. The messages are numbered from 1. */
   readonly publishedAt: number[] = []
-  /** The last message that it got from each process. */
+  /** The last message that this process received from each publisher. */
   readonly last = new Map<TopicRecord, { readonly number: number; readonly at: number }>()
-  /** When it was last told of a gap, by the publisher's name. */
+  /** When a gap was last reported to this process, by the publisher's name. */
   readonly gapAt = new Map<string, number>()
-  /** When its monotonic clock last jumped. */
+  /** When the monotonic clock of this process last jumped. */
   jumpedAt = Number.NEGATIVE_INFINITY
-  /** All processes share it. */
+  /** The delivery statistics, which all processes share. */
   private readonly measure: TopicMeasure
 
   constructor(name: string, subscribedAt: number, measure: TopicMeasure) {

@@ -2,7 +2,10 @@ import type { Traffic } from '../run.ts'
 
 const WINDOW_MS = 1_000
 
-/** Packets and bytes by member and second. Bound: the length of the run, known when it begins. */
+/**
+ * Counts packets and bytes by member and second. The arrays are allocated for the whole run in
+ * advance.
+ */
 export class TrafficCounters implements Traffic {
   readonly windowMs = WINDOW_MS
   readonly windows: number
@@ -47,7 +50,10 @@ export class TrafficCounters implements Traffic {
     this.streamBytesIn[this.placeOf(to, now)] += bytes
   }
 
-  /** -1 before the steps begin: nothing is measured then. */
+  /**
+   * Returns the index of a member's counter for this time, or -1 before the steps begin, when
+   * nothing is measured.
+   */
   private placeOf(member: number, now: number): number {
     if (now < 0) return -1
     const window = Math.min(this.windows - 1, Math.floor(now / WINDOW_MS))

@@ -1,19 +1,22 @@
 import type { Engine, WatchReport, WatchStream, WatchStreams } from '@hearsay/memberlist/engine'
 import { Exchange, type Host, type NetworkWorld } from '@hearsay/virtual'
 
-/** A request with its layers, but without the member's name; and the byte that answers it. */
+/**
+ * The sizes on the wire of a request for a crash watch, without the member's name, and of its
+ * reply.
+ */
 const REQUEST_BYTES = 40
 const ANSWER_BYTES = 1
-/** How long Linux goes on sending the last segment of a dead process. */
+/** How long Linux goes on retransmitting the last segment of a dead process. */
 const ORPHAN_MS = 100_000
 
-/** What watches need of a member. */
+/** The part of a member that crash watches depend on. */
 export interface WatchedMember extends Host {
   readonly now: number
   readonly settings: { readonly tcpTimeoutMs: number }
   readonly running: Engine
   readonly watches: SimulatedWatches | undefined
-  /** Its process has died, and its host has not. */
+  /** Whether the member's process has died while its host is still up. */
   readonly refuses: boolean
   beforeChange(): Engine
 }
@@ -22,11 +25,17 @@ export interface WatchWorld extends NetworkWorld {
   memberAt(host: string): WatchedMember | undefined
 }
 
-/** The silent streams of one process: those that it keeps on others, and those that they keep on it. */
+/**
+ * The crash watches of one process. A watch is an idle stream whose closing reveals that the
+ * process at the other end has died.
+ */
 export class SimulatedWatches implements WatchStreams {
   private readonly world: WatchWorld
   private readonly member: WatchedMember
-  /** With the process that holds each, once it does. */
+  /**
+   * The watches that this process has opened, each with the peer that holds it once that peer has
+   * accepted.
+   */
   private readonly outbound = new Map<WatchStream, SimulatedWatches | undefined>()
   private readonly inbound = new Map<WatchStream, SimulatedWatches>()
 
@@ -68,7 +77,10 @@ export class SimulatedWatches implements WatchStreams {
     this.tellWatchers('failed')
   }
 
-  /** The process has died. If its host lives, the kernel closes its streams. */
+  /**
+   * Ends the watches of a dead process. If its host is still up, the kernel closes the streams,
+   * which alerts the watchers.
+   */
   end(hostLives: boolean): void {
     for (const stream of this.outbound.keys()) this.close(stream)
     if (hostLives) this.tellWatchers('ended')

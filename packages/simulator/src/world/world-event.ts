@@ -1,18 +1,18 @@
 import type { Timer } from '@hearsay/memberlist/engine'
 
-/** Where packets come from, and where they go. */
+/** The sender or receiver of a packet. */
 export interface Place {
   readonly index: number
   readonly host: string
   packet(event: PacketEvent, host: string): void
 }
 
-/** Whose timers they are. */
+/** The owner of a timer. */
 export interface Sleeper {
   timer(event: TimerEvent): void
 }
 
-/** A packet under way. */
+/** A packet in transit. */
 export class PacketEvent {
   readonly kind = 'packet'
   readonly id: number
@@ -34,7 +34,7 @@ export class TimerEvent {
   readonly member: Sleeper
   readonly life: number
   readonly timer: Timer
-  /** By the member's own clock. */
+  /** When the timer is due, on the member's own clock. */
   readonly dueAt: number
 
   constructor(member: Sleeper, life: number, timer: Timer, dueAt: number) {
@@ -45,7 +45,7 @@ export class TimerEvent {
   }
 }
 
-/** Anything else that is to happen. */
+/** A scheduled function, for every event that is neither a packet nor an engine's timer. */
 export class ActionEvent {
   readonly kind = 'action'
   readonly run: () => void

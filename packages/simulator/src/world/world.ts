@@ -63,18 +63,21 @@ export class World implements Checked, MemberWorld, TopicWorld {
   readonly topicRecords: TopicRecord[] = []
   readonly topicMembers = new Map<string, TopicMember>()
   readonly machines = new Map<string, VirtualMachine>()
-  /** Is set in runs with a topic. The world does not import the links, which no browser can load. */
+  /**
+   * Starts a member's links, in runs with a topic. It is injected because a browser cannot load the
+   * code of the links.
+   */
   startTopic: ((member: SimulatedMember) => TopicMember) | undefined
   now = 0
   events = 0
   /**
-   * Whether to skip push/pulls that would tell nothing new. A test turns this off to show that it
+   * Whether to skip push/pulls that contain nothing new. A test turns this off to show that it
    * makes no difference.
    */
   skipsKnownStates = true
   /** Whether all members have started, so that changes of their views count. */
   isSettled = false
-  /** The last packets, and who collects them, while somebody does. */
+  /** The most recent packets and the callback that records them, in runs with forged messages. */
   heard: Uint8Array[] = []
   overheard: ((bytes: Uint8Array) => void) | undefined
   private readonly observe: Observer | undefined
@@ -96,7 +99,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     this.measuring = new Measuring(new TrafficCounters(capacity, lengthMs))
   }
 
-  /** Adds a member, which does not run yet. */
+  /** Adds a member without starting it. */
   addMember(): SimulatedMember {
     const member = new SimulatedMember(this, this.members.length, this.settings)
     this.members.push(member)
@@ -129,7 +132,10 @@ export class World implements Checked, MemberWorld, TopicWorld {
     this.queue.add(this.now + Math.max(0, delayMs), new ActionEvent(run))
   }
 
-  /** Runs everything that is due until then. Returns false as soon as `goesOn` does. */
+  /**
+   * Runs all events that are due by `time`. Stops and returns false as soon as `goesOn` returns
+   * false.
+   */
   runTo(time: number, goesOn: () => boolean = always): boolean {
     const { queue } = this
     for (let at = queue.nextAt; at <= time; at = queue.nextAt) {
@@ -207,7 +213,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     hash.word(to.index)
     hash.kind(kind)
     hash.kind(phase)
-    // What is answered was hashed when it was asked, but for the answer itself.
+    // The request was already hashed when the stream was opened.
     if (phase !== 'asked') content?.addTo(hash)
     if (this.observe === undefined) return
     const bytes = content?.bytes().length ?? 0
@@ -307,7 +313,7 @@ const memberChanges: ReadonlySet<CoreEvent['type']> = new Set(['join', 'fail', '
 
 const always = (): boolean => true
 
-/** The settings of the profile, with those of the scenario in their place. */
+/** Returns the profile's settings, overridden by those of the scenario. */
 export function settingsOf({ profile, settings }: Scenario): Settings {
   const base = { lan, wan, local }[profile]()
   return resolveSettings({ ...base, ...settings })

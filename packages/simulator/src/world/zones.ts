@@ -1,6 +1,8 @@
 import { ALIVE, chooseByZone, type Hooks, type KnownMember } from '@hearsay/memberlist/engine'
 
-/** What `preferOwnZone` does in the shell, with member i in zone i mod `zones`. */
+/**
+ * Builds the hooks that `preferOwnZone` sets up in the shell. Member i is in zone i mod `zones`.
+ */
 export function zoneHooks(zones: number | undefined): Hooks {
   if (zones === undefined) return {}
   const names = Array.from({ length: zones }, (_, index) => `zone-${index}`)
@@ -10,7 +12,7 @@ export function zoneHooks(zones: number | undefined): Hooks {
   }
 }
 
-/** The reverse of `hostOf`. */
+/** Returns the index of the member with this address. It is the inverse of `hostOf`. */
 function indexAt(address: Uint8Array): number {
   const last = address.length - 1
   return ((address[last - 2] << 16) | (address[last - 1] << 8) | address[last]) - 1

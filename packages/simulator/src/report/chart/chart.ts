@@ -110,7 +110,7 @@ function axes(chart: Chart, frame: Frame): string[] {
 
 type Named = Mark & { readonly name: string; readonly series: number }
 
-/** As many entries in a row as fit. */
+/** Splits the legend into rows, with as many entries in each row as fit. */
 function legendRows(marks: readonly Mark[], width: number): Named[][] {
   const rows: Named[][] = []
   let used = Number.POSITIVE_INFINITY

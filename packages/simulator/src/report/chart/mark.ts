@@ -7,11 +7,13 @@ export interface Point {
   readonly yLow?: number
   readonly yHigh?: number
   readonly label?: string
-  /** Highlighted, such as a member of the Pareto set. */
+  /** Whether the point is highlighted, for example because it belongs to the Pareto set. */
   readonly isChosen?: boolean
 }
 
-/** What is drawn. `series` from 0 decides colour, shape and dashes. */
+/**
+ * One element of a chart. The index `series`, counted from 0, decides its colour, shape and dashes.
+ */
 export type Mark =
   | {
       readonly kind: 'line'

@@ -1,6 +1,6 @@
 type Attributes = Readonly<Record<string, string | number>>
 
-/** An element as text. Its content is markup already. */
+/** Formats an SVG element. The content must already be escaped. */
 export function tag(name: string, attributes: Attributes, content = ''): string {
   const parts = Object.entries(attributes).map(
     ([key, value]) => ` ${key}="${markup(String(value))}"`,
