@@ -2,7 +2,7 @@ import type { KnownMember } from '@hearsay/memberlist/engine'
 import type { SimulatedMember } from '../world/member.ts'
 import type { Checked, Checker } from './checker.ts'
 
-interface Known {
+interface KnownIncarnation {
   readonly host: string
   readonly port: number
   readonly incarnation: number
@@ -18,7 +18,7 @@ export function incarnationsOnlyGrow(world: Checked): Checker {
    * The last incarnation that each observer knew for each name. The size is at most the square of
    * the number of members.
    */
-  const highest = new Map<SimulatedMember, Map<string, Known>>()
+  const highest = new Map<SimulatedMember, Map<string, KnownIncarnation>>()
   /** The version of each observer's table at its last full check. Most tables rarely change. */
   const checkedVersions = new Map<SimulatedMember, number>()
 

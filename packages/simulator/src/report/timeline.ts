@@ -170,7 +170,7 @@ function rounded(ms: number): number {
   return Math.round(ms * 100) / 100
 }
 
-const questions: Readonly<Record<string, (typeof messageKinds)[number]>> = {
+const kindsByType: Readonly<Record<string, (typeof messageKinds)[number]>> = {
   ping: 'ping',
   indirectPing: 'ping',
   ackResp: 'ack',
@@ -189,5 +189,5 @@ function contentOf(bytes: Uint8Array, subject: string): [kind: number, about: 0 
     const kind = messageKinds.indexOf(message.type as (typeof messageKinds)[number])
     if (kind >= FIRST_NEWS) return [kind, 1]
   }
-  return [messageKinds.indexOf(questions[messages[0]?.type ?? ''] ?? 'gossip'), 0]
+  return [messageKinds.indexOf(kindsByType[messages[0]?.type ?? ''] ?? 'gossip'), 0]
 }

@@ -1,13 +1,13 @@
 import type { Generator } from '@hearsay/virtual'
 import type { Choice, Standstill, Step } from '../scenario.ts'
 
-type What = Step extends infer Each ? (Each extends Step ? Omit<Each, 'at'> : never) : never
+type UntimedStep = Step extends infer Each ? (Each extends Step ? Omit<Each, 'at'> : never) : never
 
 /** A kind of fault: how likely it is, how often it happens at most, and what it does. */
 interface FaultKind {
   readonly probability: number
   readonly most: number
-  readonly draw: (draws: Generator, nodes: number) => What
+  readonly draw: (draws: Generator, nodes: number) => UntimedStep
 }
 
 const kinds: readonly FaultKind[] = [

@@ -26,7 +26,7 @@ export class PlainContent implements StreamContent {
 }
 
 /** The member whose table a push/pull message contains. */
-interface Teller {
+interface StateOwner {
   readonly running: Engine
   writesLater(state: StateMessage): void
   written(state: StateMessage): void
@@ -51,11 +51,11 @@ export class StateMessage implements StreamContent {
   readonly digest: string
   private readonly size: number
   private readonly isAllAlive: boolean
-  private readonly member: Teller
+  private readonly member: StateOwner
   private readonly encoder: StateEncoder
   private encoded: Uint8Array | undefined
 
-  constructor(member: Teller, encoder: StateEncoder, userState: Uint8Array) {
+  constructor(member: StateOwner, encoder: StateEncoder, userState: Uint8Array) {
     const { running } = member
     const { size, isAllAlive } = tableOf(running)
     this.member = member

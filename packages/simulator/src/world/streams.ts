@@ -19,13 +19,13 @@ const READ = 'read'
 
 type Answer = StreamContent | typeof READ
 
-interface Asked {
+interface StreamCall {
   readonly kind: StreamKind
   readonly timeoutMs: number
-  readonly question: StreamContent
+  readonly request: StreamContent
   /** Handles the request at the receiver. Returns undefined if the receiver sends no reply. */
-  readonly serve: (to: SimulatedMember, question: StreamContent) => Answer | undefined
-  readonly ending: ExchangeCallbacks<Answer>
+  readonly serve: (to: SimulatedMember, request: StreamContent) => Answer | undefined
+  readonly callbacks: ExchangeCallbacks<Answer>
 }
 
 /** The part of the simulation that streams depend on. */
@@ -59,19 +59,19 @@ export class SimulatedStreams {
   ping(
     from: SimulatedMember,
     host: string,
-    question: Uint8Array,
+    request: Uint8Array,
     timeoutMs: number,
     ended: (ok: boolean) => void,
   ): void {
     this.open(from, host, {
       kind: 'ping',
       timeoutMs,
-      question: new PlainContent(question),
-      serve: (to, question) => {
-        const ack = to.running.answerStreamPing(this.layers.open(question, 'request'), from)
+      request: new PlainContent(request),
+      serve: (to, request) => {
+        const ack = to.running.answerStreamPing(this.layers.open(request, 'request'), from)
         return ack === undefined ? undefined : new PlainContent(ack)
       },
-      ending: { answered: () => ended(true), failed: () => ended(false) },
+      callbacks: { answered: () => ended(true), failed: () => ended(false) },
     })
   }
 
@@ -85,13 +85,13 @@ export class SimulatedStreams {
     const startedAt = from.now
     const userState = isMembersOnly ? undefined : localStateOf(from)
     const exchange = from.running.beginPushPull(join, userState)
-    const ask = (encoder: StateEncoder, told: Uint8Array): void => {
+    const ask = (encoder: StateEncoder, sentState: Uint8Array): void => {
       this.open(from, host, {
         kind: join ? 'join' : 'push-pull',
         timeoutMs: from.settings.tcpTimeoutMs,
-        question: contentOf(from, encoder, told),
-        serve: (to, question) => this.answerState(to, question, from.host),
-        ending: {
+        request: contentOf(from, encoder, sentState),
+        serve: (to, request) => this.answerState(to, request, from.host),
+        callbacks: {
           answered: (answer) => {
             const next = answer === READ ? undefined : this.takeAnswer(from, answer, host, exchange)
             if (next !== undefined) return ask(next, EMPTY)
@@ -110,9 +110,9 @@ export class SimulatedStreams {
     this.open(from, host, {
       kind: 'push-pull',
       timeoutMs: from.settings.tcpTimeoutMs,
-      question: new PlainContent(state),
-      serve: (to, question) => this.answerState(to, question, from.host),
-      ending: { answered: nothing, failed: nothing },
+      request: new PlainContent(state),
+      serve: (to, request) => this.answerState(to, request, from.host),
+      callbacks: { answered: nothing, failed: nothing },
     })
   }
 
@@ -124,14 +124,14 @@ export class SimulatedStreams {
     this.open(from, host, {
       kind: 'user',
       timeoutMs: from.settings.tcpTimeoutMs,
-      question: new PlainContent(writer.view()),
-      serve: (to, question) => {
-        const { bytes, end } = this.layers.open(question, 'request')
+      request: new PlainContent(writer.view()),
+      serve: (to, request) => {
+        const { bytes, end } = this.layers.open(request, 'request')
         to.application?.received(bytes.slice(end - payload.length, end))
         to.application?.act()
         return READ
       },
-      ending: { answered: nothing, failed: nothing },
+      callbacks: { answered: nothing, failed: nothing },
     })
   }
 
@@ -154,14 +154,14 @@ export class SimulatedStreams {
   }
 
   /** As in the shell and in Go, the answer is made before the peer's state is merged. */
-  private answerState(to: SimulatedMember, question: StreamContent, host: string): StreamContent {
-    if (question instanceof StateMessage && this.isKnown(to, question)) {
+  private answerState(to: SimulatedMember, request: StreamContent, host: string): StreamContent {
+    if (request instanceof StateMessage && this.isKnown(to, request)) {
       const userState = localStateOf(to)
-      const answer = contentOf(to, to.running.beginState(question.join, userState), userState)
-      this.passOver(to, question)
+      const answer = contentOf(to, to.running.beginState(request.join, userState), userState)
+      this.passOver(to, request)
       return answer
     }
-    const merge = this.beginMerge(to, question, host)
+    const merge = this.beginMerge(to, request, host)
     const userState = merge.isMembersOnly ? EMPTY : localStateOf(to)
     const answer = contentOf(to, to.running.beginAnswer(merge, userState), userState)
     this.take(to, merge, host)
@@ -216,20 +216,26 @@ export class SimulatedStreams {
     at.application?.act()
   }
 
-  private open(from: SimulatedMember, host: string, asked: Asked): void {
+  private open(from: SimulatedMember, host: string, call: StreamCall): void {
     const { world } = this
-    const { kind, timeoutMs, question, serve, ending } = asked
+    const { kind, timeoutMs, request, serve, callbacks } = call
     const to = world.memberAt(host)
     if (to === undefined) {
-      world.after(timeoutMs, () => from.whenAwake(ending.failed))
+      world.after(timeoutMs, () => from.whenAwake(callbacks.failed))
       return
     }
-    world.streamed(from, to, kind, 'opened', question)
-    const exchange = new Exchange(world, from, to, timeoutMs, this.noted(from, to, kind, ending))
+    world.streamed(from, to, kind, 'opened', request)
+    const exchange = new Exchange(
+      world,
+      from,
+      to,
+      timeoutMs,
+      this.observed(from, to, kind, callbacks),
+    )
     exchange.ask(() => {
-      world.streamBytes(from, to, this.layers.bytesOnWire(question, 'request'))
-      world.streamed(from, to, kind, 'asked', question)
-      return serve(to, question)
+      world.streamBytes(from, to, this.layers.bytesOnWire(request, 'request'))
+      world.streamed(from, to, kind, 'asked', request)
+      return serve(to, request)
     })
   }
 
@@ -237,7 +243,7 @@ export class SimulatedStreams {
    * Wraps the callbacks of a stream, so that they report to the observer, and are skipped if the
    * requesting process has ended.
    */
-  private noted(
+  private observed(
     from: SimulatedMember,
     to: SimulatedMember,
     kind: StreamKind,

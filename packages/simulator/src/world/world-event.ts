@@ -1,14 +1,14 @@
 import type { Timer } from '@hearsay/memberlist/engine'
 
 /** The sender or receiver of a packet. */
-export interface Place {
+export interface PacketEndpoint {
   readonly index: number
   readonly host: string
   packet(event: PacketEvent, host: string): void
 }
 
 /** The owner of a timer. */
-export interface Sleeper {
+export interface TimerOwner {
   timer(event: TimerEvent): void
 }
 
@@ -16,11 +16,11 @@ export interface Sleeper {
 export class PacketEvent {
   readonly kind = 'packet'
   readonly id: number
-  readonly from: Place
-  readonly to: Place
+  readonly from: PacketEndpoint
+  readonly to: PacketEndpoint
   readonly bytes: Uint8Array
 
-  constructor(id: number, from: Place, to: Place, bytes: Uint8Array) {
+  constructor(id: number, from: PacketEndpoint, to: PacketEndpoint, bytes: Uint8Array) {
     this.id = id
     this.from = from
     this.to = to
@@ -31,13 +31,13 @@ export class PacketEvent {
 /** A timer that an engine set. */
 export class TimerEvent {
   readonly kind = 'timer'
-  readonly member: Sleeper
+  readonly member: TimerOwner
   readonly life: number
   readonly timer: Timer
   /** When the timer is due, on the member's own clock. */
   readonly dueAt: number
 
-  constructor(member: Sleeper, life: number, timer: Timer, dueAt: number) {
+  constructor(member: TimerOwner, life: number, timer: Timer, dueAt: number) {
     this.member = member
     this.life = life
     this.timer = timer
