@@ -20,7 +20,10 @@ export interface Clock {
 
 type Timers = Pick<typeof globalThis, 'setTimeout' | 'clearTimeout' | 'setImmediate'>
 
-/** Its tasks run detached: one timer often serves many callers, and outlives them. */
+/**
+ * Creates a clock. Its tasks run outside any async context, because one timer often serves many
+ * callers and outlives them.
+ */
 function clockOf(source: Timers, now: () => number): Clock {
   return {
     now,
@@ -37,7 +40,9 @@ function clockOf(source: Timers, now: () => number): Clock {
   }
 }
 
-/** The fake timers of Vitest and Jest keep the function that they replace on their `clock`. */
+/**
+ * Returns the real timer function, which the fake timers of Vitest and Jest keep on their `clock`.
+ */
 function original<Owner, Name extends keyof Owner & string>(owner: Owner, name: Name): Owner[Name] {
   const { clock } = owner[name] as { clock?: Record<string, Owner[Name] | undefined> }
   return clock?.[`_${name}`] ?? owner[name]
@@ -48,7 +53,10 @@ type AllTimers = Timers &
     readonly nextTick: (task: () => void) => void
   }
 
-/** These are read once, so that the fake timers of a test do not stop a member. Jest fakes them all. */
+/**
+ * The real timer functions, captured at load time so that a test's fake timers do not stop a
+ * member. Jest fakes all of these functions.
+ */
 export const realTimers: AllTimers = {
   setTimeout: original(timers, 'setTimeout'),
   clearTimeout: original(timers, 'clearTimeout'),
@@ -61,12 +69,15 @@ export const realTimers: AllTimers = {
 
 export const systemClock: Clock = clockOf(realTimers, performance.now.bind(performance))
 
-/** Follows the global timers, so that a test can drive members on a MemoryNetwork with fake ones. */
+/**
+ * A clock that uses the global timers, so that fake timers can drive members on a MemoryNetwork.
+ */
 export const globalClock: Clock = clockOf(globalThis, () => globalThis.performance.now())
 
 /** Like `AbortSignal.timeout`, on the given clock. */
 export function timeoutSignal(clock: Clock, timeoutMs: number): AbortSignal {
-  // Fake timers do not replace this function, and tests on a MemoryNetwork may rely on that.
+  // Fake timers do not replace `AbortSignal.timeout`, and tests on a MemoryNetwork may rely on
+  // that.
   if (clock === globalClock) return AbortSignal.timeout(timeoutMs)
   const controller = new AbortController()
   clock.after(timeoutMs, () => {

@@ -4,7 +4,7 @@ import { MemberlistError } from './errors.ts'
 import type { Optional } from './optional.ts'
 import type { Settings } from './settings.generated.ts'
 
-/** What is known of one numeric or boolean setting: it validates, and it is the documentation. */
+/** Describes one numeric or boolean setting. Validation and the documentation both use it. */
 export interface SettingDefinition {
   readonly default: number | boolean
   readonly min?: number
@@ -289,14 +289,14 @@ export type SettingName = keyof typeof settingDefinitions
 
 export type { Settings }
 
-/** For hosts on one network: Go's `DefaultLANConfig`. */
+/** Returns the settings for hosts on one network: Go's `DefaultLANConfig`. */
 export function lan(): Settings {
   calls.check('lan', arguments)
   const entries = Object.entries(settingDefinitions).map(([name, each]) => [name, each.default])
   return Object.fromEntries(entries) as Settings
 }
 
-/** For members in several regions: Go's `DefaultWANConfig`. */
+/** Returns the settings for members in several regions: Go's `DefaultWANConfig`. */
 export function wan(): Settings {
   calls.check('wan', arguments)
   return {
@@ -312,7 +312,7 @@ export function wan(): Settings {
   }
 }
 
-/** For members on one machine: Go's `DefaultLocalConfig`. */
+/** Returns the settings for members on one machine: Go's `DefaultLocalConfig`. */
 export function local(): Settings {
   calls.check('local', arguments)
   return {
@@ -329,12 +329,13 @@ export function local(): Settings {
 }
 
 /**
- * Fills what is missing with the LAN defaults and checks every value.
- * @throws MemberlistError ERR_CONFIG with `data: { name, value, expected }` for the first bad one
+ * Fills in missing settings with the LAN defaults, and validates every value.
+ * @throws MemberlistError ERR_CONFIG with `data: { name, value, expected }` for the first invalid
+ * setting
  */
 export function resolveSettings(given: Optional<Settings>): Settings {
-  // No spread: V8 gives each frozen copy that began so a shape of its own, and then discards the
-  // optimized code of the protocol for every further member of the process.
+  // Do not build this object with a spread. V8 would give each frozen copy its own hidden class,
+  // and deoptimize the protocol code whenever the process creates another member.
   const settings: Record<string, number | boolean> = lan()
   for (const name of Object.keys(settingDefinitions) as SettingName[]) {
     const value = given[name]
@@ -344,7 +345,7 @@ export function resolveSettings(given: Optional<Settings>): Settings {
   }
   const resolved = settings as Settings
   checkTogether(resolved)
-  // What was checked stays so.
+  // Freeze the settings so that they cannot change after validation.
   return Object.freeze(resolved)
 }
 
@@ -360,7 +361,7 @@ function checkSetting(name: SettingName, value: unknown): void {
   }
 }
 
-/** Constraints between settings. */
+/** Checks the constraints that involve more than one setting. */
 function checkTogether(settings: Settings): void {
   if (settings.probeIntervalMs > 0 && settings.probeTimeoutMs >= settings.probeIntervalMs) {
     throw badSetting(

@@ -1,12 +1,15 @@
 import { AsyncResource } from 'node:async_hooks'
 
-/** Where Node keeps the stores of `AsyncLocalStorage`, depending on its release and flags. */
+/**
+ * The symbols under which Node keeps `AsyncLocalStorage` stores. They vary by release and flags.
+ */
 const STORES = ['kResourceStore', 'kAsyncLocalStorageContext', 'context_frame']
 
 /**
- * A context without stores. Frameworks load a route's modules within its first request, and Node has
- * no call that leaves every `AsyncLocalStorage`, so what this resource inherits is removed. Where it
- * is hidden, as on Bun and Deno, the resource keeps the context in which this module was loaded.
+ * An async context without `AsyncLocalStorage` stores. Frameworks load a route's modules during its
+ * first request, and Node has no call that exits every `AsyncLocalStorage`, so we remove the stores
+ * that this resource inherits. Bun and Deno hide the stores, so there the resource keeps the
+ * context in which this module was loaded.
  */
 const empty = new AsyncResource('hearsay')
 const symbols = Object.getOwnPropertySymbols(empty)
@@ -15,8 +18,9 @@ for (const key of symbols) {
 }
 
 /**
- * Node's `enterWith` may write to the running resource, so each task needs one of its own. A resource
- * without properties cannot be written to, and a new one takes microseconds on Deno.
+ * Whether all tasks can share one async resource. Node's `enterWith` may write to the running
+ * resource, so there each task needs its own. A resource without symbols cannot be written to, and
+ * sharing it saves microseconds per task on Deno.
  */
 const canBeShared = symbols.length === 0
 
@@ -34,7 +38,7 @@ function inNewResource<Result>(task: () => Result): Result {
   return new AsyncResource('hearsay').runInAsyncScope(task)
 }
 
-/** Returns a function that calls `task` in the present context, whoever calls it later. */
+/** Returns a function that always calls `task` in the current async context. */
 export function attached<Arguments extends unknown[], Result>(
   task: (...given: Arguments) => Result,
 ): (...given: Arguments) => Result {

@@ -1,30 +1,30 @@
 import { limits } from './limits.ts'
 
-/** Every code that an error of this library can carry. A closed set; new ones are a minor release. */
+/** Every code that an error of this library can carry. New codes come only in minor releases. */
 export const errorCodes = [
-  /** A setting out of its range or of the wrong type. Nothing was opened. */
+  /** A setting is out of range or has the wrong type. Nothing was opened. */
   'ERR_CONFIG',
-  /** A key that is not 16, 24 or 32 bytes, or an operation that the keyring refuses. */
+  /** A key is not 16, 24 or 32 bytes long, or the keyring refuses the operation. */
   'ERR_KEY',
-  /** An address that cannot be read or does not resolve. */
+  /** An address cannot be parsed or does not resolve. */
   'ERR_ADDRESS',
   /** The address to bind to is taken. */
   'ERR_ADDRESS_IN_USE',
-  /** The address to bind to is not one of this machine, or may not be used. */
+  /** The address to bind to does not belong to this machine, or may not be used. */
   'ERR_BIND',
-  /** No address to join answered; `data.outcomes` says why for each. */
+  /** None of the join addresses answered. `data.outcomes` has the reason for each. */
   'ERR_JOIN',
   /** Another process has this member's name: `data` has its `host` and `port`, and `outcomes`. */
   'ERR_NAME_TAKEN',
-  /** A peer could not be reached or broke off. */
+  /** A peer could not be reached, or broke the connection. */
   'ERR_UNREACHABLE',
-  /** A peer answered with a refusal, or with what is not the protocol. */
+  /** A peer refused the request, or its reply does not follow the protocol. */
   'ERR_PROTOCOL',
-  /** The time given for it ran out. */
+  /** The operation timed out. */
   'ERR_TIMEOUT',
-  /** Larger than the limit for it. */
+  /** A message or the metadata exceeds its size limit. */
   'ERR_TOO_LARGE',
-  /** A bound of ours is reached; try again later. */
+  /** Too many operations are in progress. Try again later. */
   'ERR_OVERLOAD',
   /** No member of that name is known. */
   'ERR_UNKNOWN_MEMBER',
@@ -39,21 +39,23 @@ export const errorCodes = [
 export type ErrorCode = (typeof errorCodes)[number]
 
 export interface ErrorDetails {
-  /** What the program needs to act: names, values, ranges. Plain data. */
+  /** Plain data that a program needs to handle the error, such as names, values and ranges. */
   readonly data?: Readonly<Record<string, unknown>> | undefined
   readonly cause?: unknown
 }
 
 /**
- * The one error class. The message says what happened, what was expected and what to do;
- * `code` is for programs, `data` holds the particulars.
+ * The class of all errors of this library. The message says what happened, what was expected and
+ * what to do. Programs should test `code`, and find the details in `data`.
  */
 export class MemberlistError extends Error {
   override readonly name = 'MemberlistError'
   readonly code: ErrorCode
   readonly data: Readonly<Record<string, unknown>>
 
-  /** Also true for the errors of another copy of this package, such as a bundled one. */
+  /**
+   * Makes `instanceof` also match errors from another copy of this package, such as a bundled one.
+   */
   static override [Symbol.hasInstance](value: unknown): boolean {
     // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this method
     const [isOwn, isBase] = [super[Symbol.hasInstance](value), this === MemberlistError]
@@ -67,12 +69,12 @@ export class MemberlistError extends Error {
   }
 }
 
-/** More of something is under way than may be. */
+/** Creates the error for too many operations in progress. `what` names them, as in "12 pings". */
 export function overloaded(what: string): MemberlistError {
   return new MemberlistError('ERR_OVERLOAD', `${what} are under way; wait until some have ended.`)
 }
 
-/** Ours, before anything is sent. */
+/** Creates the error for an outgoing message that is too large to be sent on a stream. */
 export function tooLargeForStream(bytes: number): MemberlistError {
   return new MemberlistError(
     'ERR_TOO_LARGE',

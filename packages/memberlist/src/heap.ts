@@ -5,13 +5,16 @@ const MIB = 1024 * 1024
 
 let limitBytes: number | undefined
 
-/** What the old generation of this thread's heap may grow to. */
+/** Returns the maximum size of the old generation of this thread's heap, in bytes. */
 export function heapLimit(): number {
   limitBytes ??= Math.min(getHeapStatistics().heap_size_limit, configuredMiB() * MIB)
   return limitBytes
 }
 
-/** V8's figure includes the young generation, up to 192 MiB in which nothing can stay. */
+/**
+ * Returns the configured size of the old generation. V8's `heap_size_limit` is too high, because it
+ * includes the young generation: up to 192 MiB that cannot hold long-lived data.
+ */
 function configuredMiB(): number {
   const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
   const flag = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]

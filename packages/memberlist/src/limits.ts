@@ -1,84 +1,116 @@
-/** The longest delay that Node's timers support: some 24 days. */
+/** The longest delay that Node's timers support: about 24 days. */
 export const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
 
 /**
- * Every bound that is not a setting, and what happens at it. (The settings have theirs in
- * `config.ts`: members, queued broadcasts, streams, the hand-off queue.)
+ * The fixed limits, and what happens when each is reached. The configurable limits on members,
+ * queued broadcasts, streams and the hand-off queue are in `config.ts`.
  */
 export const limits = {
   /**
-   * Name of a member; ours is refused with ERR_CONFIG, a peer's as `bad-member`: a ping that carries
-   * it twice would fit no packet.
+   * The maximum length of a member's name, so that a ping with two names fits into a packet. A
+   * longer name fails with ERR_CONFIG, or is rejected as `bad-member` if it comes from a peer.
    */
   nameBytes: 255,
-  /** Metadata of a member; more is refused, ours with ERR_TOO_LARGE, a peer's as `bad-member`. */
+  /**
+   * The maximum size of a member's metadata. Larger metadata fails with ERR_TOO_LARGE, or is
+   * rejected as `bad-member` if it comes from a peer.
+   */
   metaBytes: 512,
-  /** Members in one push/pull; more is refused as `too-large`. */
+  /** The maximum number of members in one push/pull. A longer list is rejected as `too-large`. */
   pushPullNodes: 1_048_576,
-  /** Parts that a push/pull's digest may have; a larger one is ignored, and all is sent. */
+  /**
+   * The maximum number of parts in a push/pull's digest. A larger digest is ignored, and the whole
+   * member list is sent.
+   */
   digestParts: 4_096,
-  /** User state in one push/pull; more is refused as `too-large`. */
+  /**
+   * The maximum size of the user state in a push/pull. A larger state is rejected as `too-large`.
+   */
   userStateBytes: 20 * 1024 * 1024,
-  /** One user message by stream; ours fails with ERR_TOO_LARGE, a peer's is refused. */
+  /**
+   * The maximum size of a user message on a stream. Sending a larger message fails with
+   * ERR_TOO_LARGE, and a larger message from a peer is rejected.
+   */
   userMessageBytes: 20 * 1024 * 1024,
-  /** A peer's reason for refusing a stream; the rest of a longer one is not read. */
+  /** How many bytes we read of a peer's reason for refusing a stream. */
   refusalBytes: 1_024,
-  /** Length of an encrypted stream; more is refused before anything is read. */
+  /** The maximum length of an encrypted stream. A longer stream is rejected before it is read. */
   encryptedStreamBytes: 20 * 1024 * 1024,
-  /** One message after decompression; more is refused as `too-large`. */
+  /** The maximum size of a decompressed message. A larger message is rejected as `too-large`. */
   decompressedBytes: 40 * 1024 * 1024,
   /**
-   * Memory of all streams together. A stream that needs more than is left waits, or another one is
-   * closed for it: see `shell/streams/stream-limiter.ts`.
+   * The memory that all streams may use together. When it is used up, a stream either waits, or
+   * another stream is closed to make room. See `shell/streams/stream-limiter.ts`.
    */
   streamBytes: 128 * 1024 * 1024,
-  /** Streams from the hosts of members that count as one towards `maxStreams`. */
+  /** This many streams from the hosts of known members count as one stream towards `maxStreams`. */
   streamsPerPlace: 16,
-  /** Streams beyond `maxStreams` that are being closed; a further one is refused. */
+  /**
+   * How many streams beyond `maxStreams` may be open while they are being closed. Further streams
+   * are refused.
+   */
   closingStreams: 1_024,
-  /** Push/pulls from peers at a time; a further one gets an error and is closed. */
+  /** The maximum number of concurrent incoming push/pulls. Further peers get an error reply. */
   concurrentPushPulls: 127,
-  /** Label, in bytes. */
+  /** The maximum length of the label. */
   labelBytes: 255,
-  /** Messages in one compound. v0.1.5 and v0.2.2 misread more. */
+  /** The maximum number of messages in a compound message. Go's v0.1.5 and v0.2.2 misread more. */
   compoundParts: 127,
-  /** Indirect pings for others that wait for an ack at a time; a further one is not relayed. */
+  /** How many pings relayed for other members may wait for an ack. Further requests are ignored. */
   relayedPings: 4_096,
-  /** New names of each kind that wait for their liveness check; the oldest is dropped. */
+  /** How many new members each queue of liveness checks holds. The oldest entry is dropped. */
   candidates: 1_024,
-  /** New names of each kind whose liveness is checked at the same time. */
+  /** How many new members from each queue of liveness checks are pinged at the same time. */
   candidatesPinged: 32,
-  /** Names said to be at another address than we know that are remembered; the oldest goes. */
+  /**
+   * How many name conflicts (a known name at another address) are remembered. The oldest is
+   * dropped.
+   */
   conflicts: 1_024,
-  /** How many members that we suspected first are told at each probe; the others have to wait. */
+  /**
+   * How many members that we were the first to suspect are sent the accusation again at each probe.
+   * Further suspects wait for a later probe.
+   */
   accusationsAgain: 8,
-  /** Watches that other members keep on this one; the oldest is released. */
+  /** How many members may keep a crash watch on this member. The oldest watch is released. */
   watchers: 16,
-  /** Members that get an early verdict straight from the watcher; gossip tells the others. */
+  /** How many members a watcher notifies directly of a crash. The rest learn of it by gossip. */
   toldDirectly: 100,
-  /** Early verdicts that are repeated to their members at a time; a further one is only gossiped. */
+  /**
+   * How many crash verdicts at a time are resent to the accused members. Further verdicts are only
+   * gossiped.
+   */
   provisionalVerdicts: 64,
-  /** Pings of the application that wait for an answer; a further one fails with ERR_OVERLOAD. */
+  /** How many `ping` calls may wait for an answer. Further calls fail with ERR_OVERLOAD. */
   pingsUnderWay: 4_096,
   /**
-   * Messages of the application that are under way by stream to one member, and half of those to all
-   * members; a further one fails with ERR_OVERLOAD.
+   * How many user messages may be unfinished on streams to one member. The limit for all members
+   * together is twice as high. Further messages fail with ERR_OVERLOAD.
    */
   userStreams: 1_024,
-  /** How many of those are sent to one member at a time while their backlog grows; the others wait. */
+  /**
+   * The maximum number of streams that carry user messages to one member while the backlog for that
+   * member grows. Further messages wait.
+   */
   backlogStreams: 128,
-  /** The same for a distant member, with or without a growing backlog. */
+  /**
+   * The maximum number of streams that carry user messages to a member with a long round-trip time.
+   */
   distantStreams: 256,
-  /** Packets on their way over TCP because UDP is blocked; a further one goes as a datagram. */
+  /** How many packets may be in flight over TCP because UDP is blocked. Further packets use UDP. */
   tunnelledPackets: 256,
-  /** Addresses that `join` tries at a time while they answer; the others wait. */
+  /** How many addresses `join` tries at a time, as long as they answer promptly. */
   joinConcurrency: 16,
-  /** Addresses that it tries at a time while they are silent; the others wait for their time-out. */
+  /** The maximum number of addresses that `join` tries at a time when they do not answer. */
   joinAttempts: 512,
-  /** Events that an iterator may be behind; the oldest are dropped, and it gets their number. */
+  /**
+   * How many unread events an iterator keeps. Older events are dropped, and a warning counts them.
+   */
   bufferedEvents: 4_096,
-  /** Failed members and join addresses that are kept for another attempt; oldest go first. */
+  /**
+   * How many failed members and join addresses are kept for retrying. The oldest is dropped first.
+   */
   reconnectTargets: 1_024,
-  /** Distinct peers that warnings are remembered for; after that they share one. */
+  /** How many peers have their own rate limit for warnings. Further peers share one limit. */
   warnedPeers: 1_024,
 } as const

@@ -2,21 +2,21 @@ import type { MemberlistStats } from './shell/statistics.ts'
 
 /** One measured value under the name that Go's memberlist gives it. */
 export interface MemberlistMetric {
-  /** Dotted, as Go's go-metrics has it; Prometheus wants underscores instead. */
+  /** The dotted name that go-metrics uses. For Prometheus, replace the dots with underscores. */
   readonly name: string
-  /** A counter only grows; a gauge is of this moment; a summary has a count and a sum. */
+  /** A counter only grows, a gauge is a current value, and a summary has a count and a sum. */
   readonly kind: 'counter' | 'gauge' | 'summary'
   readonly help: string
   readonly labels: Readonly<Record<string, string>>
   readonly value: number
-  /** How many values a summary's `value` is the sum of. */
+  /** The number of samples in a summary, whose `value` is their sum. */
   readonly count?: number
 }
 
 /**
- * The metrics of Go's memberlist, by its names, out of the statistics. Bytes and counts are totals
- * since the start; times are in milliseconds. `memberlist.gossip` is missing: our rounds take no
- * time worth a name.
+ * Converts the statistics to the metrics of Go's memberlist, under the same names. Bytes and counts
+ * are totals since the start, and times are in milliseconds. `memberlist.gossip` is left out,
+ * because our gossip rounds take no measurable time.
  */
 export function memberlistMetrics(stats: MemberlistStats): MemberlistMetric[] {
   const { protocol, streams, queue, health, members } = stats

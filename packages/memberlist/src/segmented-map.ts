@@ -1,5 +1,7 @@
 const SEGMENT_ENTRIES = 2 ** 17
-/** Every lookup may try every segment, so the last of this many grows without a limit. */
+/**
+ * A lookup may try every segment, so their number is limited. The last segment grows without limit.
+ */
 const MAX_SEGMENTS = 32
 
 /**
@@ -39,7 +41,7 @@ export class SegmentedMap<Key, Value> {
     if (segment === undefined) return false
     segment.delete(key)
     this.size--
-    // A new array leaves running iterations undisturbed.
+    // Replace the array instead of changing it, because an iterator may be using it.
     if (segment.size === 0) this.segments = this.segments.filter((each) => each !== segment)
     return true
   }

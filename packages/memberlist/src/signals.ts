@@ -1,6 +1,6 @@
 /**
- * Aborts the controller when one of the signals does, until the returned function is called. Up to
- * Node 22, a signal keeps a record of every `AbortSignal.any` that was ever made of it.
+ * Aborts the controller when any of the signals fires, until the returned function is called. This
+ * replaces `AbortSignal.any`, which leaks memory on long-lived signals up to Node 22.
  */
 export function follow(
   controller: AbortController,

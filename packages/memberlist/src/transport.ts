@@ -1,4 +1,5 @@
-// The transports over TCP and TLS, the parts for writing another one, and the checks that it must pass.
+// The entry point for the TCP and TLS transports, and for the parts and checks of a custom
+// transport.
 
 export type { OpenOptions, TransportLab } from './checks/bench.ts'
 export { type TransportCheck, transportChecks } from './checks/checks.ts'

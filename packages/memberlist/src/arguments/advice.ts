@@ -1,4 +1,4 @@
-/** Our names for what Go, other libraries and our other packages call something else. */
+/** Maps the option names that Go, other libraries and our other packages use to our own names. */
 const synonyms: readonly (readonly [ours: string, theirs: RegExp])[] = [
   ['secretKey', /^(keys?|secret|encrypt.*)$/],
   ['bind', /^(host|port|addr|address)$/],
@@ -12,7 +12,7 @@ const synonyms: readonly (readonly [ours: string, theirs: RegExp])[] = [
   ['fail', /^dead$/],
 ]
 
-/** What happens if an option does not take effect, for those where that does harm. */
+/** The harm that an ignored option causes, by option name. Warnings append this sentence. */
 export const consequences = new Map([
   ['secretKey', 'Without a key, gossip is not encrypted and anybody can join.'],
   ['bind', 'By default, the member binds every interface, on the first free port from 7946.'],
@@ -37,8 +37,9 @@ export function isRespelling(name: string, known: string): boolean {
 }
 
 /**
- * Whether a name that could also be a helper's is a typo of the known one. A short word with another
- * letter is often another word, such as `merged`. In a class, only misplaced letters are sure.
+ * Whether `name` is certainly a typo of the known hook name, and not a helper method of the
+ * application. A short word that differs by one letter is often a real word, such as `merged`. In a
+ * class, only transposed letters count as a typo.
  */
 export function isSureTypo(name: string, known: string, isInClass: boolean): boolean {
   if (known === '' || !isTypo(name, known)) return false
@@ -47,7 +48,7 @@ export function isSureTypo(name: string, known: string, isInClass: boolean): boo
   return !isInClass && (known.length > 5 || name.length < known.length)
 }
 
-/** The known name that was probably meant. */
+/** Returns the known name that the caller probably meant. */
 export function closest(name: string, known: readonly string[]): string | undefined {
   const given = simple(name)
   const find = (isMeant: (each: string) => boolean): string | undefined =>
@@ -60,7 +61,7 @@ export function closest(name: string, known: readonly string[]): string | undefi
   )
 }
 
-/** Whether the two are equal once at most one letter is taken out of each. */
+/** Whether the two words are equal after removing at most one letter from each. */
 function isTypo(one: string, other: string): boolean {
   const variants = (text: string): string[] =>
     Array.from({ length: text.length + 1 }, (_, at) => text.slice(0, at) + text.slice(at + 1))

@@ -4,27 +4,29 @@ import { plainCopy } from './copy.ts'
 import { mistakesIn, type Signature } from './mistakes.ts'
 import { bitOf, bitsOf, structureOf, testOf } from './shape.ts'
 
-/** Where the warnings of one member, store or cluster go. It gets each text once. */
+/** Receives the argument warnings of one member, store or cluster. Each text is sent only once. */
 interface WarningSink {
   warn(text: string): void
 }
 
 type Method = (this: unknown, ...given: unknown[]) => unknown
 
-/** How many different warnings a sink gets, and how many sentences each has. */
+/** The maximum number of different warnings per sink, and of sentences per warning. */
 const MAX_WARNINGS = 100
 const MAX_SENTENCES = 20
-/** These errors already say what is wrong with an argument. */
+/**
+ * A call that fails with one of these codes has explained the bad argument, so it gets no warning.
+ */
 const REFUSALS = /^ERR_(KV_)?(CONFIG|OPTION|KEY|NAME)$/
 
 const stderr: WarningSink = { warn: (text) => printWarning(text) }
 const warned = new WeakMap<WarningSink, Set<string>>()
-/** Set while a call with a mistake runs, since it may pass its arguments on to another one. */
+/** True while a call with a bad argument runs, so that the calls it makes do not warn again. */
 let isInFaultyCall = false
 
 /**
  * @internal Checks the arguments of a package's public calls against their declared types. Earlier
- * releases accepted these mistakes, so it only warns, and the call runs as it always did.
+ * releases accepted wrong arguments, so a mistake causes only a warning, and the call still runs.
  */
 export class Calls {
   private readonly signatures: Readonly<Record<string, Signature>>
@@ -33,7 +35,7 @@ export class Calls {
     this.signatures = signatures
   }
 
-  /** For a function or a constructor. Call it after the checks that throw. */
+  /** Checks the arguments of a function or constructor. Call it after the checks that throw. */
   check(name: string, given: ArrayLike<unknown>, sink?: WarningSink): void {
     this.warn(this.describe(name, given), sink)
   }
@@ -57,7 +59,10 @@ export class Calls {
     }
   }
 
-  /** For a call that creates a member. Nobody can listen to that yet, but it may have a logger. */
+  /**
+   * Checks and runs a call that creates a member. The member has no listeners yet, so warnings go
+   * to the logger in its options, or to stderr.
+   */
   create<Result>(
     name: string,
     given: ArrayLike<unknown>,
@@ -71,8 +76,8 @@ export class Calls {
   }
 
   /**
-   * A call's first argument with fields as plain objects, which can be spread or sent to a thread.
-   * A spread alone would lose the getters and methods of a class.
+   * Copies a call's options argument into plain objects, which can be spread or sent to a thread. A
+   * spread alone would lose the getters and methods of a class instance.
    */
   copy<Options>(name: string, given: Options | undefined): Options {
     const shapes = Object.values(this.signatures[name])
@@ -80,7 +85,7 @@ export class Calls {
     return plainCopy(structureOf(shape ?? 'object'), given) as Options
   }
 
-  /** Warns, unless the sink has had this text before. */
+  /** Sends a warning to the sink, unless the sink has already received the same text. */
   warn(text: string | undefined, sink = stderr): void {
     const texts = warned.get(sink) ?? new Set()
     if (text === undefined || texts.has(text) || texts.size >= MAX_WARNINGS) return
@@ -92,7 +97,7 @@ export class Calls {
     }
   }
 
-  /** Makes the call, and warns of its mistakes unless the call itself refuses them. */
+  /** Runs the call and warns about its bad arguments, unless the call itself rejects them. */
   private run<Result>(
     name: string,
     given: ArrayLike<unknown>,
@@ -120,7 +125,8 @@ export class Calls {
       if (!(result instanceof Promise)) warn()
     }
     if (!(result instanceof Promise)) return result
-    // The promise may never settle, but a refusal comes before the microtasks have run out.
+    // The promise may never settle, so warn after the pending microtasks. A call that rejects its
+    // arguments has done so by then.
     realTimers.queueMicrotask(() => realTimers.nextTick(warn))
     return result.catch(failed).finally(warn) as Result
   }
@@ -134,13 +140,16 @@ export class Calls {
       )
       return mistakes.length === 0 ? undefined : `${name}: ${mistakes.join(' ')}`
     } catch {
-      // A proxy may refuse to show what the call itself never reads.
+      // Reading a proxy's properties may throw. That must not break a call that never reads them.
       return undefined
     }
   }
 }
 
-/** A correct call allocates nothing here. No public method has more than four parameters. */
+/**
+ * Wraps a method so that its arguments are checked. A correct call allocates nothing. Four
+ * arguments are enough, because no public method has more parameters.
+ */
 function guarded(
   method: Method,
   signature: Signature,
@@ -149,9 +158,11 @@ function guarded(
   const shapes = Object.values(signature)
   const all = [0, 1, 2, 3].map((at) => shapes[at] ?? 'undefined')
   const [first, second, third, fourth] = all.map(testOf)
-  // Calling a test costs as much as a hot method, so the usual arguments pass without one.
+  // Calling a test function costs as much as a hot method, so a bit mask accepts common arguments.
   const [bits1, bits2, bits3, bits4] = all.map(bitsOf)
-  /** Wording a mistake is slow, so a loop that repeats one is inspected less and less often. */
+  /**
+   * Counts bad calls per object. Building a warning is slow, so repeated mistakes are only sampled.
+   */
   const failures = new WeakMap<object, number>()
   const isDue = (self: object): boolean => {
     const times = (failures.get(self) ?? 0) + 1

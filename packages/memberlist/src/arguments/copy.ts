@@ -1,6 +1,9 @@
 import { hasOtherUses, isPlain, kindOf, type Shape, type Structure, structureOf } from './shape.ts'
 
-/** @internal Like a spread, but these fields are also read from getters and prototypes. */
+/**
+ * @internal Copies an object like a spread, and also reads the named fields from getters and
+ * prototypes.
+ */
 export function withInherited<Options>(given: Options, names: readonly string[]): Options {
   const copy = { ...given } as Record<string, unknown>
   if (typeof given !== 'object' || given === null) return copy as Options
@@ -10,7 +13,10 @@ export function withInherited<Options>(given: Options, names: readonly string[])
   return copy as Options
 }
 
-/** Unknown options stay in the copy, so that the call can refuse them. An object's state does not. */
+/**
+ * Copies options into a plain object. Unknown options are kept, so that the call can refuse them,
+ * but the private state of a delegate or class instance is left out.
+ */
 export function plainCopy(shape: Structure, given: unknown): object {
   const { fields = {}, hasMethods = false } = shape
   const copy = withInherited(given, Object.keys(fields)) as Record<string, unknown>

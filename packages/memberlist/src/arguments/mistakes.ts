@@ -14,7 +14,9 @@ import {
 /** A call's parameters by name, in their order. */
 export type Signature = Readonly<Record<string, Shape>>
 
-/** Sentences on what is wrong with the arguments. They name types, since a value may be a secret. */
+/**
+ * Describes each mistake in the arguments. The sentences name types, since values may be secret.
+ */
 export function mistakesIn(signature: Signature, given: ArrayLike<unknown>): string[] {
   const parameters = Object.entries(signature)
   // `forEach` and `map` add the index and the array, which the caller never meant to pass.
@@ -31,7 +33,7 @@ export function mistakesIn(signature: Signature, given: ArrayLike<unknown>): str
   return mistakes.filter((each) => each !== '')
 }
 
-/** @param prefix stands before the names of the value's fields */
+/** @param prefix the path that messages put before the value's field names, such as `bind.` */
 function mistakesOf(shape: Structure, given: unknown, name: string, prefix: string): string[] {
   const { is, each, fields } = shape
   const kind = kindOf(given)
@@ -44,7 +46,7 @@ function mistakesOf(shape: Structure, given: unknown, name: string, prefix: stri
   if (testOf(is)(given)) return []
   const takes = is.replace('|undefined', '').replace('instance', 'object').replaceAll('|', ' or ')
   if (typeof given === 'string' && is.startsWith('"')) {
-    // Node's `once` and `on` listen for `error` on whatever they are given.
+    // Node's `once` and `on` add an `error` listener to every emitter, so that name is no mistake.
     if (given === 'error') return []
     const meant = closest(given.slice(0, 50), is.replaceAll('"', '').split('|'))
     const advice = meant === undefined ? `Use ${takes}.` : `Did you mean "${meant}"?`
@@ -74,7 +76,7 @@ function mistakesOfFields(shape: Structure, given: object, prefix: string): stri
   const methods = isPlain(given) ? [] : Object.getOwnPropertyNames(Object.getPrototypeOf(given))
   const unknown: string[] = []
   for (const name of [...Object.keys(given), ...(hasMethods ? methods : [])]) {
-    // The descriptor, since a getter that we do not know is not ours to call.
+    // Read the descriptor, because calling an unknown getter could have side effects.
     const value: unknown = Object.getOwnPropertyDescriptor(given, name)?.value
     const isMethod = typeof value === 'function' || methods.includes(name)
     if (known.includes(name) || (hasMethods ? !isMethod : isAbsent(value))) continue
@@ -95,15 +97,17 @@ function mistakesOfFields(shape: Structure, given: object, prefix: string): stri
 }
 
 const GO_HOOK = /^(getBroadcasts|notify(Msg|Join|Leave|Update|Conflict|Merge|Alive|PingComplete))$/i
-/** Serf needs these hooks of memberlist for itself. */
+/** The delegate hooks that Serf uses itself, and that its users therefore cannot set. */
 const RESERVED_HOOK = /^(localState|mergeRemoteState|ackPayload|pingComplete|nodeMeta)$/
 
-/** Whether an unknown member is a misspelt option or hook, and not the object's state or helper. */
+/**
+ * Whether an unknown property is a misspelt option or hook, and not the object's state or helper.
+ */
 function isMeantForUs(shape: Structure, given: object, name: string, meant = ''): boolean {
   const isMisspelt = isRespelling(name, meant) || isSureTypo(name, meant, !isPlain(given))
   if (isMisspelt && !name.startsWith('_')) return true
   if (GO_HOOK.test(name) || RESERVED_HOOK.test(name)) return true
-  // Running without the key or the disk does too much harm to stay silent.
+  // A misnamed key or storage option does so much harm that it is reported on any object.
   if (hasOtherUses(shape, given)) return meant === 'secretKey' || meant === 'storage'
   return shape.hasMethods !== true || (isPlain(given) && meant !== '')
 }

@@ -2,7 +2,7 @@ import { kindOf } from './shape.ts'
 
 const HIDDEN = '(hidden)'
 const MAX_CHARACTERS = 200
-/** A refused value may have megabytes, which would take long to search. */
+/** How many characters are searched for secrets. Searching megabytes would take too long. */
 const MAX_SEARCHED = 8_192
 const MAX_ITEMS = 10
 
@@ -19,10 +19,12 @@ const secrets = [
   /(?<![\w/.-])[\da-f]{32,}(?![\w/-]|[.:]\w)/gi,
 ]
 
-/** A long word that is no part of a file name or a host name. */
+/** Matches a long word that is not part of a file name or a host name. */
 const WORD = /(?<![\w+/-])[\w+/-]{22,}(?![\w+/-]|\.\w)/g
 
-/** Without padding, only its length and its many capitals tell a key from a name or a path. */
+/**
+ * Guesses whether a word is a base64 key without padding, from its length and its many capitals.
+ */
 function isUnpaddedKey(word: string): boolean {
   if (/^\/(Users|Volumes|home)\//.test(word)) return false
   const hasOneAlphabet = !(/[+/]/.test(word) && /[-_]/.test(word))
@@ -30,7 +32,10 @@ function isUnpaddedKey(word: string): boolean {
   return [22, 32, 43].includes(word.length) && hasOneAlphabet && isMixed
 }
 
-/** @internal Hides what has the form of a key or a password. Call it before the text is shortened. */
+/**
+ * @internal Masks everything that looks like a key or a password. Call it before shortening the
+ * text.
+ */
 export function withoutSecrets(text: string): string {
   return secrets
     .reduce((rest, secret) => rest.replace(secret, HIDDEN), text.slice(0, MAX_SEARCHED))
@@ -38,9 +43,10 @@ export function withoutSecrets(text: string): string {
 }
 
 /**
- * @internal A refused value for a message. It may be a secret in the wrong option, so of bytes this
- * gives only the length, and of an object the names of its fields and its address.
- * @param quote stands around a text
+ * @internal Formats an invalid value for an error message. The value may be a secret that was
+ * passed in the wrong option. So bytes show only their length, and objects only their field names,
+ * host and port.
+ * @param quote the quotation mark to put around a string
  */
 export function shown(value: unknown, quote = ''): string {
   const text = withoutSecrets(describe(value, 2, ''))
@@ -48,7 +54,7 @@ export function shown(value: unknown, quote = ''): string {
   return typeof value === 'string' ? quote + short + quote : short
 }
 
-/** @internal A refused value for an error's `data`, which Node prints along with the message. */
+/** @internal Hides the secrets in an invalid value for an error's `data`, which Node prints too. */
 export function shownData(value: unknown): unknown {
   if (typeof value === 'string') return withoutSecrets(value)
   return Object(value) === value ? shown(value) : value

@@ -1,8 +1,11 @@
-/** What an argument may be: alternatives such as `string|undefined`, and what is inside of it. */
+/** The run-time type of an argument: a union such as `string|undefined`, or a `Structure`. */
 export type Shape = string | Structure
 
 export interface Structure {
-  /** Results of `kindOf`, quoted literals, `instance` for an object of any kind, or `any`. */
+  /**
+   * The allowed types, separated by `|`. Each is a result of `kindOf`, a quoted literal, `instance`
+   * for any kind of object, or `any`.
+   */
   readonly is: string
   readonly each?: Shape
   readonly fields?: Readonly<Record<string, Shape>>
@@ -15,7 +18,9 @@ type Test = (given: unknown) => boolean
 export const structureOf = (shape: Shape): Structure =>
   typeof shape === 'string' ? { is: shape } : shape
 
-/** Like `typeof`, but names built-in objects. `instanceof` would miss those of Jest's other realm. */
+/**
+ * Like `typeof`, but names built-in objects. `instanceof` would fail for objects from Jest's realm.
+ */
 export function kindOf(given: unknown): string {
   if (typeof given !== 'object') return Number.isNaN(given) ? 'NaN' : typeof given
   if (given === null) return 'null'
@@ -27,11 +32,11 @@ export function kindOf(given: unknown): string {
 
 export const isAbsent = (given: unknown): boolean => given === undefined || given === null
 
-/** One bit for `undefined`, one for strings, and one for all other values. */
+/** Classifies a value as a bit: 1 for `undefined`, 2 for a string, and 4 for any other value. */
 export const bitOf = (given: unknown): number =>
   given === undefined ? 1 : typeof given === 'string' ? 2 : 4
 
-/** The bits whose values all have the shape. */
+/** Returns a mask of the `bitOf` classes in which every value matches the shape. */
 export function bitsOf(shape: Shape): number {
   const test = testOf(shape)
   return shape === 'any' ? 7 : (test(undefined) ? 1 : 0) | (test('') ? 2 : 0)
@@ -44,7 +49,7 @@ const tests: Readonly<Record<string, Test | undefined>> = {
   instance: (given) => Object(given) === given && !(given instanceof Promise),
 }
 
-/** Compiles a shape into a function that says whether a value has it. */
+/** Compiles a shape into a function that tests whether a value matches the shape. */
 export function testOf(shape: Shape): Test {
   const { is, each, fields } = structureOf(shape)
   const alternatives = is.split('|').map((kind): Test => {
@@ -77,8 +82,8 @@ function testOfFields(fields: Readonly<Record<string, Shape>>): Test {
 }
 
 /**
- * Whether this is a delegate or an instance of a class, such as an AbortController, with at least one
- * of the shape's fields. Its other members are then no sign of a mistake.
+ * Whether the value is a delegate or a class instance, such as an AbortController, with at least
+ * one of the shape's fields. Unknown properties are normal on such an object.
  */
 export function hasOtherUses({ fields = {}, hasMethods }: Structure, given: unknown): boolean {
   if (typeof given !== 'object' || given === null || Array.isArray(given)) return false

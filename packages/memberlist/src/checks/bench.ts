@@ -11,7 +11,7 @@ export interface OpenOptions {
 }
 
 export interface TransportLab {
-  /** Binds one, always to the same IP address. Rejects if the port is taken. */
+  /** Binds a new transport, always to the same IP address. Rejects if the port is taken. */
   open(options: OpenOptions): Promise<Transport>
 }
 
@@ -46,10 +46,10 @@ export class Bench {
   }
 }
 
-/** By the sentence that says what a transport does. */
+/** Checks by name. Each name is a sentence that describes the required behaviour. */
 export type Checks = Readonly<Record<string, (bench: Bench) => Promise<void>>>
 
-/** The same check for several cases, each with its name. */
+/** Creates one named check for each of the cases. */
 export function each<Case>(
   cases: Readonly<Record<string, Case>>,
   name: (which: string) => string,

@@ -3,19 +3,19 @@ import { Bench, type TransportLab } from './bench.ts'
 import { packetChecks } from './packets.ts'
 import { streamChecks } from './streams.ts'
 
-/** A check that takes longer has failed: something that it waits for does not come. */
+/** The timeout of one check. A check that exceeds it is waiting for an event that never comes. */
 const LIMIT_MS = 15_000
 
-/** Something that every transport has to do. */
+/** One test of a behaviour that every transport must have. */
 export interface TransportCheck {
-  /** A sentence, such as `packets reach a transport that sends to itself`. */
+  /** The name of the check, such as `packets reach a transport that sends to itself`. */
   readonly name: string
-  /** Rejects if the transport does not do it. Run one check at a time. */
+  /** Runs the check, and rejects if the transport fails it. Run one check at a time. */
   readonly run: () => Promise<void>
 }
 
 /**
- * What every transport has to do, whatever it is made of. The checks need no test runner of their own:
+ * Returns the conformance checks that every transport must pass. They work with any test runner:
  * `for (const { name, run } of transportChecks({ open })) test(name, run)`.
  */
 export function transportChecks(lab: TransportLab): TransportCheck[] {

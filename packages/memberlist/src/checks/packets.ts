@@ -6,12 +6,14 @@ import { assertHas, bytes, codeOf, eventually, Recorder, text } from './recorder
 const send = (from: Node, to: Node, content: Uint8Array): boolean =>
   from.transport.sendPacket(content, to.transport.local.host, to.transport.local.port)
 
-/** Sends so many packets within one turn, so that all wait when `drain` is called. */
+/**
+ * Sends `count` packets in one turn of the event loop, so that all are unread when `drain` starts.
+ */
 const flood = (from: Node, to: Node, count: number): void => {
   for (let index = 0; index < count; index++) send(from, to, Uint8Array.of(index))
 }
 
-/** Many more than one turn of the event loop reads, and fewer than the kernel has room for. */
+/** More packets than one turn of the event loop reads, but few enough for the kernel's buffer. */
 const MANY_PACKETS = 150
 
 export const packetChecks: Checks = {

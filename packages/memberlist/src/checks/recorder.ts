@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
 import type { StreamConnection, TransportHandler } from '../transport/transport.ts'
 
-/** How long something may take to become so. */
+/** How long `eventually` waits for its condition. */
 const PATIENCE_MS = 10_000
 
 export interface ReceivedPacket {
@@ -11,7 +11,7 @@ export interface ReceivedPacket {
   readonly port: number
 }
 
-/** A handler that keeps what arrives, and lets a test wait for it. */
+/** A transport handler that records packets and streams, and lets a check wait for them. */
 export class Recorder implements TransportHandler {
   readonly packets: ReceivedPacket[] = []
   readonly failures: Error[] = []
@@ -32,7 +32,7 @@ export class Recorder implements TransportHandler {
     this.failures.push(error)
   }
 
-  /** The first so many packets, once they are here. */
+  /** Waits for the first `count` packets, and returns them. */
   async received(count: number): Promise<ReceivedPacket[]> {
     await eventually(() => this.packets.length >= count)
     return this.packets.slice(0, count)
@@ -49,7 +49,7 @@ export async function turns(count: number): Promise<void> {
   for (; count > 0; count--) await new Promise((resolve) => setImmediate(resolve))
 }
 
-/** Turns of the event loop until something is so. */
+/** Polls the condition once per turn of the event loop until it is true. */
 export async function eventually(isSo: () => boolean): Promise<void> {
   const until = performance.now() + PATIENCE_MS
   while (!isSo()) {
@@ -58,7 +58,7 @@ export async function eventually(isSo: () => boolean): Promise<void> {
   }
 }
 
-/** That it has these properties, whatever else it has. */
+/** Asserts that the object has the expected properties. It may have others too. */
 export function assertHas<Whole extends object>(whole: Whole, expected: Partial<Whole>): void {
   assert.deepEqual({ ...whole, ...expected }, { ...whole })
 }
@@ -66,7 +66,7 @@ export function assertHas<Whole extends object>(whole: Whole, expected: Partial<
 export const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString()
 export const bytes = (content: string): Uint8Array => new TextEncoder().encode(content)
 
-/** Everything until the peer's end. */
+/** Reads a stream until the peer ends it. */
 export async function readAll(stream: StreamConnection): Promise<Buffer> {
   const chunks: Uint8Array[] = []
   for (;;) {
@@ -76,7 +76,7 @@ export async function readAll(stream: StreamConnection): Promise<Buffer> {
   }
 }
 
-/** The code that a promise is rejected with, or a sentence that it was not. */
+/** Returns the error code with which the promise rejects, or a remark if the promise resolves. */
 export async function codeOf(promise: Promise<unknown>): Promise<unknown> {
   try {
     await promise

@@ -24,7 +24,7 @@ async function writeForEver(stream: StreamConnection): Promise<never> {
   }
 }
 
-/** The peer has closed it, which some networks tell as the end and others as a break. */
+/** Asserts that the peer closed the stream. Networks report that as a normal end or as an error. */
 async function assertOver(read: Promise<unknown>): Promise<void> {
   const end = await read.catch((error: { code: string }) => error.code)
   if (end !== undefined) assert.equal(end, 'ERR_UNREACHABLE')
@@ -94,7 +94,7 @@ export const streamChecks: Checks = {
       for (; written < 64; written++) await ours.write(megabyte)
       await ours.close()
     })()
-    // The writer's progress has ended when as many turns as it ever needed brought nothing more.
+    // The writer counts as blocked once it has made no progress for 200 turns of the event loop.
     for (let quiet = 0, last = -1; quiet < 200; quiet++) {
       if (written !== last) [last, quiet] = [written, 0]
       await turns(1)
@@ -134,7 +134,7 @@ export const streamChecks: Checks = {
     theirs.deadline(10_000)
     other.theirs.deadline(40)
     assert.equal(await codeOf(other.theirs.read()), 'ERR_TIMEOUT')
-    // The old one would have been over by now.
+    // The replaced deadline of 20 ms would have passed by now.
     await ours.write(bytes('late'))
     assert.equal(text(await theirs.read()), 'late')
     theirs.deadline(20)

@@ -2,7 +2,10 @@ import { within } from '../clock.ts'
 import { MemberlistError } from '../errors.ts'
 import type { MemberlistNode } from './node.ts'
 
-/** Waits until a broadcast was sent to all. @throws MemberlistError ERR_TIMEOUT, ERR_CLOSED */
+/**
+ * Waits until this member has finished gossiping a broadcast.
+ * @throws MemberlistError ERR_TIMEOUT, ERR_CLOSED
+ */
 export async function untilGossiped(
   node: MemberlistNode,
   told: Promise<unknown>,

@@ -3,21 +3,23 @@ import { untilGossiped } from './gossiped.ts'
 import type { Joiner } from './join/joiner.ts'
 import type { MemberlistNode } from './node.ts'
 
-/** Work that needs this member to be present. Its argument is how many milliseconds it has. */
+/**
+ * A task that must run before this member leaves. Its argument is its time limit in milliseconds.
+ */
 export type LeaveTask = (timeoutMs: number) => Promise<unknown>
 
-/** The share of the time for leaving that the tasks get. */
+/** The fraction of the leave timeout that the `beforeLeave` tasks may use. */
 const TASKS_SHARE = 0.6
 
-/** How long we wait, at most, for running attempts to join before we leave. */
+/** The maximum time that leaving waits for join attempts that are still running. */
 const JOIN_GRACE_MS = 1_000
 
-/** Leaves once, after the work that needs this member to be present. */
+/** Runs the `beforeLeave` tasks, and then leaves the cluster. A member leaves only once. */
 export class Leaving {
   readonly tasks = new Set<LeaveTask>()
-  /** These follow the tasks, to send what those have written. */
+  /** Tasks that run after `tasks`, so that a store can send the writes which `tasks` have made. */
   readonly lastTasks = new Set<LeaveTask>()
-  /** False while the tasks run, so that they can make every call. */
+  /** Stays false while `tasks` run, so that they can still use every method of the member. */
   hasLeft = false
   private readonly node: MemberlistNode
   private readonly joiner: Joiner
@@ -35,17 +37,18 @@ export class Leaving {
   }
 
   /**
-   * Runs the tasks. Then the last tasks and the queued broadcasts and messages get half of the
-   * remaining time at most, and then the others are told that this member leaves.
+   * Runs `tasks` first. Then `lastTasks` and the queued broadcasts and messages get up to half of
+   * the remaining time. Finally, the leave is gossiped to the other members.
    */
   private async leave(timeoutMs: number): Promise<void> {
     const { node, joiner, tasks, lastTasks } = this
     node.checkOpen()
     let spentMs = tasks.size > 0 ? await runTasks(node, tasks, timeoutMs * TASKS_SHARE) : 0
     this.hasLeft = true
-    // A member that we are joining may know us before we know it. Leaving now would not reach it.
-    // One that is there answers within the time that a probe gives it. If we know others, they pass
-    // the news on, and a dead address in DNS need not delay us.
+    // A peer that we are joining may know us before we know it, and would miss our leave message.
+    // So wait for the join, but only for a probe timeout, within which a live peer answers. If we
+    // already know other members, they spread the message, and a dead address in DNS need not delay
+    // us.
     const { probeTimeoutMs } = node.prepared.settings
     const graceMs = Math.min(timeoutMs, probeTimeoutMs, JOIN_GRACE_MS)
     if (joiner.isUnderWay && !node.engine.hasCompany) await joiner.finish(graceMs)
@@ -67,7 +70,7 @@ async function sayGoodbye(node: MemberlistNode, timeoutMs: number, spentMs: numb
   tunnel.leaving()
   const told = new Promise<unknown>((resolve) => {
     engine.leave(node.clock.now(), resolve)
-    // If all members leave at once, the last ones have nobody left to tell.
+    // Stop waiting when no peer remains, which happens if all members leave at once.
     const goneToo = (): void => {
       if (!engine.hasCompany) resolve(undefined)
     }
@@ -79,7 +82,10 @@ async function sayGoodbye(node: MemberlistNode, timeoutMs: number, spentMs: numb
   await tunnel.flush()
 }
 
-/** Returns how much of the time they have taken. One that fails or hangs does not stop the leave. */
+/**
+ * Runs the tasks in parallel, and returns the time spent. A task that fails or hangs does not
+ * prevent the leave.
+ */
 async function runTasks(
   { clock, warnings }: MemberlistNode,
   tasks: Iterable<LeaveTask>,
@@ -87,7 +93,7 @@ async function runTasks(
 ): Promise<number> {
   const startedAt = clock.now()
   const running = Array.from(tasks, async (task) => {
-    // A task may call `leave` itself, which must find this call running.
+    // Yield first, so that a task which calls `leave` finds the current leave already running.
     await Promise.resolve()
     try {
       await task(timeoutMs)
@@ -100,7 +106,7 @@ async function runTasks(
   return Math.min(timeoutMs, clock.now() - startedAt)
 }
 
-/** Returns how much of the time it has taken. */
+/** Sends the queued broadcasts, warns if some remain, and returns the time spent. */
 async function sendLastBroadcasts(node: MemberlistNode, timeoutMs: number): Promise<number> {
   const { clock, engine, flush, warnings } = node
   const startedAt = clock.now()

@@ -2,7 +2,7 @@ import type { Speaks } from '../wire/speaks.ts'
 
 export type MemberState = 'alive' | 'suspect' | 'failed' | 'left'
 
-/** The versions that a member understands, and the one that it speaks. */
+/** The range of versions that a member understands, and the version that it uses. */
 export interface VersionRange {
   readonly min: number
   readonly max: number
@@ -14,27 +14,30 @@ export interface VersionRange {
  * `Node`, with the state of its `nodeState`.
  */
 export interface Member {
-  /** The identity. Bytes that are not UTF-8 appear as lone surrogates U+DC80…U+DCFF. */
+  /** The member's unique name. Bytes that are not UTF-8 appear as lone surrogates U+DC80…U+DCFF. */
   readonly name: string
   /** IP address as text. An IPv4-mapped address is written as IPv4. */
   readonly host: string
   readonly port: number
   readonly state: MemberState
-  /** Grows when the member refutes a suspicion or changes its metadata; 32 bits. */
+  /** A 32-bit counter that grows when the member refutes a suspicion or changes its metadata. */
   readonly incarnation: number
-  /** What its application has set, at most 512 bytes. A copy, which you may change. */
+  /**
+   * The metadata that the member's application has set, at most 512 bytes. You may change this
+   * copy.
+   */
   readonly meta: Uint8Array
-  /** What it supports beyond memberlist. Undefined: nothing, as with Go programs. */
+  /** The member's capabilities beyond memberlist. Undefined if it has none, as with Go programs. */
   readonly speaks: Speaks | undefined
   readonly protocol: VersionRange
   readonly delegate: VersionRange
-  /** True for the member that this process is. */
+  /** True for the local member. */
   readonly local: boolean
   /** When we last saw its state change, in milliseconds since the epoch. */
   readonly since: number
   /** Round-trip time of the last probe in milliseconds, if one was measured. */
   readonly roundTripMs: number | undefined
-  /** While it is suspected: by whom, and until when at the latest (ms since the epoch). */
+  /** Set while the member is suspected: its accusers, and the deadline in ms since the epoch. */
   readonly suspicion: SuspicionSnapshot | undefined
 }
 

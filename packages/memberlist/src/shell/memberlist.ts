@@ -50,11 +50,11 @@ import {
 import type { MemberlistStats } from './statistics.ts'
 import { checkTimeout } from './timeout.ts'
 
-/** How long leaving may take at the most, unless the caller says otherwise. */
+/** The default timeout of `leave` and `flush`. */
 const GOODBYE_MS = 5_000
 
 /**
- * A member of a cluster: knows who is alive, tells the others, and spreads messages.
+ * A member of a cluster: it tracks which members are alive, and exchanges messages with them.
  * Go: `Memberlist`.
  *
  * ```ts
@@ -144,7 +144,7 @@ export class Memberlist implements AsyncDisposable {
         },
       )
     } catch (error) {
-      // What went wrong first is what the caller needs to know.
+      // Ignore a failure to close, because the caller needs the original error.
       await transport?.[Symbol.asyncDispose]().then(undefined, () => undefined)
       throw error
     }

@@ -7,7 +7,7 @@ import type { MemberlistNode } from './node.ts'
 import { checkMeta, metaRoom } from './setup/preparation.ts'
 import { checkTimeout } from './timeout.ts'
 
-/** Changes our metadata, and waits until that was gossiped. */
+/** Changes this member's metadata, and waits until the change has been gossiped. */
 export async function updateOwnMeta(
   node: MemberlistNode,
   bytes: Uint8Array,
@@ -25,7 +25,7 @@ export async function updateOwnMeta(
   await untilAborted(untilGossiped(node, told, timeoutMs, otherwise), signal, doing)
 }
 
-/** Adds to what our member says that it supports beyond memberlist. */
+/** Adds capabilities to the record that this member appends to its metadata. */
 export function announce(node: MemberlistNode, more: Optional<Speaks>): void {
   const { meta, speaks: former } = node.snapshots.local
   const speaks = { ...former, ...more, map: more.map ?? former?.map ?? false }

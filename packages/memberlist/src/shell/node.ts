@@ -49,7 +49,7 @@ export interface NodeOptions {
 }
 
 /**
- * One engine in the real world: bound to a transport, to real timers, to the application's hooks.
+ * Connects one engine, which does no I/O, to a transport, to timers and to the application's hooks.
  *
  *   transport ──packet──▶ engine ──sendPacket──▶ transport
  *             ──stream──▶ exchanges ──merge──▶ engine
@@ -65,9 +65,9 @@ export class MemberlistNode implements Effects, Parts {
   readonly events: Events
   readonly snapshots: Snapshots
   readonly exchanges: Exchanges
-  /** Is called when the engine wants to retry the join addresses. The owner sets it. */
+  /** Called when the engine wants to retry the join addresses. The `Joiner` sets this callback. */
   rejoin: (request: RejoinRequest) => void = () => undefined
-  /** The other process that has our name and answers for it. */
+  /** The address of another running process that has this member's name. */
   nameTakenBy: Endpoint | undefined
   /** Joins that wait until the engine knows whether another process has our name. */
   private readonly nameChecks = new Set<() => void>()
@@ -78,7 +78,7 @@ export class MemberlistNode implements Effects, Parts {
   readonly ownAddress: OwnAddress
   readonly roaming: Roaming = new Roaming(this)
   readonly warnings: Warnings
-  /** Bound: `limits.pingsUnderWay`. */
+  /** The callbacks of unanswered pings, at most `limits.pingsUnderWay`. */
   private readonly pings = new Map<DirectPing, (result: PingResult | undefined) => void>()
   private hasWarnedOfMetadata = false
   isClosed = false
@@ -214,8 +214,8 @@ export class MemberlistNode implements Effects, Parts {
   }
 
   /**
-   * If somebody has just told us of another process with our name, the engine is pinging that
-   * process. This waits for the result: a second with the default settings.
+   * Waits for the check of a name conflict, if one is running. When a peer reports another process
+   * with our name, the engine pings that process, which takes a second with the default settings.
    * @throws MemberlistError ERR_NAME_TAKEN if that process answers
    */
   async checkName(outcomes: readonly JoinOutcome[]): Promise<void> {
@@ -230,7 +230,7 @@ export class MemberlistNode implements Effects, Parts {
     })
   }
 
-  /** Releases everything, in the reverse order of acquiring. */
+  /** Releases all resources, in the reverse order of their creation. */
   async close(): Promise<void> {
     if (this.isClosed) return
     this.isClosed = true
@@ -283,7 +283,8 @@ export class MemberlistNode implements Effects, Parts {
   }
 
   private stream(stream: StreamConnection): void {
-    // A stream that times out is reset, while one that is destroyed may look like a receipt.
+    // After shutdown, let the stream time out, which resets it. The sender could mistake a normal
+    // close for confirmation of its message.
     if (this.isClosed) stream.deadline(0)
     else void this.exchanges.serve(stream)
   }
@@ -302,7 +303,10 @@ export class MemberlistNode implements Effects, Parts {
     realTimers.queueMicrotask(() => void this.warnings.answered('pingComplete', tell, undefined))
   }
 
-  /** Checked after a probe and not at the join, since members of ours add their record a moment later. */
+  /**
+   * Warns once if the peer may misread our metadata. This runs after a probe and not at the join,
+   * because a hearsay member announces its capabilities only a moment after joining.
+   */
   private warnOfMetadata(peer: NodeRecord): void {
     if (this.hasWarnedOfMetadata) return
     const warning = metadataWarning(this.engine.self.record, peer)
@@ -322,7 +326,8 @@ export class MemberlistNode implements Effects, Parts {
   }
 
   private udpBlocked({ name, host, port }: NodeRecord, advice: string): void {
-    // Acks go where we told others to reach us, and this machine may have another address by now.
+    // The cause may be our own address: acks go to the advertised one, which this machine may have
+    // lost.
     if (this.ownAddress.refresh() || this.ownAddress.problem !== undefined) return
     const text = `${name.text} (${endpointText(host, port)}) answers over TCP but not over UDP. ${advice}`
     this.warnings.warn('udp-blocked', text, host, port)
@@ -330,7 +335,8 @@ export class MemberlistNode implements Effects, Parts {
 
   private tunnelInUse(record: NodeRecord, failedChecks: number): void {
     if (this.isClosed) return
-    // Gossip was lost until the tunnel opened. One failed check may be mere packet loss.
+    // Catch up on the gossip that was lost before the tunnel opened. Do not warn yet, because one
+    // failed check may be ordinary packet loss.
     if (failedChecks === 1) void this.pushPullInBackground(record)
     else
       this.udpBlocked(
@@ -370,7 +376,9 @@ export class MemberlistNode implements Effects, Parts {
     })
   }
 
-  /** One that has crashed is reported as failed, and needs no warning. */
+  /**
+   * Whether the member answers a UDP ping. A crashed member needs no warning, as `fail` reports it.
+   */
   private async answers(record: NodeRecord): Promise<boolean> {
     if (this.isClosed) return false
     const result = await this.ping(record, undefined).catch(() => undefined)

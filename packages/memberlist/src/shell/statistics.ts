@@ -2,25 +2,25 @@ import type { ProtocolStats } from '../core/index.ts'
 import type { TransportCounters } from '../transport/counters.ts'
 import type { RejectionReason } from '../wire/rejection.ts'
 
-/** The state of a member in numbers. Counters only grow; the rest is of this moment. */
+/** A member's statistics. Counters only grow, and the other fields are current values. */
 export interface MemberlistStats extends ProtocolStats {
   readonly streams: Readonly<StreamCounters>
   readonly transport: Readonly<TransportCounters>
-  /** What was refused from the network, by reason. */
+  /** The number of rejected packets and streams, by reason. */
   readonly rejected: Readonly<Record<RejectionReason, number>>
 }
 
-/** What streams have cost so far. The numbers only grow. */
+/** Counters for the streams of a member. The totals only grow. */
 export class StreamCounters {
   accepted = 0
   opened = 0
-  /** Includes every attempt to reach a member that is down. */
+  /** The number of failed streams, including every attempt to reach a member that is down. */
   failed = 0
-  /** Push/pulls that did not get through to a member which answers over UDP. */
+  /** The number of push/pulls that could not reach a member which does answer over UDP. */
   blocked = 0
   bytesSent = 0
   bytesReceived = 0
-  /** Size of the last push/pull, ours and the peer's: Go's `memberlist.size.local`, `.remote`. */
+  /** The sizes of our last state and the peer's: Go's `memberlist.size.local` and `.remote`. */
   lastLocalStateBytes = 0
   lastRemoteStateBytes = 0
   pushPulls = 0

@@ -3,7 +3,7 @@ import { judgeLateness, type Timer } from '../core/index.ts'
 
 export interface TimersOptions {
   readonly clock: Clock
-  /** If a timer is later than this, the process stood still. */
+  /** A timer that is later than this shows that the process was paused or blocked. */
   readonly latenessThresholdMs: number
   readonly drain: () => Promise<void>
   readonly fire: (timer: Timer) => void
@@ -17,19 +17,20 @@ interface Pending {
 }
 
 /**
- * The timers of one member. They notice when they fire late.
+ * Runs the timers of one member, and notices when they fire late.
  *
- * A Go process answers probes even while one of its goroutines is busy. A Node process that was blocked
- * runs its expired timers first, and reads the acks that wait in its sockets afterwards. So when a timer
- * is late, it waits until the sockets were read, together with all timers that become due meanwhile. If
- * it is later than the threshold, the engine is told that this process stood still.
+ * A Go process answers probes even while one of its goroutines is busy. A Node process that was
+ * blocked runs its expired timers first, and only then reads the acks that wait in its sockets. So
+ * a late timer is held back until the sockets have been read, as are all timers that become due
+ * meanwhile. If the timer is later than the threshold, the engine is told that this process
+ * stalled.
  *
- * Bound: the engine has a few timers for itself and some for each suspicion.
+ * The number of timers is bounded: the engine has a few for itself and some for each suspicion.
  */
 export class Timers {
   private readonly options: TimersOptions
   private readonly pending = new Set<Pending>()
-  /** Timers that wait until the sockets were read. */
+  /** The timers that are held back until the sockets have been read. */
   private late: Timer[] | undefined
   private closed = false
 

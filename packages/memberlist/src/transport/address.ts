@@ -2,9 +2,9 @@ import { isIP } from 'node:net'
 import { bytesFromHost, hostFromBytes } from '../wire/host.ts'
 
 /**
- * The one text form of an IP address in this library. IPv4 is dotted, even if it came in
- * IPv6-mapped form; IPv6 is as in RFC 5952. A zone (`fe80::1%eth0`) stays, since the address cannot
- * be dialled without it. Undefined if this is no IP address.
+ * Returns the canonical text form of an IP address, or undefined if the text is not an IP address.
+ * IPv4 is dotted, even if it came in IPv6-mapped form, and IPv6 follows RFC 5952. A zone
+ * (`fe80::1%eth0`) is kept, since the address cannot be dialled without it.
  */
 export function canonicalHost(text: string): string | undefined {
   if (isIP(text) === 0) return undefined
@@ -30,7 +30,7 @@ export function isWildcardHost(host: string): boolean {
   return host === '0.0.0.0' || host === '::'
 }
 
-/** `10.0.0.1:7946`, `[2001:db8::1]:7946`: for messages to people. */
+/** Formats a host and port as `10.0.0.1:7946` or `[2001:db8::1]:7946`. */
 export function endpointText(host: string, port: number): string {
   return isIPv6Host(host) ? `[${host}]:${port}` : `${host}:${port}`
 }

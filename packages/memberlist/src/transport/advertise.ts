@@ -3,7 +3,7 @@ import { networkInterfaces } from 'node:os'
 import { isIPv6Host, isWildcardHost } from './address.ts'
 import { Networks } from './networks.ts'
 
-/** Private use (RFC 1918, RFC 4193) and carriers' own (RFC 6598). */
+/** The private networks (RFC 1918, RFC 4193) and the carrier-grade NAT range (RFC 6598). */
 export const siteNetworks = new Networks([
   '10.0.0.0/8',
   '172.16.0.0/12',
@@ -11,27 +11,27 @@ export const siteNetworks = new Networks([
   'fc00::/7',
   '100.64.0.0/10',
 ])
-/** Valid on one link only (RFC 3927, RFC 4291). */
+/** The link-local networks (RFC 3927, RFC 4291). */
 const linkLocalNetworks = new Networks(['169.254.0.0/16', 'fe80::/10'])
 
 /**
- * Bridges of Docker, Podman, LXD, libvirt and Kubernetes: their addresses are private, and the same on
- * every machine.
+ * Matches the bridge interfaces of Docker, Podman, LXD, libvirt and Kubernetes. Their addresses are
+ * private, and the same on every machine.
  */
 const innerBridge = /^(?:docker|br-|podman|cni|lxcbr|lxdbr|virbr)/
 
 type Interfaces = ReturnType<typeof networkInterfaces>
 
 /**
- * The address to tell others if the user gave none: the bound one, or for a wildcard an address of
- * this machine that others may reach. Private addresses come before public ones, as in Go, and IPv4
- * before IPv6; those of bridges for containers come last. Undefined if there are only loopback and
- * link-local addresses.
+ * Chooses the address to advertise if the user gave none. This is the bound address or, for a
+ * wildcard, an address of this machine. Private addresses come before public ones, as in Go, IPv4
+ * comes before IPv6, and container bridges come last. Returns undefined if there are only loopback
+ * and link-local addresses.
  *
- * @param told the address that was advertised before: it stays while this machine has it
+ * Go accepts only private IPv4 addresses and fails if there is none. When bound to `::`, it
+ * advertises `::`.
  *
- * Go accepts only private IPv4 addresses and fails if there is none, and when bound to `::` it
- * tells others just that.
+ * @param told the address advertised so far, which is kept while this machine has it
  */
 export function advertiseHost(
   boundHost: string,
@@ -51,19 +51,21 @@ export function localHosts(): (host: string) => boolean {
       each.map(({ address }) => address),
     )
   } catch {
-    // A sandbox may forbid listing the interfaces, and a member with a fixed address runs there.
+    // A sandbox may forbid listing the interfaces. A member with a fixed address must still run
+    // there.
   }
   return (host) => host.startsWith('127.') || own.includes(host)
 }
 
-/** How many peers' routes are looked up. */
+/** The maximum number of peers whose routes are looked up. */
 const MAX_ROUTES = 16
 
 /**
- * The address of this machine that leads to the peers: the one under which it is listed among them,
- * or else the one that the routing table uses for them. Undefined if the peers give no hint.
+ * Returns the local address that the peers can reach. This is our own address if the list of peers
+ * contains it, and otherwise the source address of the route to them. Returns undefined if neither
+ * is found.
  *
- * @param current is kept if it is as good as another
+ * @param current the address advertised so far, which is kept unless another is better
  */
 export async function hostTowards(
   peers: readonly string[],
@@ -72,7 +74,8 @@ export async function hostTowards(
   interfaces: Interfaces = networkInterfaces(),
   sourceFor: (peer: string) => Promise<string | undefined> = sourceAddress,
 ): Promise<string | undefined> {
-  // Containers on a bridge reach the machine's other addresses too, and other machines only those.
+  // Skip bridges: containers can reach the machine's other addresses too, but other machines cannot
+  // reach a bridge.
   const own = candidates(boundHost, interfaces).flatMap(({ host, isBridge }) =>
     isBridge ? [] : host,
   )
@@ -83,13 +86,13 @@ export async function hostTowards(
   return [current, ...own].find((host) => sources.includes(host))
 }
 
-/** Connecting a UDP socket asks the routing table, and sends nothing. */
+/** Finds the local address that routes to the peer. Connecting a UDP socket sends nothing. */
 function sourceAddress(peer: string): Promise<string | undefined> {
   const socket = createSocket(isIPv6Host(peer) ? 'udp6' : 'udp4')
   return new Promise<string | undefined>((resolve) => {
     socket.on('error', () => resolve(undefined))
     socket.on('connect', () => resolve(socket.address().address))
-    // Workers of node:cluster, and so of PM2, would otherwise share one socket.
+    // Without `exclusive`, the workers of node:cluster (and so of PM2) would share one socket.
     socket.bind({ port: 0, exclusive: true }, () => socket.connect(DISCARD_PORT, peer))
   }).finally(() => socket.close())
 }
@@ -101,7 +104,7 @@ interface Candidate {
   readonly isBridge: boolean
 }
 
-/** The best one first. */
+/** Returns the addresses that this machine could advertise, best first. */
 function candidates(boundHost: string, interfaces: Interfaces): Candidate[] {
   const rank = ({ host, isBridge }: Candidate): number =>
     (isBridge ? 4 : 0) + (siteNetworks.has(host) ? 0 : 2) + (isIPv6Host(host) ? 1 : 0)

@@ -5,7 +5,7 @@ import { canonicalHost, endpointText } from './address.ts'
 import { systemCode } from './errors.ts'
 import type { Endpoint } from './transport.ts'
 
-/** How many ports we try if any port will do. Each was free for one of the two sockets. */
+/** How many system-chosen ports we try in search of one that is free for both TCP and UDP. */
 const MAX_ATTEMPTS = 32
 
 export interface Bound {
@@ -13,7 +13,10 @@ export interface Bound {
   close(): Promise<void>
 }
 
-/** Binds both sockets to one port. If the system chose one that is taken for the second, again. */
+/**
+ * Binds two sockets to the same port. With port 0, it retries if the port that the first socket got
+ * is not free for the second.
+ */
 export async function bindSamePort<First extends Bound, Second extends Bound>(
   port: number,
   openFirst: (port: number) => Promise<First>,
@@ -37,7 +40,7 @@ export function isPortUnavailable(error: unknown): boolean {
 }
 
 /**
- * The address to bind to, in canonical form.
+ * Validates the address to bind to, and returns it in canonical form.
  * @throws MemberlistError ERR_ADDRESS, ERR_CONFIG
  */
 export function checkBindAddress(host: string, port: number): Endpoint {
@@ -84,7 +87,7 @@ export function listen(
   })
 }
 
-/** Says why the system refused to bind, and what to do. */
+/** Creates the error for a failed bind, with the cause and advice. */
 export function bindError(
   cause: unknown,
   protocol: 'TCP' | 'UDP',

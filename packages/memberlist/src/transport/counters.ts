@@ -1,6 +1,6 @@
 import { isIPv6Host } from './address.ts'
 
-/** What a transport counts. The numbers only grow, except for `streamsOpen`. */
+/** The counters of a transport. The numbers only grow, except for `streamsOpen`. */
 export class TransportCounters {
   /** Packets received, and their bytes. */
   packetsIn = 0
@@ -12,8 +12,8 @@ export class TransportCounters {
   packetsEarly = 0
   /**
    * Packets that could not be sent, by the system's error code. We set EMSGSIZE and EADDRNOTAVAIL
-   * without asking the system. Answers to the host that we last heard from are only sampled; see
-   * `udp.ts`.
+   * without asking the system. Failures of packets to the latest sender's host are only sampled.
+   * See `udp.ts`.
    */
   readonly sendFailures: Record<string, number> = {}
   /** Errors while reading from the packet socket. */
@@ -22,7 +22,10 @@ export class TransportCounters {
   streamsIn = 0
   /** Streams that we opened. */
   streamsOut = 0
-  /** Streams of peers that were closed at once: too many, or before `start`. */
+  /**
+   * Incoming streams that were closed at once, because of the limit or because they came before
+   * `start`.
+   */
   streamsRefused = 0
   /** Errors while accepting streams, for example because there are no file descriptors left. */
   acceptErrors = 0
@@ -30,7 +33,7 @@ export class TransportCounters {
   streamsOpen = 0
 }
 
-/** Counters at zero, for a new transport. */
+/** Creates the counters for a new transport, all at zero. */
 export function createCounters(): TransportCounters {
   return new TransportCounters()
 }
@@ -40,9 +43,10 @@ export function countSendFailure(counters: TransportCounters, code: string): voi
 }
 
 /**
- * Refuses packets that cannot be sent, and counts them with the error code that the system would give.
- * Every transport asks this first.
- * @param isIPv6 which addresses the transport reaches; undefined: IPv6 and IPv4
+ * Returns true if a packet cannot be sent, and counts it under the error code that the system would
+ * give. Every transport calls this before sending.
+ * @param isIPv6 whether the transport reaches only IPv6 or only IPv4, or undefined if it reaches
+ * both
  */
 export function isPacketRefused(
   counters: TransportCounters,

@@ -7,23 +7,24 @@ type ErrorListener = (error: Error) => void
 /** The part of `dgram.Socket` that we use. */
 export interface DatagramSocket {
   send(bytes: Uint8Array, port: number, host: string, sent?: (error: Error | null) => void): void
-  /** Deno has none. */
+  /** Optional, because Deno's sockets lack this method. */
   getSendQueueSize?(): number
   close(closed: () => void): unknown
   on(event: 'message', listener: MessageListener): unknown
   on(event: 'error', listener: ErrorListener): unknown
 }
 
-/** What the network answers to a packet for a crashed process or machine. */
+/** The error codes of ICMP replies to a packet for a crashed process or machine. */
 const icmpErrors = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'EHOSTDOWN'])
 
-/** Each round of attempts halves the packets of a burst that are still refused. */
+/** The maximum attempts per packet. Each round of retries halves the refused packets of a burst. */
 const SEND_ATTEMPTS = 12
 
 /**
- * Bun asks the kernel for ICMP errors, which Node and Deno never see. The kernel reports the error of
- * one packet by refusing the next, whoever that is for. So this sends a refused packet again. It also
- * hides those errors when they come as events, since they say nothing about our own socket.
+ * Wraps a socket on Bun, which asks the kernel for ICMP errors, unlike Node and Deno. The kernel
+ * reports one packet's error by refusing the next packet, whatever its destination. So the wrapper
+ * resends refused packets. It also hides ICMP error events, since they say nothing about our own
+ * socket.
  */
 export function withoutIcmpErrors(socket: DatagramSocket): DatagramSocket {
   let isClosed = false

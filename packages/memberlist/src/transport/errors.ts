@@ -2,7 +2,9 @@ import { MemberlistError } from '../errors.ts'
 import { canonicalHost, endpointText } from './address.ts'
 import type { Endpoint } from './transport.ts'
 
-/** ERR_TIMEOUT if the signal is one of `AbortSignal.timeout`, otherwise ERR_ABORTED. */
+/**
+ * Creates the error for a fired signal: ERR_TIMEOUT for `AbortSignal.timeout`, else ERR_ABORTED.
+ */
 export function abortedError(signal: AbortSignal | undefined, doing: string): MemberlistError {
   const cause: unknown = signal?.reason
   const timedOut = cause instanceof Error && cause.name === 'TimeoutError'
@@ -36,12 +38,12 @@ export async function untilAborted<Result>(
   }
 }
 
-/** Whether this is an IP address and a port. */
+/** Whether the endpoint has a valid IP address and port. */
 export function isDialable({ host, port }: Endpoint): boolean {
   return Number.isInteger(port) && port > 0 && port < 65_536 && canonicalHost(host) !== undefined
 }
 
-/** The error for an endpoint that is not dialable. */
+/** Creates the error for an endpoint without a valid IP address and port. */
 export function addressError({ host, port }: Endpoint): MemberlistError {
   return new MemberlistError(
     'ERR_ADDRESS',
@@ -50,7 +52,7 @@ export function addressError({ host, port }: Endpoint): MemberlistError {
   )
 }
 
-/** The error when connecting takes too long. */
+/** Creates the error for a connection attempt that timed out. */
 export function timeoutError({ host, port }: Endpoint, timeoutMs: number): MemberlistError {
   return new MemberlistError(
     'ERR_TIMEOUT',
@@ -60,8 +62,8 @@ export function timeoutError({ host, port }: Endpoint, timeoutMs: number): Membe
 }
 
 /**
- * The error when connecting fails.
- * @param cause of the system; its `code` says why
+ * Creates the error for a failed connection attempt.
+ * @param cause the system's error, whose `code` gives the reason
  */
 export function unreachableError({ host, port }: Endpoint, cause: unknown): MemberlistError {
   const where = endpointText(host, port)
@@ -73,7 +75,7 @@ export function unreachableError({ host, port }: Endpoint, cause: unknown): Memb
   return new MemberlistError('ERR_UNREACHABLE', message, { data: { host, port, reason }, cause })
 }
 
-/** The error for everything on a transport that was closed. */
+/** Creates the error for an operation on a closed transport. */
 export function closedError(doing: string): MemberlistError {
   return new MemberlistError('ERR_CLOSED', `${doing}: this member's transport is closed.`)
 }

@@ -8,7 +8,7 @@ export interface JoinAddress {
   readonly name: string | undefined
   readonly host: string
   readonly port: number
-  /** `host` is an IP address, a name with addresses, or a service whose SRV records name hosts. */
+  /** Whether `host` is an IP address, a DNS name, or a service name with SRV records. */
   readonly kind: 'literal' | 'name' | 'service'
 }
 

@@ -1,10 +1,10 @@
 import { Buffer } from 'node:buffer'
 import { Duplex } from 'node:stream'
 
-/** So much arrives at a time, as from the kernel. */
+/** The maximum size of a delivered chunk, which imitates reads from the kernel. */
 const PIECE_BYTES = 64 * 1024
 
-/** What the two ends of a connection need from their network. */
+/** The services of the network that both ends of an in-memory connection use. */
 export interface Connection {
   /** Runs a task after everything that was scheduled before. */
   later(task: () => void): void
@@ -13,8 +13,8 @@ export interface Connection {
 }
 
 /**
- * One end of a connection in memory, which behaves as a socket of TCP. What is written arrives in
- * order, and the next write waits until the peer has room for it.
+ * One end of an in-memory connection that behaves like a TCP socket. Bytes arrive in order, and a
+ * write waits until the peer has room for it.
  */
 export class MemorySocket extends Duplex {
   private readonly connection: Connection
@@ -45,7 +45,7 @@ export class MemorySocket extends Duplex {
   }
 
   override _write(bytes: Uint8Array, encoding: string, done: () => void): void {
-    // A copy, since the receiver may write into them.
+    // Copy the bytes, since the receiver may modify them.
     const piece = Buffer.from(bytes.subarray(0, PIECE_BYTES))
     const rest = bytes.subarray(PIECE_BYTES)
     const next = (): void => (rest.length === 0 ? done() : this._write(rest, encoding, done))

@@ -14,7 +14,7 @@ import type {
   TransportHandler,
 } from './transport.ts'
 
-/** What becomes of a packet: it is lost, or arrives after this many milliseconds. */
+/** The fate of a packet: `'lost'`, or its delay in milliseconds. */
 export type PacketFate = 'lost' | number
 
 export interface MemoryNetworkOptions {
@@ -52,7 +52,7 @@ export class MemoryNetwork {
   packetFate: (from: Endpoint, to: Endpoint, bytes: Uint8Array) => PacketFate
   private readonly schedule: (task: () => void, delayMs: number) => void
   private readonly transports = new Map<string, MemoryTransport>()
-  /** The group of each endpoint, while the network is partitioned. */
+  /** The partition group of each endpoint, while the network is partitioned. */
   private readonly groups = new Map<string, number>()
   private tasks: (() => void)[] = []
   private nextPort = 10_000
@@ -92,8 +92,9 @@ export class MemoryNetwork {
   }
 
   /**
-   * Members reach only members of the same group from now on. An endpoint that is in no group
-   * reaches all. Replaces an earlier partition. Streams between groups break with the next byte.
+   * Partitions the network, so that endpoints reach only their own group. An endpoint in no group
+   * reaches all groups. This replaces an earlier partition. Streams between groups break at their
+   * next write.
    */
   partition(...groups: readonly (readonly Endpoint[])[]): void {
     this.heal()
@@ -106,7 +107,7 @@ export class MemoryNetwork {
     this.groups.clear()
   }
 
-  /** Whether no partition lies between the two. */
+  /** Whether `from` can reach `to` despite the current partition. */
   reaches(from: Endpoint, to: Endpoint): boolean {
     const one = this.groups.get(endpointText(from.host, from.port))
     const other = this.groups.get(endpointText(to.host, to.port))
@@ -128,7 +129,7 @@ export class MemoryNetwork {
     this.schedule(task, delayMs)
   }
 
-  /** Tasks of one turn run together, and what they cause in the next, as in an event loop. */
+  /** Runs the tasks queued in one turn together. Tasks that they queue run in the next turn. */
   private defaultSchedule(task: () => void, delayMs: number): void {
     if (delayMs > 0) {
       setTimeout(task, delayMs)
@@ -229,7 +230,7 @@ export class MemoryTransport implements Transport {
     return socket
   }
 
-  /** Tasks run in order, so a new one runs after all deliveries that wait. */
+  /** Resolves after the queued deliveries, because the network runs its tasks in order. */
   drain(): Promise<void> {
     return new Promise((resolve) => this.network.later(resolve))
   }

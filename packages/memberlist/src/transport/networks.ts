@@ -4,8 +4,8 @@ import { MemberlistError } from '../errors.ts'
 import { canonicalHost, isIPv6Host } from './address.ts'
 
 /**
- * Networks, such as `10.0.0.0/8` and `fd00::/8`. As in Go, bits after the prefix are ignored, and no
- * IPv6 network contains an IPv4 address, not even `::/0`.
+ * A set of IP networks, such as `10.0.0.0/8` and `fd00::/8`. As in Go, bits after the prefix are
+ * ignored, and no IPv6 network contains an IPv4 address, not even `::/0`.
  */
 export class Networks {
   private readonly ipv4 = new BlockList()
@@ -25,7 +25,7 @@ export class Networks {
     const [, address = '', digits] = /^([^/%]+)\/(0|[1-9]\d*)$/.exec(network) ?? []
     const host = canonicalHost(address) ?? ''
     const family = familyOf(host)
-    // Of IPv6-mapped addresses: it is the IPv4 network that they stand for.
+    // An IPv4-mapped IPv6 network stands for an IPv4 network, whose prefix is 96 bits shorter.
     const prefixBits = Number(digits) - (family === familyOf(address) ? 0 : 96)
     try {
       this[family].addSubnet(host, prefixBits, family)

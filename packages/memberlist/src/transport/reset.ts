@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-/** Drops a peer's connection. A sender would take an orderly end for the receipt of its message. */
+/** Resets a connection. The sender would mistake a normal close for confirmation of its message. */
 export function reset(socket: Duplex & Partial<Pick<Socket, 'resetAndDestroy'>>): void {
   try {
     socket.resetAndDestroy?.()

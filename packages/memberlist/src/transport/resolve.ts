@@ -7,9 +7,9 @@ import { type Resolver, systemResolver } from './resolver.ts'
 import type { Endpoint } from './transport.ts'
 
 export interface ResolveOptions {
-  /** The port of addresses without one: our own, as in Go. */
+  /** The port for an address that has none. As in Go, this is our own port. */
   readonly defaultPort: number
-  /** Default: `systemResolver()`. */
+  /** The DNS resolver. Default: `systemResolver()`. */
   readonly resolver?: Resolver | undefined
   readonly signal?: AbortSignal | undefined
 }
@@ -17,14 +17,16 @@ export interface ResolveOptions {
 export interface ResolvedAddress {
   /** The member's name, when the address began with one. */
   readonly name: string | undefined
-  /** At least one, without duplicates, in the order in which they were found. */
+  /**
+   * The resolved endpoints, in the order found. There is at least one, and there are no duplicates.
+   */
   readonly endpoints: readonly Endpoint[]
 }
 
 /** How many hosts of a service are resolved at the same time. */
 const SERVICE_CONCURRENCY = 8
 
-/** How many addresses of one name we try: a DNS answer has about 4,000 at most. */
+/** The maximum number of endpoints for one name. A DNS answer holds about 4,000 at most. */
 const MAX_ENDPOINTS = 4_096
 
 /**
@@ -83,7 +85,7 @@ function isUnknownName(error: unknown): boolean {
   return ['ENOTFOUND', 'ENODATA'].includes(systemCode(error))
 }
 
-/** Adds addresses in their order, each once. */
+/** Adds the addresses to `found` in order, skipping duplicates and invalid addresses. */
 function collect(found: Map<string, Endpoint>, addresses: readonly string[], port: number): void {
   for (const address of addresses) {
     if (found.size >= MAX_ENDPOINTS) return
@@ -107,7 +109,7 @@ async function resolveService(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const answer = await resolver.services(service, signal)
-  // A single record for the root says that the service is not offered there.
+  // A record whose target is "." means that the service is not offered (RFC 2782).
   const records = answer
     .filter((record) => record.name !== '' && record.name !== '.' && record.port > 0)
     .sort((one, other) => one.priority - other.priority || other.weight - one.weight)

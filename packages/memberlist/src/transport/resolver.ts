@@ -27,23 +27,25 @@ export interface SystemResolverOptions {
   readonly servers?: readonly string[]
   /** Search domains for SRV names. Default: those of the system, unless `servers` is given. */
   readonly search?: readonly string[]
-  /** How long one attempt at a name server may take, in milliseconds. Default 2,000. */
+  /** The timeout of one query to a name server, in milliseconds. Default 2,000. */
   readonly timeoutMs?: number
-  /** Attempts at each name server. Default 2. */
+  /** How often each name server is tried. Default 2. */
   readonly tries?: number
-  /** After so long without an answer, the system is asked as well, in milliseconds. Default 500. */
+  /** How long to wait for the name servers before also asking the system, in ms. Default 500. */
   readonly patienceMs?: number
   /** Asks the system for a name. Default: `dns.lookup` with all addresses. */
   readonly lookup?: (name: string) => Promise<readonly string[]>
 }
 
 /**
- * The resolver of the machine. As in Go, a name with a dot is first looked up at the name servers,
- * which returns all of its A and AAAA records (over TCP if they do not fit into a packet). If that
- * finds nothing, and for names without a dot, the system decides: hosts file, search domains. (Go
- * sends a single query of type ANY, which name servers need not answer any more.) When the name
- * servers are slow, the first to know the name decides: `shop.default` is only known with a search
- * domain, and in a cluster without internet the name server looks for it elsewhere for seconds.
+ * Creates the default resolver. As in Go, a name with a dot is first looked up at the name servers,
+ * which return all of its A and AAAA records (over TCP if they do not fit into a packet). If that
+ * finds nothing, or the name has no dot, the system's lookup applies the hosts file and search
+ * domains. (Go sends a single query of type ANY, which name servers need not answer any more.)
+ *
+ * If the name servers are slow, both lookups run, and the first to find the name wins. For example,
+ * `shop.default` resolves only with a search domain, and a name server without internet access
+ * takes seconds to give up on it.
  */
 export function systemResolver(options: SystemResolverOptions = {}): Resolver {
   const { lookup = lookupAll, patienceMs = 500 } = options
@@ -79,7 +81,10 @@ export function systemResolver(options: SystemResolverOptions = {}): Resolver {
   }
 }
 
-/** Node.js applies search domains only to addresses. The first domain that has the name wins. */
+/**
+ * Looks up SRV records in each search domain until one has the name. Node.js applies search domains
+ * only to address lookups.
+ */
 async function searchServices(
   servers: NameServers,
   name: string,
@@ -94,14 +99,17 @@ async function searchServices(
   throw new Error('No search domain has the name')
 }
 
-/** As in resolv.conf(5), the last `search` or `domain` line counts. */
+/**
+ * Reads the system's search domains. As in resolv.conf(5), the last `search` or `domain` line
+ * counts.
+ */
 async function searchDomains(): Promise<string[]> {
   const text = await readFile('/etc/resolv.conf', 'utf8').catch(() => '')
   const line = [...text.matchAll(/^(?:search|domain)[ \t]+([^#;\n]*)/gm)].at(-1)?.[1]
   return line?.match(/\S+/g) ?? []
 }
 
-/** Rejects if nothing was found. */
+/** Passes on a lookup's addresses, but rejects if there are none. */
 async function known(answer: Promise<readonly string[]>): Promise<readonly string[]> {
   const addresses = await answer
   if (addresses.length === 0) throw new Error('The name is not known')
@@ -113,7 +121,7 @@ async function lookupAll(name: string): Promise<string[]> {
   return found.map(({ address }) => address)
 }
 
-/** If this fails, the system's own resolver comes next. */
+/** Queries the name servers for A and AAAA records. A failed query yields no addresses. */
 async function askNameServers(
   name: string,
   options: SystemResolverOptions,

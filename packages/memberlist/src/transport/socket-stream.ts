@@ -5,12 +5,16 @@ import { systemCode } from './errors.ts'
 import { reset } from './reset.ts'
 import type { Endpoint, StreamConnection } from './transport.ts'
 
-/** After we have ended our side. To close while bytes arrive would reset what we sent last. */
+/**
+ * How long a socket stays open after we have ended our side. Closing it while bytes still arrive
+ * would cause a reset, and the peer could lose our last bytes.
+ */
 const LINGER_MS = 1_000
 
 /**
- * A stream on a socket, of the system or in memory. Whoever waits looks again whenever something has
- * happened to the socket. What nobody reads stays in its buffer, and in the kernel once that is full.
+ * A `StreamConnection` over a real or in-memory socket. Every socket event wakes the pending reads
+ * and writes, which then check the socket again. Unread bytes stay in the socket's buffer, and in
+ * the kernel once that buffer is full.
  */
 export class SocketStream implements StreamConnection {
   readonly remote: Endpoint
@@ -30,7 +34,8 @@ export class SocketStream implements StreamConnection {
     socket.on('error', (error) => this.broke(error))
     socket.on('close', () => {
       clearTimeout(this.timer)
-      // Errors are costly, and nobody would see this one after an orderly `close`.
+      // Creating an error is costly, so skip it after an orderly `close`, when no caller would see
+      // it.
       if (this.closing === undefined || !socket.writableFinished) this.fail(this.abandoned())
     })
     this.deadline(deadlineMs)
@@ -76,7 +81,7 @@ export class SocketStream implements StreamConnection {
   close(): Promise<void> {
     if (this.closing === undefined) {
       this.closing = this.finish()
-      // The caller need not wait for the end, and then an error must not be unhandled.
+      // The caller need not await `close`, so prevent an unhandled rejection.
       this.closing.catch(() => undefined)
     }
     return this.closing
@@ -87,7 +92,7 @@ export class SocketStream implements StreamConnection {
     this.fail(this.abandoned())
   }
 
-  /** Breaks the stream. Everything that waits on it, now or later, fails with this error. */
+  /** Breaks the stream. All pending and later operations fail with this error. */
   fail(error: MemberlistError): void {
     if (this.failure !== undefined) return
     this.failure = error
@@ -109,7 +114,7 @@ export class SocketStream implements StreamConnection {
     const { socket } = this
     if (this.failure !== undefined || socket.destroyed) return
     socket.end()
-    // The reader gets the error, and later data is dropped.
+    // Wake a pending read so that it fails, and discard any data that still arrives.
     this.happened()
     socket.off('readable', this.happened)
     socket.resume()
@@ -118,7 +123,10 @@ export class SocketStream implements StreamConnection {
     this.deadline(LINGER_MS)
   }
 
-  /** A stream may end, and count as broken, before whoever has written the last of it looks again. */
+  /**
+   * Throws the stream's failure, unless all bytes were flushed. A stream can finish and close,
+   * which counts as a failure, before its last writer wakes up.
+   */
   private checkSent(): void {
     if (this.failure !== undefined && !this.socket.writableFinished) throw this.failure
   }

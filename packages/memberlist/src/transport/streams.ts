@@ -24,14 +24,14 @@ export interface StreamSettings {
   readonly readyEvent?: string | undefined
 }
 
-/** A connection: over TCP, or in memory. It emits `connect` once there is one, or `error`. */
+/** A TCP or in-memory socket that is connecting. It emits either `connect` or `error`. */
 export type Connecting = Duplex &
   Partial<Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddress' | 'remotePort'>>
 
 /**
- * The streams of a transport: those that peers open, and our own. `maxStreams` limits the former;
- * the callers limit our own. Every stream has a deadline, so it ends even if the peer goes silent or
- * a handler forgets it.
+ * Manages a transport's incoming and outgoing streams. `maxStreams` limits the incoming streams,
+ * and callers limit the outgoing streams. Every stream has a deadline, so it ends even if the peer
+ * goes silent or a handler forgets to close it.
  */
 export class Streams {
   private readonly settings: StreamSettings
@@ -58,7 +58,10 @@ export class Streams {
     this.handler = handler
   }
 
-  /** A peer has connected. If it was quicker to disconnect, it has no address any more. */
+  /**
+   * Accepts an incoming connection. `host` and `port` are undefined if the peer has already hung
+   * up.
+   */
   accept(socket: Duplex, host: string | undefined, port: number | undefined): void {
     const isFull = this.inbound.size >= this.settings.maxStreams
     if (this.handler === undefined || isFull || host === undefined || port === undefined) {
@@ -76,7 +79,7 @@ export class Streams {
     this.handler.stream(Object.assign(stream, { exemptFromLimit: uncount }))
   }
 
-  /** When the attempt ends, no socket, timer or listener for the signal is left over. */
+  /** Opens a stream. A failed attempt leaves no socket, timer or abort listener behind. */
   dial(to: Endpoint, { timeoutMs, signal }: DialOptions): Promise<StreamConnection> {
     const doing = `Dialling ${endpointText(to.host, to.port)}`
     if (this.closed !== undefined) return Promise.reject(closedError(doing))
@@ -98,7 +101,7 @@ export class Streams {
       const timer = setTimeout(() => fail(timeoutError(to, timeoutMs)), timeoutMs)
       signal?.addEventListener('abort', aborted)
       this.dialling.add(fail)
-      // Stays, since a socket that was given up may still emit an error.
+      // This listener is never removed, since an abandoned socket may still emit an error.
       socket.on('error', (cause) => fail(unreachableError(to, cause)))
       socket.once(this.settings.readyEvent ?? 'connect', () => {
         if (isConnectedToItself(socket)) {
@@ -112,7 +115,7 @@ export class Streams {
     })
   }
 
-  /** Breaks everything off, and resolves when it is released. */
+  /** Fails all dials and streams, and resolves when the streams' sockets are closed. */
   close(): Promise<void> {
     this.closed ??= this.release()
     return this.closed
@@ -140,8 +143,8 @@ export class Streams {
 }
 
 /**
- * TCP can connect a socket to itself: if nobody listens on a local port, and the system chooses
- * just that port for our side. A restarted peer would then find its port taken.
+ * Detects a TCP self-connection. It happens when we dial a closed local port, and the system picks
+ * that same port as our source port. A restarted peer would then find its port taken.
  */
 export function isConnectedToItself(socket: Connecting): boolean {
   const { localPort, remotePort, localAddress, remoteAddress } = socket

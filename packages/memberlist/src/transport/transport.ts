@@ -11,15 +11,16 @@ import type { TransportCounters } from './counters.ts'
  * It delivers nothing before `start`.
  */
 export interface Transport extends AsyncDisposable {
-  /** The address and port that it is bound to. Packets and streams use the same port. */
+  /** The address and port that the transport is bound to. Packets and streams use the same port. */
   readonly local: Endpoint
-  /** The largest packet that it can send (65,507 for UDP over IPv4). */
+  /** The size of the largest packet that the transport can send (65,507 for UDP over IPv4). */
   readonly maxPacketBytes: number
-  /** What it has sent and received. The object changes; copy what you want to keep. */
+  /** The transport's traffic counters. The object keeps changing, so copy it for a snapshot. */
   readonly counters: Readonly<TransportCounters>
   /**
-   * True if packets do not depend on connections, and if the host of a dead process ends its streams
-   * and fails a dial with `data.reason` ECONNREFUSED. The member then notices a crash at once.
+   * Whether the member can detect a peer's crash at once. Set it only if packets need no
+   * connection, a crash ends the peer's streams, and dialling it then fails with `data.reason`
+   * ECONNREFUSED.
    */
   readonly reportsCrashes?: boolean | undefined
 
@@ -45,9 +46,9 @@ export interface Transport extends AsyncDisposable {
   dial(to: Endpoint, options: DialOptions): Promise<StreamConnection>
 
   /**
-   * Reads everything that waits in the packet socket. Resolves when all packets that had arrived
-   * before the call were passed to the handler. The member calls this when a timer fires late: the
-   * ack that it waited for may be there.
+   * Reads the packets that are waiting in the socket. Resolves when all packets that arrived before
+   * the call were passed to the handler. The member calls this when a timer fires late, because an
+   * ack that seems overdue may only be unread.
    */
   drain(): Promise<void>
 }
@@ -65,7 +66,9 @@ export interface DialOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** What a transport reports. These functions are called synchronously and do not throw. */
+/**
+ * The callbacks through which a transport reports. They are called synchronously and do not throw.
+ */
 export interface TransportHandler {
   /** A packet has arrived. The bytes belong to the handler: the transport does not reuse them. */
   packet(bytes: Uint8Array, host: string, port: number): void
@@ -74,7 +77,7 @@ export interface TransportHandler {
    * reads, answers and closes the stream.
    */
   stream(stream: StreamConnection): void
-  /** The transport cannot continue. It is closed already. */
+  /** Called when the transport has failed for good. The transport is already closed. */
   failed(error: Error): void
   /** The transport has dropped input that does not fit its own framing. */
   rejected?(reason: RejectionReason, host: string, port: number): void
@@ -85,8 +88,8 @@ export interface TransportHandler {
 }
 
 /**
- * One stream. Whoever received it must call `close` or `destroy`; both may be called twice. `read`
- * and `write` wait, which gives backpressure. Only one read and one write may be pending.
+ * One stream. Its owner must call `close` or `destroy`, and may call either twice. `read` and
+ * `write` wait, which gives backpressure. Only one read and one write may be pending.
  */
 export interface StreamConnection {
   readonly remote: Endpoint
@@ -98,10 +101,13 @@ export interface StreamConnection {
    * closed or destroyed it), ERR_CLOSED (the transport was closed)
    */
   read(): Promise<Uint8Array | undefined>
-  /** Resolves when there is room for more. The bytes must not change then. Throws as `read`. */
+  /**
+   * Writes the bytes, and resolves when there is room for more. Do not change the bytes afterwards.
+   * It throws the same errors as `read`.
+   */
   write(bytes: Uint8Array): Promise<void>
   /**
-   * Everything on this stream fails after this many milliseconds. Replaces the previous deadline. A
+   * Makes all operations on this stream fail after `timeoutMs`. Replaces the previous deadline. A
    * stream starts with the default deadline of its transport.
    */
   deadline(timeoutMs: number): void
@@ -111,8 +117,8 @@ export interface StreamConnection {
    * stream was broken or destroyed before.
    */
   close(): Promise<void>
-  /** Closes the stream at once and drops everything that waits. */
+  /** Closes the stream at once, and discards all buffered data. */
   destroy(): void
-  /** The member keeps this incoming stream open, so it no longer counts towards a limit on them. */
+  /** Excludes this incoming stream from the limit on streams, because the member keeps it open. */
   exemptFromLimit?(): void
 }

@@ -105,7 +105,7 @@ export class UdpTcpTransport implements Transport {
     return this.packets.close()
   }
 
-  /** Closes both sockets. Everything that waits on a stream fails with ERR_CLOSED. */
+  /** Closes both sockets. Pending operations on streams fail with ERR_CLOSED. */
   close(): Promise<void> {
     this.closed ??= this.release()
     return this.closed

@@ -8,22 +8,24 @@ import { type DatagramSocket, withoutIcmpErrors } from './datagram-socket.ts'
 import { systemCode } from './errors.ts'
 import type { Endpoint, TransportHandler } from './transport.ts'
 
-/** 65,535 minus the headers of IPv4 and UDP. IPv6 would allow 20 more, which nobody needs. */
+/**
+ * The largest UDP payload: 65,535 minus the IPv4 and UDP headers. We ignore IPv6's extra 20 bytes.
+ */
 export const MAX_UDP_PACKET_BYTES = 65_507
 
-/** What Go asks for. If the kernel refuses, we ask for half, and so on. */
+/** The receive buffer size that Go requests. If the kernel refuses, we halve it and retry. */
 const RECEIVE_BUFFER_BYTES = 2 * 1024 * 1024
 
-/** Room for the largest packet and its headers. */
+/** The send buffer size, which has room for the largest packet and its headers. */
 const SEND_BUFFER_BYTES = 64 * 1024
 
 /** If more bytes than this wait for the network card, packets are dropped. */
 const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 
-/** After this many receive errors without a packet in between, we give up the socket. */
+/** After this many receive errors in a row, the socket counts as failed. */
 const MAX_RECEIVE_ERRORS = 100
 
-/** One in this many packets asks for its outcome in any case, and checks the queue. */
+/** One in this many packets is always sent with a callback, and checks the send queue's size. */
 const SAMPLE = 64
 
 /**
@@ -35,7 +37,7 @@ const MAX_DRAIN_TURNS = 256
 /** Hosts that are remembered as unreachable. If there are more, the oldest is forgotten. */
 const MAX_UNREACHABLE = 1_024
 
-/** The errors that are about the way to a host, and not about this one packet. */
+/** The error codes that mean that the host is unreachable, and not just that one packet failed. */
 const noWay = new Set([
   'ENETUNREACH',
   'EHOSTUNREACH',
@@ -49,22 +51,25 @@ const noWay = new Set([
 ])
 
 /**
- * Packets over UDP. Two things decide how fast this is:
+ * Sends and receives packets over UDP. Two details make it fast:
  *
- * - `dgram` looks up every destination, unless it gets a lookup function that answers at once.
- * - `dgram` reports the outcome of a packet only to a callback, which takes 8 % of the time that a
- *   packet costs in total. So a packet to the host that we last heard from goes without a callback:
- *   there is a route to that host, and most packets are such answers. All others share one
- *   callback. One in `SAMPLE` answers has it as well, so that no failure goes unnoticed for long.
+ * - `dgram` looks up every destination, so we give it a lookup function that answers at once.
+ * - `dgram` reports a send error only to a callback, which takes 8 % of a packet's total cost. Most
+ *   packets are replies to the latest sender, whose host evidently has a route, so they are sent
+ *   without a callback. All other packets share one callback. One in `SAMPLE` replies uses it too,
+ *   so that no failure goes unnoticed for long.
  */
 export class PacketSocket {
   readonly local: Endpoint
   private readonly socket: DatagramSocket
   private readonly counters: TransportCounters
-  /** Bound to `::`. Such a socket also receives IPv4, with mapped addresses. */
+  /** Whether the socket is bound to `::`, where it also receives IPv4 with mapped addresses. */
   private readonly isDual: boolean
   private readonly isIPv6: boolean | undefined
-  /** Hosts that had no way when last sent to. The kernel says so late: for the next `send`. */
+  /**
+   * The hosts that had no route at the last send. Errors arrive late, so the next `send` reports
+   * them.
+   */
   private readonly unreachable = new Set<string>()
   private handler: Pick<TransportHandler, 'packet'> | undefined
   private failed: ((error: Error) => void) | undefined
@@ -118,7 +123,9 @@ export class PacketSocket {
     if (error !== null) this.sendFailed(error)
   }
 
-  /** While some hosts are unreachable, each packet may show that one is reachable again. */
+  /**
+   * Sends while some hosts are unreachable. A successful send marks its host as reachable again.
+   */
   private sendWatched(bytes: Uint8Array, address: string, host: string, port: number): boolean {
     if (!this.unreachable.has(host)) {
       this.socket.send(bytes, port, address, this.sent)
@@ -154,7 +161,9 @@ export class PacketSocket {
     this.handler.packet(bytes, host, from.port)
   }
 
-  /** The kernel reports errors of earlier packets here. A few are normal, a flood is not. */
+  /**
+   * Counts a socket error. Errors from earlier packets are normal, but a long series means failure.
+   */
   private receiveFailed(error: Error): void {
     if (this.closed !== undefined) return
     this.counters.receiveErrors++
@@ -168,8 +177,8 @@ export class PacketSocket {
   }
 
   /**
-   * Takes turns of the event loop until one has brought no packet. The first turn does not count:
-   * when it began, the loop may already have passed this socket.
+   * Yields to the event loop until a turn brings no packet. The first turn does not count, because
+   * the loop may already have polled this socket when `drain` was called.
    */
   async drain(): Promise<void> {
     for (let turn = 0; turn < MAX_DRAIN_TURNS; turn++) {
@@ -222,18 +231,18 @@ function growReceiveBuffer(socket: { setRecvBufferSize(bytes: number): void }): 
       socket.setRecvBufferSize(bytes)
       return
     } catch {
-      // Too much for this kernel: try half of it. In the end its default is good enough.
+      // The kernel refused this size, so try half. If all sizes fail, its default is good enough.
     }
   }
 }
 
 /** macOS and the BSDs refuse a datagram that exceeds the send buffer, 9,216 bytes by default. */
 function growSendBuffer(socket: Socket): void {
-  // Linux has no such rule, and would double or cap the size that it is given.
+  // Linux needs no larger buffer, and would double or cap the size that it is given.
   if (process.platform === 'linux') return
   try {
     socket.setSendBufferSize(Math.max(socket.getSendBufferSize(), SEND_BUFFER_BYTES))
   } catch {
-    // Gossip fits into the default. A larger packet is counted as a failure when it is sent.
+    // Gossip fits into the default buffer. A larger packet is counted as a failure when it is sent.
   }
 }

@@ -7,7 +7,7 @@ import type { MemberlistEvent } from './events.ts'
 
 export type EventName = MemberlistEvent['type'] | 'event'
 
-/** The argument of a listener: an event of its type, or with `event` any event. */
+/** A listener for the events of one type, or for all events if the name is `event`. */
 export type EventListener<Name extends EventName> = (
   event: Name extends MemberlistEvent['type']
     ? Extract<MemberlistEvent, { readonly type: Name }>
@@ -17,15 +17,15 @@ export type EventListener<Name extends EventName> = (
 type Called = (event: MemberlistEvent) => unknown
 
 /**
- * Delivers events to listeners and iterators, in order, after the engine's call has ended. If a
- * listener throws, this is reported as a warning; the engine and the other listeners are not
- * affected.
+ * Delivers events to listeners and iterators, in order, after the engine's call has returned. An
+ * error thrown by a listener becomes a warning, and affects neither the engine nor other listeners.
  *
- * Bound: an iterator keeps `limits.bufferedEvents` events. If it is slower, it loses the oldest and
- * is told so.
+ * An iterator buffers up to `limits.bufferedEvents` events. Beyond that, it loses the oldest events
+ * and receives a warning instead.
  */
 export class Events {
-  // The inferred type has an argument that later releases of @types/node refuse.
+  // The type is explicit, because the inferred type does not compile with later @types/node
+  // releases.
   readonly emitter: EventEmitter = new EventEmitter()
   private readonly iterators = new Set<EventIterator>()
   private readonly member: string
@@ -40,7 +40,9 @@ export class Events {
     this.emitter.setMaxListeners(0)
   }
 
-  /** Whether anybody listens to events of this type. If not, the caller need not create one. */
+  /**
+   * Whether events of this type have any listener. If not, the caller need not create the event.
+   */
   wants(type: MemberlistEvent['type']): boolean {
     return (
       this.iterators.size > 0 ||
@@ -50,7 +52,10 @@ export class Events {
     )
   }
 
-  /** Listeners for all events do not count: stores and links are among them, and skip warnings. */
+  /**
+   * Whether the application listens for warnings. Listeners for all events do not count, because
+   * stores and links register such listeners and ignore warnings.
+   */
   get hearsWarnings(): boolean {
     return !this.closed && this.emitter.listenerCount('warning') > 0
   }

@@ -6,9 +6,9 @@ type Result = IteratorResult<MemberlistEvent, undefined>
 const DONE: Result = { done: true, value: undefined }
 
 /**
- * One iterator over events. It holds either events that were not read yet, or reads that wait for
- * an event. Bound: `limits.bufferedEvents`. If more arrive, the oldest are dropped, and the next
- * read says how many.
+ * An async iterator over events. It holds either unread events, or reads that wait for an event.
+ * Beyond `limits.bufferedEvents`, the oldest events are dropped, and the next read returns a
+ * warning with their number.
  */
 export class EventIterator implements AsyncIterableIterator<MemberlistEvent, undefined> {
   isClosed = false

@@ -11,9 +11,9 @@ export type MemberlistEvent =
   | { readonly type: 'join'; readonly member: Member }
   /** An alive member changed its metadata, address or versions. */
   | { readonly type: 'update'; readonly member: Member; readonly previous: Member }
-  /** A member is suspected to have failed; it has until the deadline to refute. */
+  /** A member is suspected to have failed. It can refute the suspicion until the deadline. */
   | { readonly type: 'suspect'; readonly member: Member; readonly from: string }
-  /** A suspected member refuted. */
+  /** A suspected member has refuted the suspicion. */
   | { readonly type: 'alive'; readonly member: Member }
   /** A member failed: its suspicion ran out, or its process was found to have crashed. */
   | {
@@ -21,39 +21,41 @@ export type MemberlistEvent =
       readonly member: Member
       readonly from: string
       /**
-       * Present if the verdict came sooner than a suspicion could have ended here. An outage of a
-       * second can cause such a verdict, so wait this long for `join` before you rely on it.
+       * Present if the member was declared failed sooner than a suspicion could have timed out
+       * here. A one-second outage can cause that, so wait this long for `join` before relying on
+       * the event.
        */
       readonly provisionalMs?: number
     }
   /** A member has left on purpose. */
   | { readonly type: 'leave'; readonly member: Member }
-  /** A failed or left member was forgotten. */
+  /** A member that had failed or left was removed from the list. */
   | { readonly type: 'forget'; readonly member: Member }
-  /** A message of the application, from a broadcast or sent directly. */
+  /** An application message has arrived, either broadcast or sent directly. */
   | {
       readonly type: 'message'
       readonly bytes: Uint8Array
       readonly via: 'packet' | 'stream'
       /**
-       * The member that sent it, if known. Go and releases before 0.8 do not name themselves on a
-       * stream, so there it is the only member at the IP address that the stream came from.
+       * The sender, if known. Go and releases before 0.8 do not send their name on a stream, so
+       * their messages have a sender only if exactly one member is at the stream's source IP
+       * address.
        */
       readonly from: Member | undefined
       readonly host: string
       readonly port: number
     }
-  /** An attempt to join in the background had another outcome than the one before. */
+  /** A background attempt to join had a different outcome than the previous attempt. */
   | { readonly type: 'joined'; readonly result: JoinResult }
   /** Another process uses the name of a member, at another address. */
   | { readonly type: 'conflict'; readonly existing: Member; readonly other: Member }
-  /** Local health has changed. 0 is healthy; each point makes us slower to suspect others. */
+  /** The local health score has changed. 0 is healthy, and each point delays our suspicions. */
   | { readonly type: 'health'; readonly score: number }
-  /** This process stood still for this long. */
+  /** This process was paused, or its event loop was blocked, for `pausedMs`. */
   | { readonly type: 'pause'; readonly pausedMs: number }
   | MemberlistWarning
 
-/** Something an operator should know. Reported once per peer and interval, not per packet. */
+/** A problem that an operator should know about. It is reported once per peer and interval. */
 export interface MemberlistWarning {
   readonly type: 'warning'
   readonly code: WarningCode
@@ -69,21 +71,26 @@ export type WarningCode =
   | 'udp-blocked'
   /** A member's port for links cannot be reached. */
   | 'links-blocked'
-  /** There are more members than links, so these take turns. */
+  /** There are more members than links allowed, so the members take turns using a link. */
   | 'links-crowded'
   /** A delegate or listener of the application threw an error. The member continues. */
   | 'callback-failed'
-  /** A call got an unknown option or a wrong type, or a hook returned one. */
+  /**
+   * A call got an unknown option or an argument of the wrong type, or a hook returned a wrong type.
+   */
   | 'bad-argument'
   /** The transport reports a problem, such as a TLS certificate that was refused. */
   | 'transport'
-  /** A foreign member sees the record for links at the end of our metadata. Reported once. */
+  /**
+   * A peer that may be a Go program sees the link record that we append to our metadata. Reported
+   * once.
+   */
   | 'metadata-record'
   /** A push/pull, join or reconnection failed. */
   | 'exchange-failed'
-  /** Another process has our name and answers for it. */
+  /** Another running process has this member's name. */
   | 'name-taken'
   /** A queue is full and drops messages. */
   | 'overload'
-  /** The process stood still. */
+  /** The process was paused, or its event loop was blocked. */
   | 'stalled'

@@ -20,22 +20,27 @@ import type { Member, MemberState, SuspicionSnapshot, VersionRange } from '../me
 import type { MemberlistEvent } from './events.ts'
 import { setByName, sortedByName } from './member-list.ts'
 
-/** Events of the core that have no public event of the same name. */
+/** The core's event types that have no public event of the same name. */
 type Kept = 'name' | 'ping-complete' | 'ping-done' | 'udp-blocked'
 
-/** Creates the public, immutable view of members from what the engine knows. */
+/** Creates the public, immutable `Member` objects from the engine's member list. */
 export class Snapshots {
   private readonly engine: Engine
-  /** Milliseconds since the epoch at monotonic zero. */
+  /** The wall-clock time at which the monotonic clock was zero, in milliseconds since the epoch. */
   private readonly epochMs: number
   private readonly clock: Clock
   private present: readonly Member[] = []
   private presentVersion = -1
   private kept: readonly Member[] | undefined
-  /** Present members by host and port, from the table with that version. */
+  /**
+   * The alive and suspected members by host and port, as of the engine's version `placesVersion`.
+   */
   private readonly places = new Map<string, NodeRecord>()
   private placesVersion = -1
-  /** The hosts of the other members, each with the member that alone can connect from there. */
+  /**
+   * Maps each peer's host to that peer, or to undefined if several members could connect from
+   * there.
+   */
   private readonly hosts = new Map<string, NodeRecord | undefined>()
   private hostsVersion = -1
 
@@ -55,7 +60,10 @@ export class Snapshots {
     return member && this.of(member)
   }
 
-  /** Alive and suspected members. The same array until more than a round-trip time changes. */
+  /**
+   * Returns the alive and suspected members. The array is reused until a member changes in more
+   * than its round-trip time.
+   */
   presentMembers(): readonly Member[] {
     const { version } = this.engine
     if (this.kept !== undefined || this.presentVersion === version) return this.present
@@ -81,7 +89,7 @@ export class Snapshots {
     return this.peersByHost().has(host)
   }
 
-  /** Keeps the present view for good, since the engine is about to stop. */
+  /** Freezes the current member list, because the engine is about to stop. */
   keep(): void {
     this.presentMembers()
     this.kept = this.allMembers()
@@ -105,13 +113,15 @@ export class Snapshots {
     })
   }
 
-  /** For a record that is not in the table, such as the other side of a conflict. */
+  /**
+   * Creates a `Member` from a record outside the member list, such as the other side of a conflict.
+   */
   ofRecord(record: NodeRecord, incarnation: number, state: State): Member {
     const unknown = { roundTripMs: 0, suspicion: undefined, isSelf: false }
     return this.of({ record, incarnation, state, since: this.clock.now(), ...unknown })
   }
 
-  /** What the application gets for an event of the core. */
+  /** Converts an event of the core to the public event. */
   event(event: Exclude<CoreEvent, { readonly type: Kept }>): MemberlistEvent {
     switch (event.type) {
       case 'join':
@@ -146,7 +156,9 @@ export class Snapshots {
     }
   }
 
-  /** Members send packets from the port that we know. */
+  /**
+   * Finds a packet's sender by host and port, since members send from the port that they advertise.
+   */
   private senderOfPacket({ host, port }: Endpoint): KnownMember | undefined {
     const { places, engine } = this
     const key = `${host} ${port}`
@@ -160,7 +172,10 @@ export class Snapshots {
     return this.stillAt(key)
   }
 
-  /** Go and releases before 0.8 give no name, and their streams come from any port. */
+  /**
+   * Finds a stream's sender by name. Go and releases before 0.8 send no name, and connect from any
+   * port, so they are identified by host.
+   */
   private senderOfStream(host: string, given: Uint8Array | undefined): KnownMember | undefined {
     const name = given ?? this.peersByHost().get(host)?.name.bytes
     return name && this.engine.member(name)
@@ -176,7 +191,7 @@ export class Snapshots {
       const { host } = record
       if (!isSelf) hosts.set(host, hosts.has(host) || host === ownHost ? undefined : record)
     }
-    // A process may connect from any address of its machine, whichever one it listens on.
+    // A local process may connect from any address of this machine, so local members are ambiguous.
     const local = [...hosts.keys()].filter(localHosts())
     if (local.length > 1) for (const host of local) hosts.set(host, undefined)
     return hosts

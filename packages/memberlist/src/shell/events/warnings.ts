@@ -12,7 +12,7 @@ import type { MemberlistWarning, WarningCode } from './events.ts'
 /** The same warning about the same peer is not repeated within this time. */
 const REPEAT_AFTER_MS = 30_000
 
-/** What to tell an operator about a peer whose messages we refuse, and what to do about it. */
+/** For each reason to reject a peer's message, the explanation and advice for the operator. */
 export const refusalSentences: Partial<Record<RejectionReason, string>> = {
   undecryptable: 'uses a gossip key that we do not have. Give both the same key',
   'no-key': 'encrypts, and we have no gossip key. Set the key of that cluster here',
@@ -31,21 +31,21 @@ export const refusalSentences: Partial<Record<RejectionReason, string>> = {
 }
 
 /**
- * Counts what is refused from the network, and warns the application about problems with peers and
- * with its own callbacks: once per peer and interval instead of once per packet. Bound:
- * `limits.warnedPeers` peers are told apart; all others share one entry.
+ * Counts rejected network input, and warns the application about problems with peers and with its
+ * own callbacks. A warning is issued once per peer and interval, not once per packet. Beyond
+ * `limits.warnedPeers` peers, further peers share one interval.
  */
 export class Warnings {
-  /** What was refused, by reason. */
+  /** The number of rejected packets and streams, by reason. */
   readonly rejections = Object.fromEntries(rejectionReasons.map((reason) => [reason, 0])) as Record<
     RejectionReason,
     number
   >
-  /** Takes the warnings about arguments. */
+  /** The sink for warnings about bad arguments. */
   readonly mistakes = {
     warn: (text: string): void => this.report({ type: 'warning', code: 'bad-argument', text }),
   }
-  /** Bound: the number of hooks. */
+  /** The delegate hooks that have already caused a warning about their return value. */
   private readonly faultyHooks = new Set<string>()
   private readonly toldAt = new Map<string, number>()
   private hasWarnedOfForeignStream = false
@@ -71,7 +71,10 @@ export class Warnings {
     this.warn(reason, `${host} ${sentence}.`, host, port)
   }
 
-  /** Warns only once, because a metrics scraper or a health check keeps calling and does no harm. */
+  /**
+   * Warns about a connection in another protocol. It warns only once, because a metrics scraper or
+   * a health check keeps connecting and does no harm.
+   */
   foreignStream(host: string, port: number): void {
     if (this.hasWarnedOfForeignStream) return
     this.hasWarnedOfForeignStream = true
@@ -87,7 +90,7 @@ export class Warnings {
     )
   }
 
-  /** Asks the application's delegate. If the hook throws, that is a warning. */
+  /** Calls a hook of the delegate. If the hook throws, this warns and returns `otherwise`. */
   guarded<Answer>(hook: string, ask: () => Answer, otherwise: Answer): Answer {
     try {
       return detached(ask)
@@ -97,7 +100,7 @@ export class Warnings {
     }
   }
 
-  /** The same for a hook that may answer with a promise. */
+  /** Awaits a hook of the delegate. If the hook fails, this warns and returns `otherwise`. */
   async answered<Answer>(
     hook: string,
     ask: () => Answer | Promise<Answer>,
@@ -111,7 +114,7 @@ export class Warnings {
     }
   }
 
-  /** Warns once if a hook that decides has answered with anything but a boolean. */
+  /** Warns, once per hook, if a hook that must return a boolean has returned another type. */
   checkDecision(hook: string, answer: unknown, consequence: string): void {
     if (typeof answer === 'boolean' || this.faultyHooks.has(hook)) return
     this.faultyHooks.add(hook)
@@ -120,8 +123,9 @@ export class Warnings {
   }
 
   /**
-   * @param what part of the application threw or rejected
-   * @param isEmitted false for a listener for warnings, which would fail again
+   * Warns that a callback of the application threw or rejected.
+   * @param what names the callback
+   * @param isEmitted false if the callback is a `warning` listener, which would only fail again
    */
   callbackFailed(what: string, error: unknown, isEmitted = true): void {
     if (!this.isDue(`callback-failed ${what}`)) return
@@ -129,20 +133,20 @@ export class Warnings {
     this.report({ type: 'warning', code: 'callback-failed', text }, error, isEmitted)
   }
 
-  /** Like `say`, for a mistake of the application. It goes to stderr if nobody else gets it. */
+  /** Reports a mistake of the application. Without a logger or a listener, it goes to stderr. */
   report(warning: MemberlistWarning, error?: unknown, isEmitted = true): void {
     if (isEmitted) this.events.emit(warning)
     const isLogged = this.log(warning, error)
     if (!isLogged && !(isEmitted && this.events.hearsWarnings)) printWarning(warning.text, error)
   }
 
-  /** Warns at once. For callers that limit the number of their warnings themselves. */
+  /** Emits and logs a warning without a rate limit. The caller must limit its own warnings. */
   say(warning: MemberlistWarning): void {
     this.events.emit(warning)
     this.log(warning)
   }
 
-  /** Returns whether a logger has taken it. `err` is where pino expects an error. */
+  /** Logs a warning, and returns whether a logger received it. pino expects the error in `err`. */
   private log({ type: _, text, ...data }: MemberlistWarning, err?: unknown): boolean {
     try {
       detached(() => this.logger?.warn(err === undefined ? data : { ...data, err }, text))

@@ -9,30 +9,33 @@ import type { Seeds } from './seeds.ts'
 
 export type FormerMember = Pick<Member, 'name' | 'host' | 'port'>
 
-/** How long the member whose data we have gets to show that it still runs. */
+/** The ping timeout for checking whether the member that saved our addresses is still running. */
 const ORIGINAL_ANSWER_MS = 2_000
 
 /**
- * Whom a member may join without being told to. A join merges two clusters and their data for good,
- * and addresses are reused. So where we have known a member, we first read the table of whoever
- * answers now. Neither side takes anything from that exchange.
+ * Decides whether this member may join an address that the application has not just asked for.
+ * A join merges two clusters and their data permanently, and addresses get reused. So if a known
+ * member used to be at the address, we first fetch the member list of the process that answers
+ * there now. Neither side merges anything from that exchange.
  *
- * We join if that table has us or another of our present members. Otherwise it depends on the address:
+ * We join if that list contains us or another of our current members. Otherwise the decision
+ * depends on the kind of address:
  *
  *   a join address       The user says that the cluster is there. We join, unless two clusters of
  *                        several members would merge, and neither a label nor a name connects them.
- *   a member's address   Nobody says so. We join only if all who are there are members that we have
- *                        known, under the same names and at the same addresses. A label is not
- *                        enough, since two deployments of one application share it.
- *   a saved address      As a member's, but the cluster may have grown while we were down, so one
- *                        member that we have known is enough. A restart may also have changed all
- *                        addresses or names. Unless a join address leads to the cluster, a known name
- *                        is therefore enough, and so is having a new name ourselves.
+ *   a member's address   We join only if we have known every member in the list, under the same
+ *                        name and at the same address. A label is not enough, since two deployments
+ *                        of one application share it.
+ *   a saved address      This is a member's address from before our restart. The cluster may have
+ *                        grown since, so one known member is enough. A restart may also have changed
+ *                        all addresses or names. So unless a join address leads to the cluster, we
+ *                        also join if the list has a known name, or if our own name has changed.
  *
- * If the member that saved the addresses still runs, we are a copy of it, and join none of them.
+ * If the member that saved the addresses (the original) is still running, this process was started
+ * from a copy of its data, and joins none of the saved addresses.
  */
 export class JoinRule {
-  /** It stays true when the original stops. */
+  /** Whether this process started from a copy of a running member's data. It is never reset. */
   private isCopy = false
   private readonly node: MemberlistNode
   private readonly seeds: Seeds
@@ -42,22 +45,28 @@ export class JoinRule {
     this.seeds = seeds
   }
 
-  /** Whether `allows` would refuse only a member that is leaving, so that its exchange can be saved. */
+  /**
+   * Whether the target can be joined without `allows`, which saves an exchange. `allows` would
+   * refuse such a target only if its member is leaving.
+   */
   trusts(target: Target): boolean {
     if (this.seeds.isOnlySaved(target) || this.seeds.isDismissed(target.resolved)) return false
     return this.trustsJoinAddresses || this.seeds.at(target.resolved)?.former === undefined
   }
 
-  /** Whether this is an address of the original's cluster, and we are a copy. */
+  /**
+   * Whether to skip the target, because it is a saved address and our data was copied from another
+   * member.
+   */
   ignores(target: Target): boolean {
     return this.isCopy && this.seeds.isOnlySaved(target)
   }
 
   /**
-   * For a join address or a saved one.
-   * @param joinsEnded resolves when the join addresses have had their chance
-   * @throws MemberlistError ERR_ADDRESS if another cluster is there or the member has left for good,
-   * and as `Exchanges.pushPull`
+   * Decides whether to join a join address or a saved address.
+   * @param joinsEnded resolves when the attempts on the join addresses have ended or timed out
+   * @throws MemberlistError ERR_ADDRESS if another cluster is there or the member has left for
+   * good, and the errors of `Exchanges.pushPull`
    */
   async allows(target: Target, signal: AbortSignal, joinsEnded?: () => unknown): Promise<boolean> {
     const { seeds } = this
@@ -71,7 +80,7 @@ export class JoinRule {
     seeds.answered(to)
     if (isSaved && !isShared) await this.lookForOriginal(present, signal)
     if (this.ignores(target)) return false
-    // It has left, and is not shut down yet.
+    // The former member has left, but its process has not shut down yet.
     if (formerState === LEFT) return false
     if (isShared || formerState !== undefined) return true
     if (isSaved) {
@@ -88,7 +97,10 @@ export class JoinRule {
     throw this.refuse(to, former)
   }
 
-  /** @throws MemberlistError as `Exchanges.pushPull` */
+  /**
+   * Decides whether to join the process that now answers at a former member's address.
+   * @throws MemberlistError the errors of `Exchanges.pushPull`
+   */
   async allowsAddressOf(member: FormerMember, signal: AbortSignal): Promise<boolean> {
     const { formerState, present, isShared } = await this.read(member, member.name, signal)
     if (formerState === LEFT) return false
@@ -97,12 +109,18 @@ export class JoinRule {
     return isShared || (formerState !== undefined && present.every(wasOurs))
   }
 
-  /** A member that is alone joins as it did at its start. With a label, only that label answers. */
+  /**
+   * Join addresses are trusted if this member is alone, as it was at startup, or if it has a label,
+   * because then only members with the same label answer.
+   */
   private get trustsJoinAddresses(): boolean {
     return !this.node.engine.hasCompany || this.node.prepared.security.label.length > 0
   }
 
-  /** A table lists a killed member as alive for some seconds, so only its own answer counts. */
+  /**
+   * Sets `isCopy` if the member that saved our addresses is still running. A killed member stays
+   * listed as alive for some seconds, so only its answer to a ping counts.
+   */
   private async lookForOriginal(present: PeerEntry[], signal: AbortSignal): Promise<void> {
     const { engine, exchanges } = this.node
     const self = engine.self.record
@@ -116,7 +134,8 @@ export class JoinRule {
     if (!(await exchanges.ping(original, engine.streamPingFor(original), ORIGINAL_ANSWER_MS)))
       return
     if (name === self.name.text) {
-      // The answer was our own if the address that we used to advertise still leads here.
+      // We may have answered our own ping, if the address that we used to advertise still leads
+      // here.
       const table = await exchanges.membersAt(original, signal)
       if (!table.some(({ record }) => record.name.text === name && isThere(record))) return
     }
@@ -142,7 +161,7 @@ export class JoinRule {
       entries,
       formerState: entries.find(isFormer)?.state,
       present: entries.filter(({ state }) => !isGone(state)),
-      // After a split, each side lists the other as failed.
+      // Failed entries count too, because after a partition each side lists the other as failed.
       isShared: entries.some(
         (each) => each.state !== LEFT && !isFormer(each) && this.isPresent(each),
       ),

@@ -29,32 +29,32 @@ export interface JoinOptions {
 
 /** The outcome for one address. A name with several addresses has one for each. */
 export interface JoinOutcome {
-  /** As it was given. */
+  /** The address as it was passed to `join`. */
   readonly address: string
   readonly name: string | undefined
-  /** Undefined when it did not resolve. */
+  /** The IP address and port, or undefined if the address did not resolve. */
   readonly resolved: Endpoint | undefined
-  /** True if this member itself is there. */
+  /** True if the address leads to this member itself. */
   readonly local: boolean
-  /** Undefined if it was reached. */
+  /** Why the attempt failed, or undefined if the address was reached. */
   readonly error: MemberlistError | undefined
 }
 
 export interface JoinResult {
-  /** How many other members were reached. 0: nobody else is there yet. */
+  /** How many other members were reached. It is 0 if no other member is running there yet. */
   readonly joined: number
   readonly outcomes: readonly JoinOutcome[]
-  /** The outcomes with an error. */
+  /** The outcomes that have an error. */
   readonly errors: readonly JoinOutcome[]
 }
 
-/** An endpoint, and the address that has resolved to it. */
+/** An endpoint to join, together with the address that resolved to it. */
 export type Target = JoinOutcome & { readonly resolved: Endpoint }
 
-/** How addresses are read. */
+/** The options for parsing and resolving join addresses. */
 export interface Reading {
   readonly resolver: Resolver | undefined
-  /** The port of addresses without one. */
+  /** The port to use for an address that has no port. */
   readonly defaultPort: number
   readonly requireNodeNames: boolean
 }
@@ -63,25 +63,29 @@ interface Joining {
   readonly clock: Clock
   /** Aborts the attempts. */
   readonly signal: AbortSignal
-  /** Resolves with false if there is nobody else to join, as at this member's own address. */
+  /** Joins one target. Resolves with false if no other member is there, as at our own address. */
   readonly reach: (target: Target) => Promise<boolean>
   /**
-   * How long the result waits for the rest after the last member that was reached. Attempts that
-   * are still running then count as timed out, and go on.
+   * How long to wait for the remaining attempts after the latest success. Attempts that take longer
+   * are reported as timed out, but keep running.
    */
   readonly patienceMs: number
-  /** Is told of each member that this join reaches, and passes that on to all who `listen`. */
+  /**
+   * Called for each member that this join reaches. It must notify the listeners given to `listen`.
+   */
   readonly reached: (outcome: JoinOutcome) => void
-  /** Registers for the members that any join reaches at these addresses, a retry too. */
+  /**
+   * Adds a listener for members reached at these addresses, by this join or by a concurrent retry.
+   */
   readonly listen: (listener: (outcome: JoinOutcome) => void) => void
   /** Called when all attempts have ended. */
   readonly ended: () => void
 }
 
 /**
- * Joins all addresses, and all addresses of each name, in parallel. Go joins them one after the
- * other, so that each dead address costs its whole time-out.
- * @param lookups the endpoints of each are joined as soon as it has ended
+ * Joins all addresses, and all endpoints of each DNS name, in parallel. Go joins them one after the
+ * other, so that each dead address costs a whole timeout.
+ * @param lookups the pending DNS lookups. The endpoints of each are joined as soon as it finishes
  */
 export async function joinAll(
   lookups: readonly Promise<readonly JoinOutcome[]>[],
@@ -118,7 +122,7 @@ export async function joinAll(
   const own = found
     .flat()
     .map((target) => joined.get(keyOf(target)) ?? others.get(keyOf(target)) ?? unanswered(target))
-  // A name may have resolved to further endpoints when it was retried.
+  // A concurrent retry may have resolved a name to additional endpoints.
   const outcomes = [...own, ...[...joined.values()].filter((outcome) => !own.includes(outcome))]
   const errors = outcomes.filter(({ error }) => error !== undefined)
   return { joined: outcomes.filter(isJoined).length, outcomes, errors }
@@ -149,7 +153,9 @@ function unanswered(target: JoinOutcome): JoinOutcome {
   return { ...target, error: new MemberlistError('ERR_TIMEOUT', text, { data: { host, port } }) }
 }
 
-/** One outcome for each endpoint, and for each address that does not resolve. */
+/**
+ * Resolves the addresses. Returns an outcome for each endpoint, and for each address that fails.
+ */
 export async function resolveAll(
   addresses: readonly string[],
   reading: Reading,
@@ -161,7 +167,7 @@ export async function resolveAll(
   return found.flat()
 }
 
-/** The endpoints of one address, or its outcome if it cannot be resolved. */
+/** Resolves one address to an outcome per endpoint, or to a single outcome with the error. */
 async function resolveOne(
   { resolver, defaultPort, requireNodeNames }: Reading,
   address: string,
@@ -183,7 +189,7 @@ async function resolveOne(
   }
 }
 
-/** Two attempts with the same outcome have the same summary. */
+/** Returns a string that is equal for two join attempts with the same outcomes. */
 export function summaryOf({ outcomes }: JoinResult): string {
   return JSON.stringify(
     outcomes.map(({ address, resolved, local, error }) => [address, resolved, local, error?.code]),

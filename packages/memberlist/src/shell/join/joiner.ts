@@ -23,30 +23,32 @@ import { Seeds, WATCHERS } from './seeds.ts'
 import { shared } from './shared.ts'
 import { mapWidening, STALL_MS, widening } from './widening.ts'
 
-/** The least time that a join waits for silent addresses after others have answered. */
+/** The minimum time that a join waits for silent addresses after another address has answered. */
 const PATIENCE_MS = 2_000
-/** How long addresses get to answer. One at which nobody listens usually refuses at once. */
+/** How long to wait for an address to answer. A closed port usually refuses at once. */
 const ANSWER_MS = 1_000
-/** How long a search waits for the join that follows an answer. */
+/** How long `search` waits for the push/pull that follows an answer. */
 const MERGE_MS = 2_000
 
 const FOR_GOOD = Number.POSITIVE_INFINITY
 
 interface Attempt {
-  /** Until when the endpoints that are found count as seeds. Undefined: they are not tried again. */
+  /** Until when the resolved endpoints count as seeds. If undefined, they do not become seeds. */
   readonly listedUntil: number | undefined
   readonly signals?: readonly (AbortSignal | undefined)[]
   readonly lookUp: (signal: AbortSignal) => Promise<JoinOutcome[]>[]
-  /** Resolves with false if there is nobody to join. */
+  /** Joins one target. Resolves with false if there is no member to join. */
   readonly reach: (target: Target, signal: AbortSignal) => Promise<boolean>
 }
 
 /**
- * Joins members, also again when the engine asks for it: while alone, and for missing ones.
- * Every join that the caller has not asked for is subject to the `JoinRule`.
+ * Runs the application's joins, and the retries that the engine requests while this member is alone
+ * or other members are missing. Every join that the application did not request must pass the
+ * `JoinRule`.
  *
- * A silent address must not delay the retries of the others, so attempts overlap. A retry shares the
- * lookups and exchanges that are still running, and so a slow address is never asked twice at a time.
+ * A silent address must not delay the retries of other addresses, so attempts overlap. A retry
+ * reuses the lookups and exchanges that are still running, so a slow address never gets two at
+ * once.
  */
 export class Joiner {
   readonly seeds: Seeds
@@ -54,29 +56,31 @@ export class Joiner {
   private readonly reading: Reading
   private readonly closing = new AbortController()
   private readonly underWay = new Set<Promise<unknown>>()
-  /** The running lookups of retries, by address. */
+  /** The DNS lookups that retries have in progress, by address. */
   private readonly resolving = new Map<string, Promise<JoinOutcome[]>>()
-  /** The running exchanges, by endpoint. */
+  /** The push/pulls in progress, by endpoint. */
   private readonly reaching = new Map<string, Promise<boolean>>()
-  /** One for each attempt under way. */
+  /**
+   * Each running attempt has a listener here, which is called when any attempt reaches a member.
+   */
   private readonly listeners = new Map<object, (reached: JoinOutcome) => void>()
   private readonly rule: JoinRule
   private cancelPlan: CancelTimer | undefined
   private cancelWatch: CancelTimer | undefined
-  /** Summary of the last result that was reported, to report only changes. */
+  /** The summary of the last reported result. The event `joined` is emitted only if it changes. */
   private lastTold = ''
 
   constructor(node: MemberlistNode, reading: Reading) {
     this.node = node
     this.reading = reading
-    // One listener for each attempt and lookup under way.
+    // Every running attempt and lookup listens to this signal, so turn off Node's leak warning.
     setMaxListeners(0, this.closing.signal)
     this.seeds = new Seeds(node, () => this.watchSeeds())
     this.rule = new JoinRule(node, this.seeds)
     node.rejoin = (request) => void this.rejoin(request)
   }
 
-  /** @param isAsked false if discovery has listed the addresses */
+  /** @param isAsked true if the application gave the addresses, false if discovery found them */
   async join(
     addresses: readonly string[],
     options: JoinOptions,
@@ -134,12 +138,15 @@ export class Joiner {
     return found
   }
 
-  /** For this long, looks for a member at these endpoints as soon as the present one has gone. */
+  /** Makes the endpoints seeds for `durationMs`, so that each is retried if its member departs. */
   addSeeds(found: readonly JoinOutcome[], durationMs: number): void {
     if (!this.node.isClosed) this.seeds.add(found, this.node.clock.now() + durationMs)
   }
 
-  /** See `Memberlist.search`. It shares no running attempt, which may have begun before a restart. */
+  /**
+   * See `Memberlist.search`. A search reuses no running attempt, because that attempt may have
+   * begun before the peer restarted.
+   */
   async search(doubted: readonly FormerMember[], answerMs = ANSWER_MS): Promise<void> {
     const { node, rule, seeds } = this
     const ending = new AbortController()
@@ -183,7 +190,10 @@ export class Joiner {
     return isOurs && (await exchanges.pushPull(member, 'join', timeoutSignal(clock, timeoutMs)))
   }
 
-  /** Gives running attempts this time: who may know us already should hear that we leave. */
+  /**
+   * Waits for the running attempts, then closes. Their peers may already know this member, and must
+   * learn that it is leaving.
+   */
   async finish(timeoutMs: number): Promise<void> {
     this.node.rejoin = () => undefined
     await within(this.node.clock, timeoutMs, Promise.allSettled(this.underWay), true)
@@ -207,7 +217,7 @@ export class Joiner {
     const { clock, engine, prepared } = this.node
     const ending = new AbortController()
     const { signal } = ending
-    // One listener for each address under way, whose number is bounded.
+    // Every address being tried listens to this signal. Their number is bounded elsewhere.
     setMaxListeners(0, signal)
     const unfollow = follow(ending, [this.closing.signal, ...signals])
     const lookups = lookUp(signal).map(async (lookup) => {
@@ -243,7 +253,7 @@ export class Joiner {
     }
   }
 
-  /** A retry is a join like the first: both sides ask their merge delegate. */
+  /** Joins the addresses again. As in the first join, both sides call their `merge` delegate. */
   private retry(
     addresses: readonly string[],
     listedUntil: number,
@@ -272,7 +282,7 @@ export class Joiner {
       engine.joinTried(clock.now())
       return
     }
-    // If others are known, this only looks for members that are missing.
+    // Unless this member is alone, skip the endpoints that already have a live member.
     const attempt = this.retry(
       addresses,
       FOR_GOOD,
@@ -283,7 +293,9 @@ export class Joiner {
     if (isAlone && !this.closing.signal.aborted) this.tell(result)
   }
 
-  /** The pause before the next attempt begins when the latest one ends or stalls. */
+  /**
+   * Tells the engine when the latest attempt ends or stalls, which starts the delay before a retry.
+   */
   private planRetry(attempt: Promise<JoinResult>): void {
     const { clock, engine } = this.node
     const plan = (isStalled: boolean): void => {
@@ -298,7 +310,10 @@ export class Joiner {
     void attempt.then(() => plan(false))
   }
 
-  /** Keeps trying the seeds that are expected to restart, for as long as there are any. */
+  /**
+   * Schedules the next attempt on the seeds that have lost their member and are expected to
+   * restart.
+   */
   private watchSeeds(): void {
     const { clock, prepared } = this.node
     const intervalMs = Math.min(this.seeds.intervalMs, prepared.settings.reconnectIntervalMs)

@@ -12,29 +12,32 @@ import type { MemberlistNode } from '../node.ts'
 import { checkReply, readMessage, writeMessage } from '../streams/framing.ts'
 import type { JoinOutcome } from './join.ts'
 
-/** Far more than an ack or a refusal takes. */
+/** The maximum size of the reply to our test ping. An ack or a refusal is far smaller. */
 const MAX_REPLY_BYTES = 4_096
 
 /** Proof that the member at an address has another gossip key or label. */
 export interface Mismatch {
   readonly kind: 'key' | 'label'
   readonly address: string
-  /** Asks that member again. Never rejects. */
+  /**
+   * Pings that member again, and resolves with whether the mismatch still exists. Never rejects.
+   */
   persists(): Promise<boolean>
 }
 
-/** Whether the join got a connection, which then was closed or brought an unusable answer. */
+/** Whether the join connected, but the peer then closed the stream or sent an unusable reply. */
 export function wasTurnedAway({ error }: JoinOutcome): boolean {
   const isBrokenOff = error?.code === 'ERR_UNREACHABLE' && error.cause instanceof MemberlistError
   return isBrokenOff || error?.code === 'ERR_PROTOCOL'
 }
 
 /**
- * Finds out whether a member has turned a join away because of its key or label. Never rejects.
+ * Finds out whether a member refused a join because of its key or label. Never rejects.
  *
- * The join's error is no proof. A web server also answers in plain text, and a proxy without a backend
- * also closes the stream. So this sends pings, which change nothing at the peer. A member answers only
- * under its own label, which we can know in two cases: it has called us, or it has none.
+ * The join's error is no proof: a web server also answers in plain text, and a proxy without a
+ * backend also closes the stream. So this sends pings, which change nothing at the peer. A member
+ * answers only pings with its own label. We can guess that label in two cases: the member has
+ * connected to us, or it has no label.
  */
 export async function findMismatch(
   node: MemberlistNode,
@@ -44,7 +47,7 @@ export async function findMismatch(
   const address = endpointText(to.host, to.port)
   const own = node.prepared.security.label
   const hasOtherKey = async (): Promise<boolean> => (await ping(node, to, own)) === 'other key'
-  // A member with our label would have sent its reason.
+  // An empty reply rules out a wrong key, because a member with our label would have sent an error.
   if (error?.data['reason'] !== 'empty' && (await hasOtherKey())) {
     return { kind: 'key', address, persists: hasOtherKey }
   }
@@ -62,7 +65,7 @@ export async function findMismatch(
   return undefined
 }
 
-/** Undefined unless a member answers under this label. */
+/** Pings over TCP with the given label. Resolves with undefined if no member answers. */
 async function ping(
   { clock, prepared, transport }: MemberlistNode,
   to: Endpoint,
@@ -70,10 +73,11 @@ async function ping(
 ): Promise<'ack' | 'other key' | undefined> {
   const timeoutMs = prepared.settings.tcpTimeoutMs
   const security = { ...prepared.security, label }
-  // Without any key, the reader would call a reply encrypted because of its first byte alone.
+  // Use a dummy key if we have none. Without a key, the reader would judge a reply to be encrypted
+  // from its first byte alone.
   const keyring = security.keyring?.size ? security.keyring : new Keyring([new Uint8Array(16)])
   const lenient = { ...security, keyring, verifyIncoming: false }
-  // Every member answers a ping that names nobody.
+  // Every member answers a ping that has no target name.
   const request = new Writer(32)
   writePing(request, 0, EMPTY)
   let replyBytes = 0
@@ -96,7 +100,9 @@ async function ping(
   }
 }
 
-/** Either we cannot decrypt the reply, or it says that the peer could not decrypt the request. */
+/**
+ * Whether we could not decrypt the reply, or the reply says that the peer could not decrypt ours.
+ */
 function isAboutKey(error: unknown): boolean {
   if (error instanceof StreamRejection) return error.reason === 'undecryptable'
   return error instanceof MemberlistError && /(en|de)crypt/i.test(String(error.data['answer']))

@@ -6,13 +6,18 @@ import { bytesFromHost } from '../../wire/host.ts'
 import type { Tunnel } from '../messaging/tunnel.ts'
 import type { Parts } from '../setup/parts.ts'
 
-/** Usually a probe is answered within so many probe intervals, which makes a test unnecessary. */
+/**
+ * The delay before testing our address, in probe intervals. Usually a probe is answered sooner,
+ * which makes the test unnecessary.
+ */
 const TEST_AFTER = 2
 const TESTS = 3
 
-/** Chooses the address that this member advertises, and notices if others cannot reach it. */
+/**
+ * Chooses the address that this member advertises, and notices if other members cannot reach it.
+ */
 export class OwnAddress {
-  /** Set while others cannot reach the address. It says what to do. */
+  /** A warning text with advice, set while other members cannot reach the advertised address. */
   problem: string | undefined
   readonly isAutomatic: boolean
   private readonly parts: Parts
@@ -22,7 +27,7 @@ export class OwnAddress {
   private wasReached = false
   private cancelTest: CancelTimer | undefined
 
-  /** @param isAutomatic the member listens on all addresses, and none was given to advertise */
+  /** @param isAutomatic true if the member listens on all addresses, and `advertise` has no host */
   constructor(parts: Parts, tunnel: Tunnel, isAutomatic: boolean) {
     this.parts = parts
     this.tunnel = tunnel
@@ -30,8 +35,9 @@ export class OwnAddress {
   }
 
   /**
-   * Takes the address that leads to these hosts, before the first exchange with them. This happens
-   * only once: a member that answers at two known addresses looks like two with the same name.
+   * Advertises the local address that routes to these peers. Call it before the first exchange. It
+   * chooses only once, because a member that answers at two known addresses looks like a name
+   * conflict.
    */
   async choose(peers: readonly string[]): Promise<void> {
     if (!this.mayChoose()) return
@@ -42,7 +48,9 @@ export class OwnAddress {
     this.move(host)
   }
 
-  /** Takes another address if this machine has lost the advertised one. Returns whether it did. */
+  /**
+   * Moves to another address if this machine has lost the advertised one. Returns whether it moved.
+   */
   refresh(): boolean {
     if (!this.isAutomatic) return false
     const { engine, transport } = this.parts
@@ -50,16 +58,16 @@ export class OwnAddress {
     return host !== undefined && this.move(host)
   }
 
-  /** A member has answered a probe, at the address that we advertise. */
+  /** Records that a peer's ack reached us, which proves that our advertised address works. */
   reachedFrom(host: string): void {
     if (!this.isTesting && this.problem === undefined) return
-    // A process on this machine reaches every address of it.
+    // An ack from this machine proves nothing, since a local process reaches every local address.
     if (host === this.parts.engine.self.record.host && this.isAutomatic) return
     this.wasReached = true
     this.problem = undefined
   }
 
-  /** We have reached a member there. Warns if it cannot reach us in return. */
+  /** Tests whether a peer that we have reached can reach us in return, and warns if it cannot. */
   verify(peer: Endpoint): void {
     if (this.isTesting || this.parts.isClosed) return
     this.isTesting = true
@@ -95,7 +103,7 @@ export class OwnAddress {
     return !this.isChosen
   }
 
-  /** Advertises this address from now on. Returns whether that is a change. */
+  /** Advertises this address from now on. Returns whether the address has changed. */
   move(host: string): boolean {
     const { clock, engine } = this.parts
     const address = bytesFromHost(host)

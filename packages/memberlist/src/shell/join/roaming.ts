@@ -12,15 +12,17 @@ const LOOPBACK = '127.0.0.1'
 const MAX_HOSTS = 1_024
 
 /**
- * Keeps the members of one machine together when it loses its address, as a laptop does. They all
- * become unreachable at once, so no exchange tells them. Each moves to the machine's new address, or
- * to loopback while there is none, and back when the lost one returns.
+ * Keeps the members on one machine together when the machine loses its IP address, as a laptop
+ * does. All members become unreachable at once, so they cannot notify each other. Instead, each
+ * polls the network interfaces. It moves to the machine's new address, or to loopback while there
+ * is none, and moves back when the lost address returns.
  *
- * This ends once a member of another machine is there, which could not follow such moves.
+ * Roaming ends when a member on another machine joins, because that member could not follow the
+ * moves.
  */
 export class Roaming {
   private readonly node: Node
-  /** The addresses that this machine has or has had. Empty unless the member is roaming. */
+  /** The current and former addresses of this machine. Empty unless the member is roaming. */
   private readonly hosts = new Set<string>()
   private lost: string | undefined
 
@@ -49,7 +51,7 @@ export class Roaming {
     const local = present.filter(({ host }) => host === self.host || this.hosts.has(host))
     const preferred = this.lost ?? self.host
     const host = advertiseHost(transport.local.host, preferred, interfaces) ?? LOOPBACK
-    // The network is back. A temporary address, such as Docker's bridge, must not become final.
+    // Finish a move back to the network, so that a temporary address such as Docker's is not kept.
     const isReturning = this.lost !== undefined && host !== self.host && host !== LOOPBACK
     if (local.length < present.length && self.host !== LOOPBACK && !isReturning) {
       this.hosts.clear()
@@ -58,7 +60,8 @@ export class Roaming {
     }
     this.lost = host === preferred ? undefined : preferred
     if (!ownAddress.move(host)) return
-    // Gossip would go to their old addresses. If this fails, discovery finds them later.
+    // Contact the local members at the new address, because gossip would go to their old one. If
+    // this fails, discovery finds them later.
     for (const { port } of local.filter((each) => each.port !== self.port)) {
       exchanges.pushPull({ host, port }, 'members-only').catch(() => undefined)
     }

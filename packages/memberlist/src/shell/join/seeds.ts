@@ -8,16 +8,19 @@ import type { Member } from '../member.ts'
 import type { MemberlistNode } from '../node.ts'
 import type { JoinOutcome, Target } from './join.ts'
 
-/** For this long after its member has gone, a process is expected to restart at its address. */
+/** How long after a seed's member has departed we expect a process to restart at that address. */
 const AWAITED_MS = 600_000
-/** How often it is tried meanwhile. */
+/** The interval between attempts to join a seed that is expected to restart. */
 const INTERVAL_MS = 2_000
-/** Most restarts take less than this. Such a seed should be called in its first second. */
+/**
+ * Most restarts take less than this time. During it, a seed is tried more often, so that it is
+ * contacted within a second of starting.
+ */
 const SOON_MS = 60_000
 const SOON_INTERVAL_MS = 500
-/** About how many members of the cluster try a seed that has gone, in each interval. */
+/** Roughly how many members of the cluster try a departed seed in each interval. */
 export const WATCHERS = 3
-/** The pause after a Go seed has answered without becoming a member again. */
+/** The delay before the next attempt, after a Go seed has answered without rejoining. */
 const answeredPauseMs = backoff(1_000, 30_000)
 
 const MAX_DEPARTED = 64
@@ -27,48 +30,51 @@ type Change = { readonly member: Member; readonly previous?: Member }
 
 /** The member that saved addresses before a restart. */
 export interface SavedBy {
-  /** Undefined if it is not known. */
+  /** The name of that member, or undefined if it is not known. */
   readonly name?: string | undefined
-  /** Called once if that member still runs. */
+  /** Called once if the member that saved the addresses is still running, so that we are a copy. */
   readonly onCopy?: (original: string) => void
 }
 
 interface Seed {
-  /** The join address that resolved to it. */
+  /** The join address that resolved to this seed. */
   readonly address: string
-  /** The member that was there and has gone. */
+  /** The name of the member that was at this endpoint and has failed or left. */
   former: string | undefined
-  /** When it lost its member, if it still has none. */
+  /** When the seed lost its member. `LONG_AGO` if no restart is expected. */
   vacatedAt: number
-  /** After this time it is no longer a join address. */
+  /** The time at which this endpoint stops counting as a seed. */
   listedUntil: number
-  /** Whether an address other than a saved one has resolved to it. */
+  /** Whether a join address has resolved to this endpoint, and not only a saved address. */
   isListed?: boolean
-  /** Set while the former member is a Go program. */
+  /** The state of retries, set while the departed member is a Go program. */
   go?: GoVacancy | undefined
 }
 
 interface GoVacancy {
   /** How often a process has answered at this endpoint since the member departed. */
   answers: number
-  /** The seed is not awaited before this time. */
+  /** The seed is not retried before this time. */
   pausedUntil: number
   /** Whether the member has left for good. See `Seeds.dismiss`. */
   isDismissed: boolean
 }
 
 /**
- * Where a member looks for others: its join addresses, the endpoints that they resolve to (the seeds),
- * and the addresses of members that have departed. A seed that has lost its member is tried more
- * often, since a restarted seed often knows no address but its own.
+ * Tracks the addresses at which this member looks for other members: its join addresses, the
+ * endpoints that they resolve to (the seeds), and the addresses of members that have failed or
+ * left. A seed that has lost its member is "vacant", and is "awaited" while we expect it to
+ * restart. Awaited seeds are tried often, since a restarted seed often knows no address but its
+ * own.
  *
- * Bound: `limits.reconnectTargets` addresses and seeds, and `MAX_DEPARTED`. The oldest go first.
+ * It keeps `limits.reconnectTargets` addresses and seeds, and `MAX_DEPARTED` departed members. The
+ * oldest are dropped first.
  */
 export class Seeds {
   savedBy: SavedBy = {}
   private readonly node: MemberlistNode
   private readonly vacated: () => void
-  /** Until when each address is a join address, whether it resolves or not. */
+  /** The expiry time of each join address, whether the address resolves or not. */
   private readonly listedUntil = new Map<string, number>()
   private readonly byEndpoint = new Map<string, Seed>()
   private readonly departures = new Map<string, { member: Member; at: number }>()
@@ -82,7 +88,10 @@ export class Seeds {
     node.events.emitter.on('leave', this.went).on('fail', this.went)
   }
 
-  /** See `Memberlist.restore`. An address without a name cannot be checked, and is a join address. */
+  /**
+   * See `Memberlist.restore`. An address without a name cannot be checked, so it is treated as an
+   * ordinary join address.
+   */
   restore(addresses: readonly string[], savedBy: SavedBy): void {
     this.savedBy = savedBy
     for (const address of addresses) {
@@ -97,20 +106,25 @@ export class Seeds {
     return this.saved.addresses.has(address) && this.at(resolved)?.isListed !== true
   }
 
-  /** Where a member of this name was before our restart. Undefined if we knew none. */
+  /**
+   * Compares the endpoint with the one saved for this name. Undefined if the name was not saved.
+   */
   savedAt(name: string, endpoint: Endpoint): 'same address' | 'other address' | undefined {
     const key = this.saved.byName.get(name)
     if (key === undefined) return undefined
     return key === this.keyOf(endpoint) ? 'same address' : 'other address'
   }
 
-  /** Whether a join address leads to a present member, which may be this one. */
+  /** Whether any join address leads to an alive or suspected member, which may be this member. */
   get hasListedMember(): boolean {
     const members = this.node.engine.members()
     return members.some(({ record, state }) => !isGone(state) && this.at(record)?.isListed)
   }
 
-  /** Makes it a join address for a search. Only `add` has its endpoints watched. */
+  /**
+   * Records a join address for `search`. Unlike `add`, this does not watch its endpoints for
+   * restarts.
+   */
   list(address: string, listedUntil: number): void {
     const until = Math.max(this.listedUntil.get(address) ?? LONG_AGO, listedUntil)
     setNewest(this.listedUntil, address, until, limits.reconnectTargets)
@@ -135,7 +149,7 @@ export class Seeds {
     return [...this.listedUntil].flatMap(([address, until]) => (now < until ? address : []))
   }
 
-  /** The members that may be about to restart where they were, the latest departure first. */
+  /** Returns the recently departed members, which may restart at their addresses, latest first. */
   departed(): Member[] {
     const since = this.node.clock.now() - AWAITED_MS
     return [...this.departures.values()]
@@ -143,7 +157,7 @@ export class Seeds {
       .reverse()
   }
 
-  /** The name of the last member that has departed from there. */
+  /** Returns the name of the last member that departed from this endpoint. */
   departedFrom(endpoint: Endpoint): string | undefined {
     return this.departures.get(this.keyOf(endpoint))?.member.name
   }
@@ -153,7 +167,7 @@ export class Seeds {
     return [...new Set(this.vacantWithin(AWAITED_MS).map(({ address }) => address))]
   }
 
-  /** The time until those should be tried again. */
+  /** The delay until the next attempt on the seeds that are expected to restart. */
   get intervalMs(): number {
     return this.vacantWithin(SOON_MS).length > 0 ? SOON_INTERVAL_MS : INTERVAL_MS
   }
@@ -166,9 +180,10 @@ export class Seeds {
   }
 
   /**
-   * Records that a process has answered at a vacant seed. A Go member that has left may run on for
-   * long, and sends its whole state each time, so it is asked less and less often. A hearsay seed gets
-   * no pause, because after a restart it waits only briefly to be found before it serves alone.
+   * Records that a process has answered at a seed that lost its member. A Go member may keep
+   * running long after it has left, and sends its whole state each time, so we back off. A hearsay
+   * seed gets no backoff, because after a restart it waits only briefly to be found before it
+   * serves alone.
    */
   answered(endpoint: Endpoint): void {
     const { clock, engine } = this.node
@@ -178,7 +193,7 @@ export class Seeds {
     go.pausedUntil = clock.now() + answeredPauseMs(go.answers++) * sharers
   }
 
-  /** If this departed member is a Go program, its address is not tried until a member is there again. */
+  /** Stops retrying a departed Go member's address until a member appears there again. */
   dismiss(name: string): void {
     for (const seed of this.byEndpoint.values()) {
       if (seed.former !== name || seed.go === undefined) continue
@@ -201,7 +216,7 @@ export class Seeds {
     if (go !== undefined) go.isDismissed = false
   }
 
-  /** Stops expecting a restart there. */
+  /** Stops expecting a restart at this endpoint. */
   giveUp(endpoint: Endpoint): void {
     const seed = this.at(endpoint)
     if (seed !== undefined) seed.vacatedAt = LONG_AGO
@@ -219,7 +234,7 @@ export class Seeds {
     return this.node.clock.now() < Math.min(vacatedAt + durationMs, listedUntil)
   }
 
-  /** The awaited seeds that this lookup has not found. */
+  /** Returns the seeds that are expected to restart, but are missing from this lookup's results. */
   private movedFrom(found: readonly JoinOutcome[]): Set<Seed> {
     const moved = new Set(this.vacantWithin(AWAITED_MS))
     if (moved.size === 0) return moved
@@ -230,7 +245,10 @@ export class Seeds {
     return moved
   }
 
-  /** A new endpoint. If its name has led to an awaited seed so far, that seed is now awaited here. */
+  /**
+   * Creates the seed for a new endpoint. If the same DNS name used to resolve to a seed that is
+   * expected to restart, the restart is now expected at the new endpoint.
+   */
   private seedAt({ host, port }: Endpoint, address: string, moved: Set<Seed>): Seed {
     const seed = { address, former: undefined, vacatedAt: LONG_AGO, listedUntil: LONG_AGO }
     const before = [...moved].find((each) => each.address === address)
@@ -258,7 +276,7 @@ export class Seeds {
   private setFormer(endpoint: Endpoint, former: Member | undefined): void {
     const seed = this.at(endpoint)
     if (seed === undefined || this.node.isClosed) return
-    // A successor may be there before we notice that its predecessor has failed.
+    // A new member may be at the endpoint before we notice that the previous member has failed.
     const isVacant =
       former !== undefined && !this.node.engine.isAliveAt(endpoint.host, endpoint.port)
     seed.former = isVacant ? former.name : undefined
@@ -270,8 +288,9 @@ export class Seeds {
   }
 
   /**
-   * A `join` listener costs a snapshot of every new member, which is a third of a large join. So there
-   * is one only while a seed is vacant. `alive` covers a member that was suspected before we listened.
+   * Listens for new members only while a seed has no member. A `join` listener costs a snapshot of
+   * every new member, which is a third of the time of a large join. The `alive` listener covers a
+   * member that was suspected before we began to listen.
    */
   private listenWhileVacant(): void {
     const { emitter } = this.node.events
@@ -282,7 +301,9 @@ export class Seeds {
     }
   }
 
-  /** A seed that is listed as localhost advertises the address of this machine, as we do. */
+  /**
+   * Maps localhost to our advertised host, because a seed on this machine advertises that host too.
+   */
   private keyOf({ host, port }: Endpoint): string {
     const isLocalhost = host === '127.0.0.1' || host === '::1'
     return endpointText(isLocalhost ? this.node.snapshots.local.host : host, port)

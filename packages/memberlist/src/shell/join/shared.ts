@@ -1,4 +1,4 @@
-/** Returns the work that is running under this key, or starts it. */
+/** Returns the promise that is pending under this key, or calls `start` to create it. */
 export function shared<Result>(
   running: Map<string, Promise<Result>>,
   key: string,

@@ -1,14 +1,18 @@
 import type { CancelTimer, Clock } from '../../clock.ts'
 import { limits } from '../../limits.ts'
 
-/** If no attempt ends for this long, those under way are probably waiting for silent addresses. */
+/**
+ * If no join attempt ends for this long, the running attempts are probably stuck on silent
+ * addresses.
+ */
 export const STALL_MS = 250
 
 type Limiter = <Result>(attempt: () => Promise<Result>) => Promise<Result>
 
 /**
- * Runs attempts `limits.joinConcurrency` at a time. A silent address holds its place until it times
- * out, so the number doubles at each stall, up to `limits.joinAttempts`.
+ * Returns a limiter that runs `limits.joinConcurrency` attempts at a time. A silent address
+ * occupies its slot until it times out, so the limit doubles whenever no attempt ends for
+ * `STALL_MS`, up to `limits.joinAttempts`.
  */
 export function widening(clock: Clock): Limiter {
   const starts: (() => void)[] = []
@@ -38,7 +42,7 @@ export function widening(clock: Clock): Limiter {
     })
 }
 
-/** Makes an attempt for each item, with the bound of `widening`. */
+/** Runs an attempt for each item, with the growing concurrency limit of `widening`. */
 export function mapWidening<Item, Result>(
   clock: Clock,
   items: readonly Item[],

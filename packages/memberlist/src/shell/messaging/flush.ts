@@ -1,9 +1,9 @@
 import type { Parts } from '../setup/parts.ts'
 import type { Tunnel } from './tunnel.ts'
 
-/** 1,600 packets a second. A burst fits into a receiver's socket buffer several times. */
+/** Packets per burst, for 1,600 a second. Several bursts fit into a receiver's socket buffer. */
 const BURST_PACKETS = 16
-/** A Go member drops messages when 1,024 of them wait for its application. */
+/** Messages per burst. A Go member drops messages once 1,024 wait for its application. */
 const BURST_MESSAGES = 128
 const PAUSE_MS = 10
 
@@ -11,7 +11,7 @@ const PAUSE_MS = 10
 export class Flush {
   private readonly parts: Parts
   private readonly tunnel: Tunnel
-  /** Shared by all callers, so that their number does not change the pace. */
+  /** The running burst. All callers share it, so that more callers do not send faster. */
   private burst: Promise<void> | undefined
 
   constructor(parts: Parts, tunnel: Tunnel) {
@@ -19,7 +19,7 @@ export class Flush {
     this.tunnel = tunnel
   }
 
-  /** Whether something is queued, and somebody is there to get it. */
+  /** Whether broadcasts are queued, and there is a peer to send them to. */
   get isNeeded(): boolean {
     const { engine, isClosed } = this.parts
     return !isClosed && engine.hasCompany && engine.broadcasts.queued > 0

@@ -23,7 +23,7 @@ export interface MemberLinksOptions {
 
 /** The content of a request or a response. */
 export interface LinkContent {
-  /** 0: `data` is a JSON array of one value. 1: it is bytes. */
+  /** The format of `data`: 0 for a JSON array of one value, or 1 for raw bytes. */
   readonly form: number
   readonly data: Uint8Array
 }
@@ -32,9 +32,9 @@ export interface LinkContent {
 export type LinkAnswer = (question: LinkContent, from: string) => LinkContent
 
 /**
- * Requests between members, over one persistent connection for each pair. It is encrypted by the
- * gossip key, and opened when one of the two first asks. Only members that have opened links, too,
- * can be asked; the others see nothing of it.
+ * Sends requests between members, over one persistent connection for each pair. The connection is
+ * encrypted with the gossip key, and is opened for the first request. Only members that have also
+ * opened links can receive requests. Other members are not affected.
  *
  * ```ts
  * const links = await MemberLinks.open(list)
@@ -61,12 +61,12 @@ export class MemberLinks implements AsyncDisposable {
   }
 
   /**
-   * Opens the port, and tells the others of it. A member has one set of links: whatever asks other
-   * members shares it.
+   * Opens the link port, and advertises it to the other members. A member has one set of links, so
+   * all code that sends requests must share it.
    * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_TOO_LARGE (metadata), ERR_CLOSED
    */
   static async open(list: Memberlist, { port }: MemberLinksOptions = {}): Promise<MemberLinks> {
-    // Node takes digits as text too, and its own error would quote any other value.
+    // Node accepts a port as a string of digits too. Its error for other values would print them.
     if (Number.isNaN(Number((port as unknown) ?? 0))) throw badSetting('port', port, 'a number')
     calls.check('MemberLinks.open', arguments, list.mistakes)
     const answers = new Map<string, LinkAnswer>()
@@ -94,7 +94,7 @@ export class MemberLinks implements AsyncDisposable {
     return new MemberLinks(list, node, answers)
   }
 
-  /** The port on which it accepts links. */
+  /** The TCP port on which this member accepts links. */
   get port(): number {
     return this.node.port
   }
@@ -105,9 +105,10 @@ export class MemberLinks implements AsyncDisposable {
   }
 
   /**
-   * Resolves with the answer. Undefined: there is none in time. The member is gone, the connection
-   * broke, nothing answers to that name, or too much is under way; it may have been asked all the same.
-   * Without `timeoutMs` it waits for as long as the connection is good.
+   * Sends a request, and resolves with the response. Resolves with undefined if the request times
+   * out, the member is gone, the connection breaks, no handler has that name, or too many requests
+   * are pending. The member may have received the request even then. Without `timeoutMs`, the call
+   * waits as long as the connection works.
    */
   ask(
     member: string,
@@ -165,7 +166,8 @@ function answerTo(
     if (isSendable(content.data, 'MemberLinks.answer', list))
       return { outcome: 'value', ...content }
   } catch (error) {
-    // Uncaught, as from any listener, but not before the frames behind this one are read.
+    // Rethrow as an uncaught exception, as for any listener, but first let the remaining frames be
+    // read.
     realTimers.queueMicrotask(() => {
       throw error
     })
@@ -173,7 +175,10 @@ function answerTo(
   return { outcome: 'threw', form, data: new Uint8Array() }
 }
 
-/** Text goes out as JSON, in one array with other requests, so any other text would spoil them all. */
+/**
+ * Whether the data is bytes or one valid JSON value, and warns if not. Text is batched into one
+ * JSON array with other requests, so invalid JSON would corrupt the whole batch.
+ */
 function isSendable(data: unknown, call: string, list: Memberlist): boolean {
   if (data instanceof Uint8Array || /array$/i.test(kindOf(data))) return true
   if (typeof data === 'string' && parseArray(Buffer.from(`[${data}]`), 0, 1)) return true
@@ -185,5 +190,5 @@ function isSendable(data: unknown, call: string, list: Memberlist): boolean {
 }
 
 function ignore(): void {
-  // Topics are for the toolkit.
+  // Only the toolkit uses topics.
 }

@@ -8,17 +8,20 @@ import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import type { MemberlistNode } from '../node.ts'
 
-/** Messages travel on links as requests by this name. The response says that they arrived. */
+/** The name of the link request that carries a user message. The response confirms its arrival. */
 const MESSAGE = 'hearsay:message'
 const NOTHING = new Uint8Array(0)
-/** How often a message that waits looks whether there still is a way for it. */
+/** How often a pending message checks whether its link can still deliver it. */
 const LOOK_MS = 500
 
-/** Messages of the application: by gossip, or, if they must arrive, by link or by a stream for each. */
+/**
+ * Sends the application's messages: broadcasts by gossip, and reliable messages over a link or on a
+ * stream of their own.
+ */
 export class Messages {
   private readonly node: MemberlistNode
   private links: LinkNode | undefined
-  /** Broadcasts that the full queue has dropped since the last warning, and when the next is due. */
+  /** How many broadcasts the full queue has dropped since the last warning. */
   private dropped = 0
   private warnAt = 0
 
@@ -34,7 +37,7 @@ export class Messages {
     this.node.warnings.warn(code, text, host, port)
   }
 
-  /** A request came by link. True: it was a message, and the application has it. */
+  /** Handles a link request if it carries a user message, and returns whether it did. */
   take(request: IncomingRequest): boolean {
     if (request.handler !== MESSAGE) return false
     const from = this.node.snapshots.byName(request.from)
@@ -62,15 +65,19 @@ export class Messages {
     given: Uint8Array,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    // It may wait for a connection, while the caller reuses its buffer.
+    // Copy the message, because the caller may reuse its buffer while we wait for a connection.
     const bytes = new Uint8Array(given)
-    // Without a link it is queued within this call, so that a `leave` right after it waits for it.
+    // Without a link, the message is queued synchronously, so that an immediate `leave` waits for
+    // it.
     const hasLink = 'name' in to && this.links?.mayDeliver(to.name.text) === true
     const isSent = hasLink && (await this.sendByLink(to.name.text, bytes, signal))
     if (!isSent) await this.node.exchanges.sendUserMessage(to, bytes, signal)
   }
 
-  /** Go's `checkBroadcastQueueDepth` looks at intervals. Ours can only become full by a broadcast. */
+  /**
+   * Warns about dropped broadcasts. Go's `checkBroadcastQueueDepth` polls the queue, but our queue
+   * can only overflow during a broadcast, so we check then.
+   */
   private warnOfFullQueue(now: number): void {
     const { settings } = this.node.prepared
     const { queueCheckIntervalMs, maxQueuedBroadcasts, maxQueuedBytes } = settings
@@ -83,7 +90,9 @@ export class Messages {
     this.node.warnings.say({ type: 'warning', code: 'overload', text })
   }
 
-  /** False: that member does not have it, and will not get it this way. */
+  /**
+   * Sends a message over the link. Resolves with false if the link certainly did not deliver it.
+   */
   private async sendByLink(
     member: string,
     bytes: Uint8Array,
@@ -119,7 +128,8 @@ export class Messages {
         cancel?.()
         end('aborted')
       }
-      // What was sent is confirmed, or lost with the connection. What was not has to get one.
+      // A sent message is confirmed, or lost with its connection. An unsent message could wait for
+      // a connection forever, so give up when the link can no longer deliver.
       const looking = setInterval(() => {
         if (!links.mayDeliver(member)) end(cancel?.() === true ? 'unsent' : 'lost')
       }, LOOK_MS)

@@ -6,7 +6,7 @@ import type { Endpoint } from '../../transport/transport.ts'
 import { nameRequired } from '../join/join.ts'
 import type { Member } from '../member.ts'
 
-/** A member, its name, or any address. */
+/** The recipient of a message: a member, a member's name, or any address. */
 export type Target = Member | string | Endpoint
 
 export function nameOf(to: Member | string): string {
@@ -26,7 +26,7 @@ export function checkedAddress(to: Endpoint, requireNodeNames: boolean): Endpoin
 /**
  * Encodes a string as UTF-8, and returns bytes as they are. It refuses other values, such as a
  * `Uint16Array`, which would be sent as other bytes than the caller means.
- * @param name of the argument, for the error message
+ * @param name the name of the argument, for the error message
  * @throws MemberlistError ERR_CONFIG
  */
 export function bytesOf(name: string, given: Uint8Array | string): Uint8Array {

@@ -8,46 +8,58 @@ import { textFromBytes } from '../../wire/text.ts'
 import type { Tunnelled } from '../../wire/tunnel.ts'
 import type { Parts } from '../setup/parts.ts'
 
-/** These are counted in probe intervals. */
+/**
+ * The time between UDP checks of a route, and the silence that casts doubt on UDP, in probe
+ * intervals.
+ */
 const RECHECK_AFTER = 5
 const SILENT_AFTER = 3
 
 export interface TunnelHooks {
   /** Sends a packet on a stream. Resolves with false if the peer answered, but ignored the packet. */
   carry(to: Endpoint, packet: Uint8Array): Promise<boolean>
-  /** Hands a packet to the engine. */
+  /** Passes a received packet to the engine. */
   deliver(packet: Uint8Array, host: string, port: number): void
-  /** UDP has failed this many checks in a row, with a member that the tunnel reaches. */
+  /**
+   * Called when a member answers through the tunnel, but has failed `failedChecks` UDP pings in a
+   * row.
+   */
   blocked(record: NodeRecord, failedChecks: number): void
 }
 
 interface Route {
   readonly record: NodeRecord
-  /** The peer uses the tunnel too. Until that is known, packets go both ways. */
+  /**
+   * Whether the peer uses the tunnel too. Until then, each packet is sent over both TCP and UDP.
+   */
   isConfirmed: boolean
   checkAt: number
   failedChecks: number
 }
 
 /**
- * Carries packets over TCP where UDP does not get through, one stream for each. The engine does not
+ * Carries packets over TCP when UDP is blocked, with one stream per packet. The engine does not
  * notice, so probes, gossip and leaving work as usual.
  *
- * A member gets a route when it answers a probe only by stream, or tunnels a packet to us. It loses
- * the route when it answers a ping over UDP, which is tried at once and then from time to time.
+ * A route marks a member whose packets are tunnelled. A member gets a route when it answers a probe
+ * only over TCP, or tunnels a packet to us. It loses the route when it answers a UDP ping, which we
+ * send at once and then periodically.
  */
 export class Tunnel {
   private readonly parts: Parts
   private readonly hooks: TunnelHooks
-  /** By address. Bound: `maxMembers`; the oldest goes first. */
+  /** The routes by address. Beyond `maxMembers` routes, the oldest is dropped. */
   private readonly routes = new Map<string, Route>()
-  /** Bound: `limits.tunnelledPackets`. */
+  /** The packets being sent over TCP, at most `limits.tunnelledPackets`. */
   private readonly inFlight = new Set<Promise<void>>()
   private datagramAt = Number.NEGATIVE_INFINITY
   private isLeaving = false
-  /** How the packet arrived that the engine is handling right now. */
+  /** The protocol that delivered the packet which the engine is currently handling. */
   private arrivedBy: 'udp' | 'tcp' | undefined
-  /** Takes the packet that the engine is sending right now, instead of the routes. */
+  /**
+   * If set, the packet that the engine is sending goes to this callback and over UDP, ignoring
+   * routes.
+   */
   private divert: ((packet: Uint8Array) => void) | undefined
 
   constructor(parts: Parts, hooks: TunnelHooks) {
@@ -66,7 +78,10 @@ export class Tunnel {
     this.deliver('udp', packet, host, port)
   }
 
-  /** Returns false if the application wants that member judged by UDP alone. */
+  /**
+   * Delivers a tunnelled packet. Returns false, and ignores it, if TCP pings are off for its
+   * sender.
+   */
   tunnelledArrived({ packet, sourceNode, sourcePort }: Tunnelled, host: string): boolean {
     const { delegate, engine, warnings } = this.parts
     const isDisabled = () => delegate.disableTcpPingsFor?.(textFromBytes(sourceNode))
@@ -109,7 +124,7 @@ export class Tunnel {
     await within(this.parts.clock, this.settings.gossipIntervalMs, Promise.all(this.inFlight), true)
   }
 
-  /** Whether the member there receives our ping, and yet its answer arrives by neither way. */
+  /** Whether the member receives our ping, but its ack reaches us over neither UDP nor TCP. */
   async isOneWay(to: Endpoint): Promise<boolean> {
     if (this.settings.disableTcpPings) return false
     let received = Promise.resolve(false)
@@ -124,8 +139,9 @@ export class Tunnel {
   }
 
   /**
-   * Returns true if no datagram is needed.
-   * @param askedBy an ack takes the way of its ping, so that a ping can test that way
+   * Sends the packet over TCP if necessary. Returns true if it need not be sent over UDP as well.
+   * @param askedBy for an ack, the protocol of its ping. The ack uses the same protocol, so that a
+   * ping can test it
    */
   private tunnel(
     packet: Uint8Array,
@@ -146,12 +162,13 @@ export class Tunnel {
   }
 
   /**
-   * If no datagram arrives at all, members without a route probably need one too. Leaving and
-   * checking our name cannot wait for the first probe to find that out.
+   * Whether to tunnel to members without a route too, because no datagram has arrived for a while.
+   * Leaving and checking our name cannot wait for a probe to find out that UDP is blocked.
    */
   private isUdpInDoubt(): boolean {
     const { clock, engine, delegate } = this.parts
-    // That hook decides by name, and an address without a route has none.
+    // `disableTcpPingsFor` needs the member's name, which we do not know for an address without a
+    // route.
     if (delegate.disableTcpPingsFor !== undefined) return false
     if (this.routes.size === 0 && !this.isLeaving && !engine.isCheckingName) return false
     return clock.now() - this.datagramAt > SILENT_AFTER * this.settings.probeIntervalMs
@@ -173,11 +190,13 @@ export class Tunnel {
     })
   }
 
-  /** Pings over UDP, whatever the routes say. Never settles once the member is shut down. */
+  /**
+   * Pings over UDP, even if the member has a route. Never settles once this member is shut down.
+   */
   private echo(to: Endpoint, divert: (packet: Uint8Array) => void): Promise<boolean> {
     const { clock, engine } = this.parts
     return new Promise((resolve) => {
-      // The engine may be in the middle of a call.
+      // Defer the ping, because the engine may be in the middle of a call.
       realTimers.queueMicrotask(() => {
         if (this.parts.isClosed) return
         this.divert = divert

@@ -2,7 +2,9 @@ import { randomInt } from 'node:crypto'
 import { type Clock, globalClock } from '../../clock.ts'
 import { Registry } from '../../core/index.ts'
 
-/** @internal What a member takes from its process, apart from the transport and the resolver. */
+/**
+ * @internal A member's clock, randomness and shared memory, which tests and the toolkit replace.
+ */
 export interface MemberEnvironment {
   readonly clock: Clock
   /** Returns a whole number from 0 up to, but not including, `below`. */

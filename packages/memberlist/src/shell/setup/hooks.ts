@@ -9,7 +9,10 @@ const ACK_BYTES = 32
 
 type Hooks = CoreOptions['hooks']
 
-/** What a hook has returned for a peer. Text would be sent as zeros, but a list of bytes arrives whole. */
+/**
+ * Converts a hook's result to bytes for a peer. It accepts an array of byte values, but throws for
+ * other types such as a string, which would be sent as zeros.
+ */
 export function returnedBytes(given: unknown): Uint8Array | undefined {
   if (given === undefined || given === null) return undefined
   const kind = kindOf(given)
@@ -20,11 +23,11 @@ export function returnedBytes(given: unknown): Uint8Array | undefined {
   throw new TypeError(`it returned ${kind}, so nothing was sent. Return bytes, as from Buffer.from`)
 }
 
-/** What the engine asks at once: the answers of the application's delegate. */
+/** Wraps the application's delegate in the synchronous hooks that the engine calls. */
 export function engineHooks(parts: Parts): Hooks {
   const { delegate, prepared, warnings } = parts
   const { security, settings, allowsAddress } = prepared
-  /** Alive messages that the application is thinking about. Bound: `handoffQueueDepth`. */
+  /** The number of pending `alive` hook calls, at most `handoffQueueDepth`. */
   let judging = 0
   const judgeAlive: Hooks['judgeAlive'] = (record, incarnation, source) => {
     // The hook is not called, because each pending call may hold the application's memory and work.
@@ -50,8 +53,8 @@ export function engineHooks(parts: Parts): Hooks {
     ...(allowsAddress && { allowsAddress }),
     ...(delegate.alive && { judgeAlive }),
     ...(delegate.choosePartners && { choosePartners: partnerHook(parts) }),
-    // If it is too large, the ack goes out without it: one that fits into no packet would make the
-    // others declare us dead.
+    // An oversized payload is left out of the ack. Otherwise the ack would not fit into a packet,
+    // and the other members would declare us dead.
     ackPayload: () =>
       warnings.guarded(
         'ackPayload',

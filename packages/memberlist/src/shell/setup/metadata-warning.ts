@@ -5,7 +5,7 @@ import type { MemberlistWarning } from '../events/events.ts'
 /** The delegate versions of Serf, which ignores whatever follows the tags in metadata. */
 const SERF_VERSIONS = { min: 2, max: 5 }
 
-/** The warning for a peer that would take our capability record for part of our metadata. */
+/** Returns a warning if the peer would mistake our capability record for part of our metadata. */
 export function metadataWarning(self: NodeRecord, peer: NodeRecord): MemberlistWarning | undefined {
   const own = splitMeta(self.metaBytes)
   if (own.speaks === undefined || own.meta.length === 0) return undefined

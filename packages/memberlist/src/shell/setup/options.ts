@@ -49,7 +49,7 @@ export interface Delegate {
   choosePartners?(choice: PartnerChoice): readonly Member[] | undefined
 }
 
-/** The part of pino, console and others that we use. */
+/** The logging methods that we use. pino and `console` both have them. */
 export interface Logger {
   debug(data: object, message: string): void
   info(data: object, message: string): void

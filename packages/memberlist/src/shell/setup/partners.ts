@@ -43,9 +43,11 @@ export function preferOwnZone(
   return (choice) => chooseByZone(choice, remembered, ({ state }) => state === 'alive')
 }
 
-/** Asks the delegate in the engine's terms. If it fails, the partners are drawn at random. */
+/**
+ * Adapts the delegate's `choosePartners` to the engine. If it fails, partners are drawn at random.
+ */
 export function partnerHook(parts: Parts): ChoosePartners<KnownMember> {
-  // A snapshot of every member in every round of gossip would cost more than the gossip.
+  // Cache the snapshots. Creating one per member in every round would cost more than the gossip.
   const cache = new WeakMap<NodeRecord, { readonly of: KnownMember; readonly member: Member }>()
   const snapshot = (known: KnownMember): Member => {
     const cached = cache.get(known.record)
@@ -54,7 +56,7 @@ export function partnerHook(parts: Parts): ChoosePartners<KnownMember> {
     cache.set(known.record, { of: known, member })
     return member
   }
-  // A flush makes many choices among the same candidates.
+  // Cache whole lists too, because `flush` chooses many times among the same candidates.
   const lists = new WeakMap<readonly KnownMember[], readonly Member[]>()
   const ask: ChoosePartners<KnownMember> = (choice) => {
     const candidates = lists.get(choice.candidates) ?? choice.candidates.map(snapshot)

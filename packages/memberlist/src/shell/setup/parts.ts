@@ -14,6 +14,6 @@ export interface Parts {
   readonly delegate: Delegate
   readonly snapshots: Snapshots
   readonly warnings: Warnings
-  /** It was shut down: the engine may not be called any more. */
+  /** True after shutdown, when the engine must no longer be called. */
   readonly isClosed: boolean
 }

@@ -18,14 +18,17 @@ import { bytesOf } from '../messaging/target.ts'
 import type { BindOptions, CreateOptions } from './options.ts'
 import { keyBytes } from './secret-key.ts'
 
-/** Options that were checked. Nothing is open yet. */
+/** The validated options, before any socket is opened. */
 interface Checked {
   readonly settings: Settings
-  /** Undefined: the name will be made from the host name and the port. */
+  /** The given name. If undefined, a name is made from the host name and the port. */
   readonly name: string | undefined
   readonly bind: BindOptions & { readonly host: string }
   readonly security: PacketSecurity
-  /** Undefined if all are allowed, so that no address has to be turned into text for it. */
+  /**
+   * The allow list's test. Undefined if all addresses are allowed, which saves converting them to
+   * text.
+   */
   readonly allowsAddress: ((host: string) => boolean) | undefined
 }
 
@@ -61,19 +64,22 @@ export function prepare(options: CreateOptions): Checked {
   }
 }
 
-/** Adds the name: the given one, or one that is unique on this host. */
+/** Completes the options with the member's name. The default name is unique on this host. */
 export function named(checked: Checked, bound: Endpoint): Prepared {
   const name = checked.name ?? `${hostname()}-${bound.port}`
   return { ...checked, name, nameBytes: checkName(name) }
 }
 
-/** The port of join addresses without one: our own, as in Go, unless that was chosen at random. */
+/**
+ * Returns the default port for join addresses: our own port, as in Go, unless it was picked for us.
+ */
 export function joinPort({ bind, transport }: CreateOptions): number {
   return bind?.port || (transport?.local.port ?? DEFAULT_PORT)
 }
 
 /**
- * @param speaks is stored behind the metadata and uses some of its room
+ * Checks that the metadata fits.
+ * @param speaks the capability record, which is stored after the metadata and uses some of its room
  * @throws MemberlistError ERR_TOO_LARGE
  */
 export function checkMeta(
@@ -92,8 +98,8 @@ export function checkMeta(
 }
 
 /**
- * Limits packets to what the transport can send. All sizes depend on `udpBufferSize`, so this is
- * the only place that needs to know.
+ * Lowers `udpBufferSize` to the transport's maximum packet size. All other packet sizes derive from
+ * that setting.
  * @throws MemberlistError ERR_CONFIG if not even our own alive message fits
  */
 export function fitted(prepared: Prepared, { maxPacketBytes }: Transport): Prepared {
@@ -110,7 +116,10 @@ export function fitted(prepared: Prepared, { maxPacketBytes }: Transport): Prepa
   )
 }
 
-/** How much metadata fits into our alive message. Below 0: not even the name fits. */
+/**
+ * Returns how much metadata fits into our alive message. It is negative if even the name is too
+ * long.
+ */
 export function metaRoom({
   security,
   settings,
@@ -216,7 +225,7 @@ function checkAdvertise(advertise: CreateOptions['advertise'] = {}): string {
   return host
 }
 
-/** With a misspelt value, `merge` would silently not be called. */
+/** Validates `mergeWhen`, because a misspelt value would silently skip calls of `merge`. */
 function checkMergeWhen(mergeWhen: 'join' | 'always' | undefined): void {
   if (mergeWhen === undefined || mergeWhen === 'join' || mergeWhen === 'always') return
   throw badSetting('delegate.mergeWhen', mergeWhen, '"join" or "always"')
@@ -263,7 +272,7 @@ export async function openTransport(checked: Checked, options: CreateOptions): P
   }
 }
 
-/** Listens on the port that the application has chosen, or else on the first free one. */
+/** Listens on the configured port, or on the first free port from 7946 if none is configured. */
 async function bindTransport({ bind, settings }: Checked): Promise<Transport> {
   const open = (port: number): Promise<Transport> =>
     UdpTcpTransport.open({

@@ -27,7 +27,7 @@ import type { WatchConnections } from './watch-connections.ts'
 
 /** How long we try to tell a peer why its stream is being closed. */
 const FAREWELL_MS = 1_000
-/** A tunnelled packet that takes longer counts as lost. It allows for one repeated SYN. */
+/** The timeout for a packet that is sent over TCP. It allows for one retransmitted SYN. */
 const PACKET_TIMEOUT_MS = 2_000
 const MAX_OTHER_LABELS = 4
 
@@ -35,12 +35,13 @@ type PushPullKind = 'join' | 'periodic' | 'members-only'
 type PingRequest = Extract<StreamRequest, { readonly kind: 'ping' }>
 
 /**
- * Streams in both directions (Go: `handleConn`, `sendAndReceiveState`, `sendPingAndWaitForAck`,
- * `SendReliable`). Each has one request and at most one reply, all within `tcpTimeoutMs`.
+ * Handles incoming and outgoing streams (Go: `handleConn`, `sendAndReceiveState`,
+ * `sendPingAndWaitForAck`, `SendReliable`). Each stream carries one request and at most one reply,
+ * within `tcpTimeoutMs`.
  */
 export class Exchanges {
   readonly counters = new StreamCounters()
-  /** The first labels that streams were refused for. Bound: `MAX_OTHER_LABELS`. */
+  /** The first `MAX_OTHER_LABELS` foreign labels seen on incoming streams, for `findMismatch`. */
   readonly otherLabels: Uint8Array[] = []
   private readonly parts: Parts
   private readonly stateTransfer: StateTransfer
@@ -48,7 +49,7 @@ export class Exchanges {
   private readonly ownAddress: OwnAddress
   private readonly watches: WatchConnections
   private readonly limiter: StreamLimiter
-  /** Push/pulls that peers have begun. Bound: `limits.concurrentPushPulls`. */
+  /** The number of incoming push/pulls in progress, at most `limits.concurrentPushPulls`. */
   private serving = 0
   readonly userStreams: UserStreams
   private readonly pacer: ReadPacer
@@ -69,7 +70,7 @@ export class Exchanges {
     this.pacer = new ReadPacer(parts, this.limiter)
   }
 
-  /** Reads the request of a peer, answers and closes. Never rejects. */
+  /** Reads a peer's request, replies, and closes the stream. Never rejects. */
   async serve(stream: StreamConnection): Promise<void> {
     const { host, port } = stream.remote
     this.counters.accepted++
@@ -97,8 +98,8 @@ export class Exchanges {
   }
 
   /**
-   * A push/pull with a peer. Resolves when the peer's state is merged, with false if the peer
-   * turned out to be ourselves.
+   * Runs a push/pull with a peer, and resolves when the peer's state is merged. The result is false
+   * if the peer turned out to be this member.
    * @throws MemberlistError ERR_UNREACHABLE, ERR_TIMEOUT, ERR_PROTOCOL, ERR_ABORTED, ERR_DELEGATE
    */
   async pushPull(to: Endpoint, kind: PushPullKind, signal?: AbortSignal): Promise<boolean> {
@@ -107,7 +108,8 @@ export class Exchanges {
     let isFromSelf = false
     await this.traced('push-pull', to, async () => {
       const { engine } = this.parts
-      // The state is made once there is a connection: a join may dial hundreds of silent addresses.
+      // Build our state only after connecting, because a join may dial hundreds of silent
+      // addresses.
       const first = await this.overStream(to, signal, async (limited) => {
         const userState = kind === 'members-only' ? undefined : await this.stateTransfer.local(join)
         const exchange = engine.beginPushPull(join, userState)
@@ -134,8 +136,8 @@ export class Exchanges {
   }
 
   /**
-   * Asks a peer for its members, without sending ours or taking its own.
-   * @throws MemberlistError as `pushPull`
+   * Fetches a peer's member list, without merging it and without sending ours.
+   * @throws MemberlistError the errors of `pushPull`
    */
   membersAt(to: Endpoint, signal: AbortSignal): Promise<PeerEntry[]> {
     return this.traced('push-pull', to, async () => {
@@ -147,7 +149,9 @@ export class Exchanges {
     })
   }
 
-  /** Whether the member that the ping names answers at this address. Never rejects. */
+  /**
+   * Sends an encoded ping over TCP, and resolves with whether it was acknowledged. Never rejects.
+   */
   ping(to: Endpoint, message: Uint8Array, timeoutMs?: number): Promise<boolean> {
     const talk = async (limited: LimitedStream): Promise<boolean> => {
       checkReply(await this.ask(limited, message), ACK, endpointText(to.host, to.port))
@@ -157,7 +161,9 @@ export class Exchanges {
     return asked.catch(() => false)
   }
 
-  /** The stream ping of a probe. Passes the outcome to the engine and never rejects. */
+  /**
+   * Sends a probe's fallback ping over TCP, and passes the outcome to the engine. Never rejects.
+   */
   async fallbackPing({ probe, message, timeoutMs }: PingRequest): Promise<void> {
     const { record } = probe
     const answered = await this.ping(record, message, timeoutMs)
@@ -180,7 +186,9 @@ export class Exchanges {
     return this.overStream(to, undefined, talk, PACKET_TIMEOUT_MS)
   }
 
-  /** Resolves when the peer has closed the stream, which every member does once it has the message. */
+  /**
+   * Sends a user message. Resolves when the peer closes the stream, which it does after reading.
+   */
   sendUserMessage(to: Endpoint, payload: Uint8Array, signal?: AbortSignal): Promise<void> {
     const attempt = (
       message: Uint8Array,
@@ -241,8 +249,8 @@ export class Exchanges {
   }
 
   /**
-   * Resolves with the answer, if there is one. A peer that refuses us says why, perhaps while we are
-   * still writing. So always read.
+   * Sends a request, and resolves with the reply, if there is one. It reads even after a failed
+   * write, because a peer that refuses us may send its reason while we are still writing.
    */
   private async tell(
     limited: LimitedStream,
@@ -287,7 +295,7 @@ export class Exchanges {
     return read((bytes) => this.pacer.hold(limited, bytes))
   }
 
-  /** Another stream needs what this one uses. Tell the peer, and close the stream. */
+  /** Closes a stream that the limiter has evicted, and tells the peer that we are overloaded. */
   private async evicted({ stream }: LimitedStream, why: Shortage): Promise<void> {
     const { host, port } = stream.remote
     this.parts.warnings.warn('overload', shortageText(why, this.settings.maxStreams), host, port)
@@ -347,7 +355,8 @@ export class Exchanges {
       limited.isAnswered = true
       await this.stateTransfer.take(merge, end - start, remote)
     } catch (error) {
-      // The peer has got our state. Only its own state was refused.
+      // If we only refused the peer's state, the stream ends normally, since our reply was already
+      // sent.
       if (!isRefusedMerge(error)) throw error
       this.parts.warnings.warn('exchange-failed', error.message, remote.host, remote.port)
     } finally {

@@ -15,9 +15,11 @@ import { StreamSealer } from '../../wire/stream-sealer.ts'
 import { textFromBytes } from '../../wire/text.ts'
 import { refusalSentences } from '../events/warnings.ts'
 
-/** How much is compressed and encrypted at a time: a few milliseconds of work. */
+/** How many bytes are compressed and encrypted at a time: a few milliseconds of work. */
 const SLICE_BYTES = 128 * 1024
-/** How much is read at a time. A smaller message needs little more memory than its own size. */
+/**
+ * How many bytes are decoded at a time. A smaller message needs little more memory than its size.
+ */
 const READ_BYTES = 64 * 1024
 
 /** Lets packets and timers run between two slices of work. */
@@ -27,10 +29,14 @@ export function yieldToLoop(clock: Clock): Promise<void> {
   })
 }
 
-/** Streams that have received more than they have read. Bound: the number of open streams. */
+/**
+ * The streams that wait for a turn to decode buffered input. Each open stream appears at most once.
+ */
 const waitingReaders = new WeakMap<Clock, (() => void)[]>()
 
-/** The same for reading: one stream continues in each turn, however much work peers send. */
+/**
+ * Waits for a turn to decode. One stream runs per turn of the event loop, however much peers send.
+ */
 function takeTurn(clock: Clock): Promise<void> {
   const readers = waitingReaders.get(clock) ?? []
   waitingReaders.set(clock, readers)
@@ -43,7 +49,9 @@ function takeTurn(clock: Clock): Promise<void> {
   })
 }
 
-/** Resolves with the number of bytes, once the socket has taken them. */
+/**
+ * Encodes and writes one message. Resolves with the bytes written, once the socket accepts them.
+ */
 export async function writeMessage(
   clock: Clock,
   stream: StreamConnection,
@@ -70,9 +78,9 @@ export async function writeMessage(
 
 /**
  * Reads the one message of a stream.
- * @param hold resolves when the stream may use this much memory
- * @param first what the caller has read already
- * @throws StreamRejection, or MemberlistError as `StreamConnection.read`
+ * @param hold reserves memory, and resolves when the stream may use that many bytes
+ * @param first the bytes that the caller has already read
+ * @throws StreamRejection, or the errors of `StreamConnection.read`
  */
 export async function readMessage(
   clock: Clock,
@@ -124,7 +132,7 @@ export function checkReply(message: StreamMessage, expected: number, peer: strin
   )
 }
 
-/** Whether the peer has refused a stream because it has too many. */
+/** Whether the error says that the peer refused the stream because it is overloaded. */
 export function isPeerFull(error: unknown): boolean {
   return error instanceof MemberlistError && error.data['answer'] === refusals.overloaded
 }
@@ -133,7 +141,7 @@ function reasonIn({ message: { bytes, start, end } }: ErrView): string {
   return textFromBytes(bytes, start, Math.min(end, start + limits.refusalBytes))
 }
 
-/** The error for a reply that we could not read, with what to do about it. */
+/** Creates the error for a reply that we could not decode, with advice for the operator. */
 export function answerRefused(reason: RejectionReason, peer: string): MemberlistError {
   let what = refusalSentences[reason] ?? `did not answer as a member: ${reason}`
   if (reason === 'unknown-type') {
@@ -148,7 +156,10 @@ export function answerRefused(reason: RejectionReason, peer: string): Memberlist
   return new MemberlistError('ERR_PROTOCOL', `${peer} ${what}.`, { data: { peer, reason } })
 }
 
-/** A peer that refuses us may close the stream so early that we do not see its reason. */
+/**
+ * Creates the error for a broken stream. It lists the likely causes, because a peer that refuses us
+ * may close the stream before we have read its reason.
+ */
 export function brokenOff(error: MemberlistError, peer: string): MemberlistError {
   const { reason } = error.data
   return new MemberlistError(

@@ -1,7 +1,10 @@
 import type { Clock } from '../../clock.ts'
 import type { StreamConnection } from '../../transport/transport.ts'
 
-/** Setting a timer for every open stream after every message would cost a third more CPU. */
+/**
+ * How often a stream's deadline may be extended per timeout period. Resetting every timer after
+ * every message would cost a third more CPU.
+ */
 const EXTENSIONS_PER_TIMEOUT = 100
 
 /**

@@ -8,28 +8,34 @@ interface PeerQueue {
 }
 
 interface Turn {
-  /** It starts when fewer streams than this are running. */
+  /** Returns the concurrency limit. The stream starts when fewer streams than this are running. */
   readonly width: () => number
   readonly start: () => void
 }
 
 export interface QueuedStream {
   readonly queue: PeerQueue
-  /** Resolves with true at its turn, or with false if the peer has stalled. */
+  /** Resolves with true when the stream may start, or with false if the peer has stalled. */
   readonly turn: Promise<boolean>
-  /** Call it exactly once, also if the turn never came. */
+  /**
+   * Frees the stream's slot in the queue. Call it exactly once, even if the stream never started.
+   */
   end(hasSucceeded: boolean): void
 }
 
-/** Runs a few streams of each peer at a time, in order. The callers limit how many may wait. */
+/**
+ * Queues streams per peer, and runs a few at a time, in order. Callers limit the queues' length.
+ */
 export class PeerQueues {
-  /** The streams of all peers, whether they run or wait. */
+  /** The number of running and waiting streams, for all peers together. */
   size = 0
   private readonly queues = new Map<string, PeerQueue>()
   private readonly clock: Clock
   private readonly stallMs: number
 
-  /** @param stallMs how long a stream waits while none of its peer succeeds */
+  /**
+   * @param stallMs a queued stream stops waiting if no stream of that peer succeeds for this long
+   */
   constructor(clock: Clock, stallMs: number) {
     this.clock = clock
     this.stallMs = stallMs

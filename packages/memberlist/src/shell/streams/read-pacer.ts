@@ -5,19 +5,22 @@ import { yieldToLoop } from './framing.ts'
 import { PeerQueues, type QueuedStream } from './peer-queues.ts'
 import type { LimitedStream, StreamLimiter } from './stream-limiter.ts'
 
-/** How often a stream that waits for memory looks again, with up to so many streams open. */
+/** How often a waiting stream checks for free memory, while at most `POLLED_STREAMS` are open. */
 const ROOM_POLL_MS = 20
 const POLLED_STREAMS = 256
 const READS_PER_HOST = 4
-/** With more open streams than this, small requests take turns too. */
+/** With more open streams than this, small requests are queued per host too. */
 const MANY_STREAMS = 32
 const LARGE_BYTES = 64 * 1024
-/** If no large request of a host ends for so long, all are read, and the limiter decides. */
+/**
+ * If no request from a host finishes for this long, its queued requests are all read, and only the
+ * `StreamLimiter` restricts them.
+ */
 const STALL_MS = 2_000
-/** How long a large request may wait while others of its host are read. */
+/** How long a large request may wait while other requests from the same host are read. */
 const LONGEST_WAIT_MS = 60_000
 
-/** Resolves when a stream may go on, and use this much memory. */
+/** Reserves `bytes` of memory for a stream. Returns a promise if the stream has to wait for it. */
 export type Hold = (bytes: number) => Promise<void> | undefined
 
 /** Decides when a stream is read. While it waits, its bytes stay in the kernel or with the peer. */
@@ -38,7 +41,10 @@ export class ReadPacer {
     return this.limiter.reserve(limited, bytes) ? undefined : this.waitForRoom(limited, bytes)
   }
 
-  /** Go sends a whole burst at once, so only a few requests of each host are read at a time. */
+  /**
+   * Reads an incoming request. Go sends a burst all at once, so we read only a few per host at a
+   * time.
+   */
   async request(
     limited: LimitedStream,
     read: (hold: Hold) => Promise<StreamMessage>,
@@ -62,18 +68,23 @@ export class ReadPacer {
     }
   }
 
-  /** Thousands of requests in one turn of the event loop would delay the probes. */
+  /**
+   * Queues a small request. Thousands of requests in one turn of the event loop would delay probes.
+   */
   private async waitAsSmall(limited: LimitedStream, bytes: number): Promise<void> {
     await this.hold(limited, bytes)
     const queued = this.small.add(limited.host, () => READS_PER_HOST)
     await queued.turn
     await yieldToLoop(this.parts.clock)
     queued.end(true)
-    // This throws if the stream was evicted meanwhile, whose sender will then repeat the message.
+    // This throws if the stream was evicted while it waited. The sender then resends the message.
     await this.hold(limited, bytes)
   }
 
-  /** It keeps its turn until it is complete, or the memory would fill with halves of messages. */
+  /**
+   * Queues a large request. The request keeps its slot until it is fully read, because otherwise
+   * the memory would fill up with partial messages.
+   */
   private async waitAsLarge(
     limited: LimitedStream,
     bytes: number,
@@ -91,7 +102,7 @@ export class ReadPacer {
     const { clock, prepared } = this.parts
     const until = clock.now() + prepared.settings.tcpTimeoutMs
     do {
-      // Each look goes through all streams, so thousands that wait must look less often.
+      // Each check scans all streams, so the more streams are open, the less often they check.
       const pauseMs = ROOM_POLL_MS * Math.max(1, this.limiter.size / POLLED_STREAMS) ** 2
       await new Promise<void>((resolve) => clock.after(pauseMs, resolve, true))
       if (this.parts.isClosed || limited.isEvicted || clock.now() > until) {

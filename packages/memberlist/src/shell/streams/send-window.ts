@@ -2,7 +2,7 @@ import type { Clock } from '../../clock.ts'
 import { limits } from '../../limits.ts'
 import { isPeerFull } from './framing.ts'
 
-/** The narrowest window. Twenty senders with this many streams each fit the default `maxStreams`. */
+/** The minimum window. Twenty senders with this many streams each fit the default `maxStreams`. */
 const MIN_STREAMS = 12
 /** The most bytes that the open streams to one peer may carry together. */
 const MAX_OPEN_BYTES = 16 * 1024 * 1024
@@ -22,12 +22,12 @@ const BACK_OFF_MS = 30_000
 export class SendWindow {
   private readonly clock: Clock
   private readonly slowMs: number
-  /** Always between `MIN_STREAMS` and `limits.backlogStreams`. */
+  /** The window size, always between `MIN_STREAMS` and `limits.backlogStreams`. */
   private streams = MIN_STREAMS
   private narrowUntil = 0
-  /** The longest backlog so far, plus the calls that found no room in it. It never decreases. */
+  /** The longest backlog so far, plus the calls refused because it was full. It never decreases. */
   private demand = 0
-  /** The shortest time that connecting has taken. */
+  /** The round-trip time, estimated as the shortest time that connecting has taken. */
   private roundTripMs: number | undefined
 
   constructor(clock: Clock, timeoutMs: number) {

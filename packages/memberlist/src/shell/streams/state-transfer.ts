@@ -12,10 +12,10 @@ import { yieldToLoop } from './framing.ts'
 
 /** How many entries of a push/pull are handled at a time: a few milliseconds of work. */
 const SLICE_ENTRIES = 256
-/** Writing an entry takes less time than merging it. */
+/** How many entries are encoded at a time. Encoding an entry is faster than merging it. */
 const ENCODED_ENTRIES = 1_024
 
-/** Encodes and merges states in slices that do not block the event loop. */
+/** Encodes and merges the state of a push/pull in slices, so that the event loop is not blocked. */
 export class StateTransfer {
   private readonly parts: Parts
   private readonly counters: StreamCounters
@@ -25,7 +25,7 @@ export class StateTransfer {
     this.counters = counters
   }
 
-  /** The user state of the application, or nothing if the application fails. */
+  /** Returns the delegate's `localState`, or no bytes if that hook is missing or fails. */
   local(join: boolean): Promise<Uint8Array> {
     const { delegate, warnings } = this.parts
     const ask = async (): Promise<Uint8Array> => {
@@ -50,7 +50,10 @@ export class StateTransfer {
     if (merge.failure !== undefined) throw this.mergeRefused(merge, from)
   }
 
-  /** @throws MemberlistError ERR_PROTOCOL, ERR_DELEGATE: nothing was applied */
+  /**
+   * Verifies a peer's state, asks the `merge` delegate, and applies the state.
+   * @throws MemberlistError ERR_PROTOCOL or ERR_DELEGATE, in which case nothing was applied
+   */
   async take(merge: StateMerge, bytes: number, from: Endpoint, join = merge.join): Promise<void> {
     const { delegate, warnings } = this.parts
     this.counters.lastRemoteStateBytes = bytes

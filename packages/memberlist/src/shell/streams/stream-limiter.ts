@@ -1,31 +1,37 @@
 import { limits } from '../../limits.ts'
 import type { StreamConnection } from '../../transport/transport.ts'
 
-/** A stream that needs no more than this gets it at the cost of one that has more. */
+/** A stream that needs at most this much memory may evict a stream that holds more than this. */
 const SMALL_BYTES = 512 * 1024
 
-/** A stream that was silent for so long may be closed to make room. */
+/** A stream that has been idle for this long may be closed to make room. */
 const PATIENCE_MS = 1_000
 
-/** Looking a host up may read the whole table, so the first few streams take a whole place each. */
+/**
+ * The first few streams count fully, because checking their host may scan the whole member list.
+ */
 const FEW_STREAMS = 4
 
-/** An open stream, and what it uses of the shared limits. */
+/** An open stream, and its share of the limits on streams and memory. */
 export interface LimitedStream {
   readonly stream: StreamConnection
   readonly host: string
-  /** How much it counts against `maxStreams`. Our own streams count nothing. */
+  /** How much the stream counts towards `maxStreams`. Outgoing streams count as 0. */
   readonly places: number
-  /** It is ours, or its request was read, which takes the gossip key if there is one. */
+  /**
+   * True if we opened the stream or have read its request, which requires the gossip key, if any.
+   */
   isTrusted: boolean
-  /** We wait for nothing more from the peer, so closing it would free nothing. */
+  /** True once we need no more input from the peer, so closing the stream would free nothing. */
   isAnswered: boolean
   isEvicted: boolean
   bytes: number
   heardAt: number
 }
 
-/** What is used up, which host uses most of it, and how much. */
+/**
+ * Describes an eviction: the exhausted resource, the evicted stream's host, and that host's usage.
+ */
 export interface Shortage {
   readonly of: 'places' | 'bytes'
   readonly host: string
@@ -33,22 +39,21 @@ export interface Shortage {
 }
 
 /**
- * Enforces the limits that all open streams share: `maxStreams` for those that peers open, and
- * `limits.streamBytes` of memory for all of them. Anybody can open a stream and say nothing, or
- * announce 20 MiB. So when something is used up, one stream is closed: of the host that uses most,
- * the one that was silent for longest. A stream that has proved itself is closed only after it was
- * silent for a second.
+ * Enforces the limits that all open streams share: `maxStreams` places for incoming streams, and
+ * `limits.streamBytes` of memory for all streams. Any client can open a stream and send nothing, or
+ * announce 20 MiB. So when a limit is reached, we evict the longest idle stream of the host that
+ * uses the most. A trusted stream is evicted only after it has been idle for a second.
  *
- *   a new stream   always gets a place, and another one is closed for it
- *   a few bytes    are taken from a stream that holds many
- *   many bytes     are taken from a host that uses more, or as much and is silent; if there is none,
- *                  the stream waits
+ *   a new stream          evicts another stream, or is evicted itself if none qualifies
+ *   a small reservation   evicts a stream that holds much memory
+ *   a large reservation   evicts a stream of a host that uses more memory, or an idle stream of a
+ *                         host that uses as much. If there is no such stream, it waits
  *
- * Streams from a member's host share a place. Go opens all streams of a burst before it writes to
- * any, and never learns that one was closed.
+ * Several streams from a member's host share one place. Go opens all streams of a burst before it
+ * writes to any, and never notices that one was closed.
  */
 export class StreamLimiter {
-  /** The one that was silent for longest comes first. Bound: the places, and our own. */
+  /** The open streams, longest idle first. `maxStreams` limits the incoming streams among them. */
   private readonly streams = new Set<LimitedStream>()
   private readonly maxPlaces: number
   private readonly now: () => number
@@ -57,7 +62,9 @@ export class StreamLimiter {
   private places = 0
   private bytes = 0
 
-  /** @param evicted must close the stream, and may tell the peer why */
+  /**
+   * @param evicted called with an evicted stream. It must close the stream, and may send the reason
+   */
   constructor(
     maxPlaces: number,
     now: () => number,
@@ -102,8 +109,8 @@ export class StreamLimiter {
   }
 
   /**
-   * Asks for this many bytes in total. Call it again whenever the stream has made progress: one
-   * that does not counts as silent. Returns false if there is no room; try again later.
+   * Reserves a total of `bytes` for the stream. Returns false if there is no room yet. Call it
+   * again whenever the stream makes progress, or the stream counts as idle.
    */
   reserve(limited: LimitedStream, bytes: number): boolean {
     if (limited.isEvicted) return false
@@ -133,7 +140,7 @@ export class StreamLimiter {
     return this.now() - heardAt >= PATIENCE_MS
   }
 
-  /** The stream to close for `asker`, among those that `mayClose` allows. */
+  /** Chooses the stream to evict in favour of `asker`, among the streams that `mayClose` allows. */
   private choose(
     what: Shortage['of'],
     asker: LimitedStream,

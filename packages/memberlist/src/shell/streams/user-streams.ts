@@ -57,7 +57,8 @@ export class UserStreams {
       streams: new OpenStreams(clock, settings.tcpTimeoutMs),
     }
     const unfinished = this.queues.sizeOf(address)
-    // A peer gets no more places than stay free, so a burst leaves room for messages to others.
+    // A peer may hold no more queue slots than remain free, so that a burst leaves room for other
+    // peers.
     const isRefused = unfinished >= 2 * limits.userStreams - this.queues.size
     peer.window.offered(unfinished, isRefused)
     if (isRefused) throw overloaded(`${this.queues.size} messages by stream`)
@@ -79,7 +80,10 @@ export class UserStreams {
     }
   }
 
-  /** Only a refusal proves that the peer has not got the message, so only that is tried again. */
+  /**
+   * Sends a message, and retries while the peer refuses it as overloaded. Other failures are not
+   * retried, because the peer may have received the message.
+   */
   private async deliver(
     message: Uint8Array,
     { window, streams }: Peer,

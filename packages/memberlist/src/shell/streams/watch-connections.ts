@@ -12,17 +12,22 @@ import { encodeWatch, HELD, RELEASED } from '../../wire/watch.ts'
 import type { Parts } from '../setup/parts.ts'
 import { writeMessage } from './framing.ts'
 
-/** The watcher replaces its watch long before, unless its host has died. */
+/**
+ * The timeout of a watch stream. A watcher renews its watch long before, unless its host has died.
+ */
 const LONGEST_WATCH_MS = 2 * WATCH_RENEWAL_MS
-/** How long a shutdown waits for a socket to take one byte. */
+/** How long to wait for the write of the byte that releases a watch. */
 const RELEASE_MS = 200
 
-/** The streams of watches: those that this member keeps on others, and those that they keep on it. */
+/**
+ * Manages the crash watches that this member keeps on peers, and that peers keep on it. A watch is
+ * an idle TCP stream, which ends at once if the watched process crashes.
+ */
 export class WatchConnections implements WatchStreams {
   readonly usesDatagrams: (record: NodeRecord) => boolean
   private readonly parts: Parts
   private readonly outbound = new Map<WatchStream, AbortController>()
-  /** The oldest comes first. Bound: `limits.watchers`. */
+  /** The peers' watches on this member, oldest first. There are at most `limits.watchers`. */
   private readonly inbound = new Set<StreamConnection>()
   private released: Promise<unknown> = Promise.resolve()
 
@@ -59,7 +64,7 @@ export class WatchConnections implements WatchStreams {
     await this.released
   }
 
-  /** Agrees to a peer's watch, and resolves when that has ended. */
+  /** Accepts a peer's watch, and resolves when the watch has ended. */
   async hold(stream: StreamConnection): Promise<void> {
     const [oldest] = this.inbound
     if (this.inbound.size >= limits.watchers) void this.letGo(oldest)
@@ -70,7 +75,7 @@ export class WatchConnections implements WatchStreams {
       await stream.write(Uint8Array.of(HELD))
       await stream.read()
     } catch {
-      // The watcher has crashed, or its host.
+      // The watching process or its host has crashed.
     }
     if (this.inbound.delete(stream)) stream.destroy()
   }
@@ -89,7 +94,8 @@ export class WatchConnections implements WatchStreams {
   private async keep(to: NodeRecord, signal: AbortSignal, held: () => void): Promise<WatchReport> {
     const { transport, clock, prepared } = this.parts
     const timeoutMs = prepared.settings.tcpTimeoutMs
-    // The signal waits until the request is sent, because the peer counts an empty stream as bad input.
+    // Honour the signal only after sending the request, since the peer counts an empty stream as
+    // bad input.
     const stream = await transport.dial(to, { timeoutMs })
     try {
       stream.deadline(timeoutMs)

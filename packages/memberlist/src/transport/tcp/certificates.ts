@@ -53,7 +53,7 @@ export async function loadCredentials(
     throw refusal(`is not valid before ${leaf.validFrom}`)
   if (!leaf.checkPrivateKey(privateKey)) throw refusal(`does not belong to the key ${keyFile}`)
   if (current?.options.cert === cert && current.options.ca === ca) return current
-  // A resumed or renegotiated session would skip the check of the peer's certificate.
+  // Turn off resumption and renegotiation, which would skip the check of the peer's certificate.
   const options = {
     cert,
     key,
@@ -80,7 +80,8 @@ async function readPem<Parsed>(
   file: string,
   parse: (pem: string) => Parsed,
 ): Promise<[string, Parsed]> {
-  // The content in place of a path is an easy mistake, and a key must not end up in a message.
+  // Passing the PEM content instead of a path is an easy mistake, and the error must not print a
+  // key.
   if (typeof file !== 'string' || file.includes('-----BEGIN')) {
     throw new MemberlistError(
       'ERR_CONFIG',
@@ -102,16 +103,22 @@ async function readPem<Parsed>(
   throw refusal(`is larger than the limit of ${MAX_PEM_MIB} MiB`)
 }
 
-/** Undefined if the file is too large. Only its blocks of ASCII count, so Latin-1 does no harm. */
+/**
+ * Reads a PEM file, or returns undefined if it is too large. Latin-1 files work too, because only
+ * the ASCII blocks matter.
+ */
 async function readText(file: string): Promise<string | undefined> {
   const maxBytes = MAX_PEM_MIB * 2 ** 20
   const bytes = await buffer(createReadStream(file, { end: maxBytes }))
   if (bytes.length > maxBytes) return undefined
-  // A chain made of several files has several marks, and OpenSSL skips a block that follows one.
+  // Remove all byte order marks. Concatenated files have several, and OpenSSL skips a block after
+  // one.
   return new TextDecoder(encodingOf(bytes)).decode(bytes).replaceAll('\uFEFF', '')
 }
 
-/** Why a client must be refused after its handshake. Undefined if it is authenticated. */
+/**
+ * Returns why a client must be refused after its handshake, or undefined if it is authenticated.
+ */
 export function clientProblem(socket: TLSSocket): string | undefined {
   if (socket.getPeerCertificate().raw === undefined) return 'it presented no certificate'
   if (socket.authorized) return undefined

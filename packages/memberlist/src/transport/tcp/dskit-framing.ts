@@ -9,10 +9,13 @@ const PACKET = 1
 const STREAM = 2
 const DIGEST_BYTES = 16
 const PACKET_BYTES = 10 * 1024 * 1024
-/** Room for the frame itself, and for the checksum that Go adds beyond its own limit. */
+/**
+ * The maximum frame size. It leaves room for the framing, and for a checksum that Go adds on top of
+ * its packet limit.
+ */
 const FRAME_BYTES = PACKET_BYTES + 1_024
 
-/** The digest detects a connection that broke off. It is no protection against forgery. */
+/** The digest detects a truncated packet. It is no protection against forgery. */
 const digest = (packet: Uint8Array): Buffer => createHash('md5').update(packet).digest()
 
 export const dskitFraming: Framing = {

@@ -19,9 +19,12 @@ import { Outbound } from './outbound.ts'
 import type { Sockets } from './sockets.ts'
 
 const RELOAD_SECONDS = 5
-/** The event of a socket that is connected and has announced itself as a stream. */
+/** The event that a socket emits once it is connected and has sent the stream preamble. */
 const STREAM_READY = 'streamReady'
-/** Accepting a connection, its handshake and reading its packet take several turns of the loop. */
+/**
+ * `drain` ends after this many turns of the event loop without a packet. Accepting a connection,
+ * its handshake and reading its packet take several turns.
+ */
 const QUIET_TURNS = 16
 const MAX_DRAIN_PACKETS = 256
 const MAX_DRAIN_MS = 5_000
@@ -158,7 +161,10 @@ export class FramedTransport implements TcpTransport {
     await Promise.all([unbound, this.streams.close(), this.outbound.close()])
   }
 
-  /** The preamble is written by itself: Alertmanager discards the rest of its TLS record. */
+  /**
+   * Dials a stream. The preamble gets its own write, as Alertmanager discards the rest of that TLS
+   * record.
+   */
   private connectStream(to: Endpoint): Socket {
     const socket = this.sockets.connect(to, () => {
       socket.write(this.framing.streamPreamble, (error) => {

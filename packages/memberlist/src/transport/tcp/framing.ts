@@ -3,19 +3,22 @@ import type { RejectionReason } from '../../wire/rejection.ts'
 import { canonicalHost } from '../address.ts'
 import type { Endpoint } from '../transport.ts'
 
-/** How a family of Go programs carries packets and streams over TCP. It does no I/O. */
+/**
+ * A wire format for packets and streams over TCP, such as dskit's or Alertmanager's. It does no
+ * I/O.
+ */
 export interface Framing {
   readonly maxPacketBytes: number
   /** Whether a connection carries many packets, or ends after one. */
   readonly reusesConnections: boolean
-  /** The first bytes of a connection that is a stream. */
+  /** The bytes that mark the start of a connection as a stream. */
   readonly streamPreamble: Uint8Array
   encode(packet: Uint8Array, from: Endpoint): Uint8Array
   /** Reads the frame at the start of the bytes. Returns undefined if it is incomplete. */
   decode(bytes: Buffer, hasEnded: boolean): Frame | RejectionReason | undefined
 }
 
-/** `length` is how many bytes of the input the frame took. */
+/** A decoded frame. `length` is the number of input bytes that it occupied. */
 export type Frame =
   | { readonly kind: 'stream'; readonly length: number }
   | {
@@ -25,7 +28,7 @@ export type Frame =
       readonly from: Endpoint
     }
 
-/** Reads `10.0.0.1:7946` or `[fd00::1]:7946`. */
+/** Parses a sender's address, such as `10.0.0.1:7946` or `[fd00::1]:7946`. */
 export function readSender(bytes: Buffer): Endpoint | undefined {
   const match = /^\[?([^[\]]{1,64})\]?:(\d{1,5})$/.exec(bytes.toString('latin1', 0, 255))
   const host = canonicalHost(match?.[1] ?? '')

@@ -10,7 +10,7 @@ import { remoteOf } from './sockets.ts'
 
 export interface InboundEvents {
   packet(bytes: Uint8Array, from: Endpoint): void
-  /** The connection is a stream, and belongs to the callee from now on. */
+  /** Called when a connection turns out to be a stream. The callee owns the socket from then on. */
   stream(socket: Socket, from: Endpoint): void
   rejected(reason: RejectionReason, from: Endpoint): void
 }
@@ -22,7 +22,7 @@ interface Connection {
   /** The unread input is the first `length` bytes of the buffer. */
   buffer: Buffer
   length: number
-  /** For how long the next frame has been due. Undefined between the frames of a kept connection. */
+  /** How long we have waited for the current frame. Undefined while a reused connection is idle. */
   seconds: number | undefined
 }
 
@@ -61,7 +61,7 @@ export class Inbound {
     for (const event of ['error', 'close']) socket.on(event, () => this.drop(connection))
   }
 
-  /** Called once a second. */
+  /** Drops the connections whose frame is overdue. Called once a second. */
   tick(): void {
     for (const connection of this.connections) {
       if (connection.seconds === undefined) continue
@@ -93,7 +93,8 @@ export class Inbound {
     while (this.connections.has(connection)) {
       const frame = this.framing.decode(rest, hasEnded)
       if (frame === undefined) {
-        // The packets that were delivered keep the old buffer.
+        // Move the rest to a new buffer, because the delivered packets still refer to the old
+        // buffer.
         if (rest.length < connection.length) this.hold(connection, rest)
         return
       }
@@ -136,7 +137,10 @@ export class Inbound {
   }
 }
 
-/** Alertmanager names the address that it is bound to, which by default is a wildcard. */
+/**
+ * Returns a packet's sender. Alertmanager names its bind address, which is a wildcard by default,
+ * so a wildcard is replaced with the connection's remote host.
+ */
 function senderOf(named: Endpoint, remote: Endpoint): Endpoint {
   return isWildcardHost(named.host) ? { host: remote.host, port: named.port } : named
 }

@@ -8,22 +8,22 @@ import type { Sockets } from './sockets.ts'
 
 interface Peer {
   readonly to: Endpoint
-  /** The first frame stays here while it is being written. */
+  /** The queued frames. The first frame stays in the queue while it is being written. */
   readonly frames: Uint8Array[]
   bytes: number
   socket: Socket | undefined
   isBusy: boolean
 }
 
-/** In ticks: when a connection is replaced, and when what it is doing has taken too long. */
+/** The ticks at which a connection is replaced, and at which its current operation times out. */
 interface Deadlines {
   readonly retireAt: number
   failAt: number
 }
 
 /**
- * Sends the frames of packets, in order for each peer. A slow peer holds up only its own packets,
- * and those that wait when a connection fails are lost, as they would be with UDP.
+ * Sends framed packets, in order for each peer. A slow peer delays only its own packets. If a
+ * connection fails, the packets queued for it are lost, as they could be with UDP.
  */
 export class Outbound {
   private readonly peers = new Map<string, Peer>()
@@ -65,7 +65,7 @@ export class Outbound {
     this.advance(peer)
   }
 
-  /** Called once a second. */
+  /** Times out stuck connections, and replaces old connections. Called once a second. */
   tick(): void {
     this.ticks++
     for (const [socket, { failAt }] of this.connections) {
@@ -102,7 +102,7 @@ export class Outbound {
     else if (hasWork) this.write(peer, socket)
   }
 
-  /** One write at a time: Alertmanager loses a frame that shares its TLS record with another. */
+  /** Writes one frame at a time, because Alertmanager loses a frame that shares a TLS record. */
   private write(peer: Peer, socket: Socket): void {
     peer.isBusy = true
     socket.write(peer.frames[0], (error) => {
@@ -114,7 +114,9 @@ export class Outbound {
     })
   }
 
-  /** The socket stays until the peer closes it, since closing first could reset unread data. */
+  /**
+   * Ends our side of a connection. The peer closes it, since closing first could reset unread data.
+   */
   private retire(peer: Peer, socket: Socket): void {
     socket.end()
     peer.socket = undefined
@@ -145,7 +147,7 @@ export class Outbound {
     })
   }
 
-  /** Counts the packets that still wait as lost with this code. */
+  /** Removes a peer, and counts its queued packets as lost with this error code. */
   private forget(peer: Peer, code: string): void {
     while (peer.frames.pop() !== undefined) this.lost(code)
     this.account(peer, -peer.bytes)

@@ -14,7 +14,9 @@ import { tcpLimits } from './limits.ts'
 import { checkServerIdentity } from './server-identity.ts'
 
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true }
-/** Alertmanager keeps idle connections for ever, so only keep-alive finds that its host is gone. */
+/**
+ * Alertmanager keeps idle connections open forever, so only keep-alive detects that its host died.
+ */
 const SERVER_OPTIONS = { ...SOCKET_OPTIONS, keepAlive: true, keepAliveInitialDelay: 60_000 }
 
 /** Makes and accepts connections, with or without TLS. */
@@ -24,9 +26,9 @@ export interface Sockets {
   serve(events: SocketEvents): Server
   /** Calls `ready` once the peer is connected and authenticated. */
   connect(to: Endpoint, ready: () => void): Socket
-  /** Takes up renewed certificates. */
+  /** Reloads the certificate files. */
   reload(): Promise<void>
-  /** Breaks off the handshakes that are under way. */
+  /** Aborts the handshakes that are in progress. */
   close(): void
 }
 
@@ -54,7 +56,10 @@ export class TlsSockets implements Sockets {
   private readonly files: TlsOptions
   private readonly versions: ServerVersions
   private readonly server: tls.Server
-  /** Raw sockets, oldest first. Only their addresses tie them to the TLS sockets that follow. */
+  /**
+   * The raw sockets that are in a handshake, oldest first. They are keyed by address, because
+   * nothing else links a raw socket to its TLS socket.
+   */
   private readonly handshakes = new Map<string, Socket>()
   private credentials: Credentials
   private events: SocketEvents | undefined
@@ -72,11 +77,12 @@ export class TlsSockets implements Sockets {
       ...SERVER_OPTIONS,
       ...credentials.options,
       ...versions,
-      // A client that ends its side during the handshake is gone. `serve` allows it afterwards.
+      // Drop a client that half-closes during the handshake. `serve` allows half-closing
+      // afterwards.
       allowHalfOpen: false,
       handshakeTimeout: tcpLimits.frameSeconds * 1_000,
       requestCert: true,
-      // `serve` refuses these clients itself, because Node would do so without telling why.
+      // `serve` refuses unauthorized clients itself, because Node would not report the reason.
       rejectUnauthorized: false,
     })
   }

@@ -27,7 +27,8 @@ export const dskitSettings = {
 } as const
 
 /**
- * TCP alone, in the framing of Grafana's dskit: one connection for each packet of up to 10 MiB.
+ * Opens a TCP-only transport in the format of Grafana's dskit: one connection for each packet of up
+ * to 10 MiB.
  * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_ADDRESS, ERR_CONFIG
  */
 export async function openTcpTransport(options: TcpTransportOptions): Promise<TcpTransport> {
@@ -40,7 +41,8 @@ export async function openTcpTransport(options: TcpTransportOptions): Promise<Tc
 }
 
 /**
- * Mutual TLS, in the framing of Alertmanager's `--cluster.tls-config`: packets share a connection.
+ * Opens a mutual TLS transport in the format of Alertmanager's `--cluster.tls-config`, in which
+ * packets share a connection.
  * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_ADDRESS, ERR_CONFIG
  */
 export async function openTlsTransport(options: TlsTransportOptions): Promise<TcpTransport> {
