@@ -18,7 +18,7 @@ import { calls as toolkit } from '../../packages/toolkit/src/common/calls.genera
 /** By reason. A type's name stands for all its methods, and `*` for any text. */
 const exempt = {
   'hearsay calls it, or a custom transport, storage or coordinator does': `Delegate
-    KvStore.delegate Storage *MemoryStorage LinkAnswer PartnerChoice StreamConnection
+    Storage *MemoryStorage LinkAnswer PartnerChoice StreamConnection
     TransportHandler TcpTransport UdpTcpTransport.(close|dial|drain|sendPacket|start)
     MemoryNetwork.(at|later|packetFate|reaches|release) transport:*Streams createCounters
     Observer Coordinator* Discovery LeaseStore StoreRegistry TestCoordinator.connect`,
@@ -84,7 +84,11 @@ const instances = {
   Cluster: () => cluster(),
   ClusterKeys: async () => (await serfMember()).keys,
   Keyring: () => new Keyring([new Uint8Array(32), new Uint8Array(16)]),
-  KvStore: async () => closing(await openNativeStore()),
+  KvStore: async (method) => {
+    const store = closing(await openNativeStore())
+    if (method === 'ready') await store.attach(await list())
+    return store
+  },
   Limiter: async () => (await cluster()).limiter('a', { limit: 9, windowMs: 9 }),
   MemberLinks: async () => closing(await MemberLinks.open(await list(), { port: 0 })),
   Memberlist: async () => closing(await Memberlist.create(await inMemory())),
@@ -145,7 +149,7 @@ async function outcomeOf(call, change) {
   const module = await import(/* @vite-ignore */ entry)
   const [type, method = type] = name.replace('new ', '').split('.')
   const owner = name.includes('.') ? module[type] : module
-  const self = owner?.[method] ? owner : await instances[type]()
+  const self = owner?.[method] ? owner : await instances[type](method)
   const given = []
   for (const [parameter, shape] of Object.entries(signatures[name])) {
     const sample = samples[`${name} ${parameter}`] ?? samples[parameter]
