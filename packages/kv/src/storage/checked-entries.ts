@@ -2,20 +2,27 @@ import { CHECKSUM_BYTES } from './checked-record.ts'
 import type { StoredPair } from './database.ts'
 import type { StoredEntry } from './storage.ts'
 
-/** Is told how much of the work of opening is done, from 0 to 1. It must not throw. */
+/** A callback that receives the progress of opening the storage, from 0 to 1. It must not throw. */
 export type OnProgress = (share: number) => void
 
 interface Part {
-  /** Resizable, because such a buffer returns its memory to the system as soon as it shrinks. */
+  /**
+   * The packed keys and values. The buffer is resizable, because shrinking such a buffer returns
+   * its memory to the system at once.
+   */
   readonly memory: ArrayBuffer
-  /** The length of each stored key and value, in turn. */
+  /**
+   * The lengths of the stored keys and values, alternating: first key, first value, second key, and
+   * so on.
+   */
   readonly lengths: Uint32Array
 }
 
 /**
- * Keeps the entries from their check until the replica loads them, since reading them from LevelDB
- * again would take longer than all the rest. They are packed, and each part is freed as it is
- * loaded, so they need no memory beyond what the replica is about to take.
+ * Holds the entries that were checked while the storage was opened, until the replica loads them.
+ * Reading them from LevelDB a second time would take longer than the rest of the startup. The
+ * entries are packed into large buffers, and each buffer is freed as the replica loads it, so they
+ * need no more memory than the replica is about to use.
  */
 export class CheckedEntries {
   private expected = 0
@@ -27,7 +34,7 @@ export class CheckedEntries {
     this.onProgress = onProgress
   }
 
-  /** @param expected how many records the ledger announces */
+  /** @param expected the number of records according to the ledger, used to compute the progress */
   begin(expected: number): void {
     this.expected = expected
   }
@@ -52,7 +59,10 @@ export class CheckedEntries {
     for (const { memory } of this.parts.splice(0)) memory.resize(0)
   }
 
-  /** Gives each part once. Its entries are views of one buffer. */
+  /**
+   * Yields the entries in parts, and frees each part, so this works only once. The entries of a
+   * part are views of one buffer.
+   */
   *take(): Generator<StoredEntry[]> {
     let taken = 0
     for (const { memory, lengths } of this.parts.splice(0)) {

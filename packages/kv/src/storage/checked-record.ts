@@ -2,15 +2,19 @@ import { Buffer } from 'node:buffer'
 import { crc32 } from 'node:zlib'
 
 /*
+ * The layout of keys and values in LevelDB:
+ *
  *     stored key     space u8 | the key's or the name's bytes
  *     stored value   checksum u32 | record
  *
- * LevelDB reads the blocks of its tables without looking at their checksums, so each record has
- * one of its own, over the stored key and the record.
+ * LevelDB reads the blocks of its tables without verifying their checksums, so each record has its
+ * own checksum, which covers the stored key and the record.
  */
 export const CHECKSUM_BYTES = 4
 
-/** The first byte of a stored key tells entries, meta records and the ledger apart. */
+/**
+ * The first byte of a stored key says whether the record is an entry, a meta record or the ledger.
+ */
 export const spaces = { entry: 0x65, meta: 0x6d, ledger: 0x6c } as const
 
 export function storedKey(space: number, key: Uint8Array): Buffer {
@@ -20,7 +24,7 @@ export function storedKey(space: number, key: Uint8Array): Buffer {
   return stored
 }
 
-/** The value to store: a checksum of four bytes, then the record. */
+/** Returns the value to store in LevelDB: a checksum of four bytes, followed by the record. */
 export function storedValue(key: Uint8Array, record: Uint8Array): Buffer {
   const stored = Buffer.allocUnsafe(CHECKSUM_BYTES + record.length)
   stored.set(record, CHECKSUM_BYTES)
@@ -32,7 +36,10 @@ export function checksumOf(stored: Buffer): number {
   return stored.readUInt32LE(0)
 }
 
-/** Returns the record as a view. Undefined if the checksum is wrong. */
+/**
+ * Returns the record inside a stored value, without copying it. Returns undefined if the checksum
+ * is wrong.
+ */
 export function recordOf(key: Uint8Array, stored: Buffer): Buffer | undefined {
   if (stored.length < CHECKSUM_BYTES) return undefined
   const record = stored.subarray(CHECKSUM_BYTES)

@@ -3,23 +3,24 @@ import { randomInt } from 'node:crypto'
 
 const BUCKETS = 16_384
 const HEAD_BYTES = 10
-/** Random, so that nobody can choose keys that all fall into one bucket. */
+/** The hash seed is random, so that a client cannot choose keys that all fall into one bucket. */
 const SEED = randomInt(2 ** 31)
 const EMPTY = new Uint8Array(0)
 
 /**
- * A checksum for each key. A Map would take a hundred bytes for each, and keep the garbage collector
- * busy. Here the items of a bucket lie one after the other in an array of bytes:
+ * A hash table from each key to the checksum and size of its record. A Map would take a hundred
+ * bytes per key, and keep the garbage collector busy. So each bucket is an array of bytes, in which
+ * the items follow one another:
  *
  *     item   length of the key u16 | checksum u32 | size of the record u32 | key
  */
 export class Checksums {
-  /** The sizes of all records together. */
+  /** The total size of all records. */
   bytes = 0
   private readonly buckets = new Array<Uint8Array>(BUCKETS).fill(EMPTY)
   private readonly ends = new Uint32Array(BUCKETS)
 
-  /** The key must not be here yet. */
+  /** Adds a key with the checksum and size of its record. The key must not be in the table yet. */
   add(key: Uint8Array, checksum: number, size: number): void {
     const index = bucketOf(key)
     const at = this.ends[index]
@@ -110,7 +111,10 @@ function bucketOf(key: Uint8Array): number {
   return hash & (BUCKETS - 1)
 }
 
-/** Compares from the end, because keys tend to begin alike. */
+/**
+ * Whether the key's bytes end at position `end` of the bucket. Compares backwards, because keys
+ * often share a prefix.
+ */
 function endsWith(bucket: Uint8Array, end: number, key: Uint8Array): boolean {
   for (let back = 1; back <= key.length; back++) {
     if (bucket[end - back] !== key[key.length - back]) return false

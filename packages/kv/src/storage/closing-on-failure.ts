@@ -1,6 +1,9 @@
 import type { Storage } from './storage.ts'
 
-/** A store that fails to open releases its storage, whose lock would keep the next attempt out. */
+/**
+ * Calls `open`, and closes the storage if that fails. The storage's lock would otherwise block the
+ * next attempt to open it.
+ */
 export async function closingOnFailure<Opened>(
   storage: Storage | undefined,
   open: () => Promise<Opened>,

@@ -23,11 +23,17 @@ const MAX_RANGES = 16
  * the disk is nearly full, and near the store's size limit, because operators allow twice that limit.
  */
 export class Compactor {
-  /** LevelDB's reports have grown large. They start anew only when the database is opened again. */
+  /**
+   * True when LevelDB's files `LOG` and `MANIFEST` have grown large. Only reopening the database
+   * replaces them.
+   */
   isReopeningDue = false
   private readonly database: Database
   private readonly ledger: Ledger
-  /** The ledger's `deadBytes` at the start of the last compaction. Earlier runs left an unknown amount. */
+  /**
+   * The ledger's `deadBytes` at the start of the last compaction. It starts at minus infinity,
+   * because earlier processes may have left any amount of dead records.
+   */
   private compactedAtDeadBytes = Number.NEGATIVE_INFINITY
   private measuredAtDeadBytes = Number.NEGATIVE_INFINITY
   /** How many more bytes may be written before writes have to wait for the running compaction. */
@@ -93,7 +99,8 @@ export class Compactor {
   private async compact(recordBytes: number, maxBytes: number): Promise<void> {
     const { database, ledger } = this
     this.compactedAtDeadBytes = ledger.deadBytes
-    // Writes may double the files meanwhile, but near the limit they may add only an eighth.
+    // During the compaction, writes may double the size of the files. Near the store's size limit
+    // they may add only an eighth.
     const spareBytes = Math.min(recordBytes, maxBytes - recordBytes)
     this.allowanceBytes = Math.max(spareBytes, recordBytes / 8, LOG_BYTES)
     try {

@@ -12,20 +12,29 @@ export type Operation =
   | { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
   | { readonly type: 'del'; readonly key: Buffer }
 
-/** The largest average size of the values in a chained batch. */
+/**
+ * A batch is written with LevelDB's chained API if the average size of its values is at most this.
+ */
 const CHAINED_VALUE_BYTES = 1_024
 
-/** How much a scan reads at a time: some milliseconds of work. */
+/**
+ * The maximum number of bytes that a scan reads at a time. Processing them takes a few
+ * milliseconds.
+ */
 const SCAN_BYTES = 1_048_576
-/** With more, a part's buffers outlive two minor garbage collections, and stay until a major one. */
+/**
+ * The maximum number of records that a scan reads at a time. With more, their buffers would survive
+ * two minor garbage collections, and stay in memory until a major one.
+ */
 const SCAN_RECORDS = 1_000
 
 /**
- * Opens the LevelDB at this path, and creates it if necessary. Its lock belongs to an open file, so
- * the kernel releases it however the process ends.
- * @param checksTables false if the tables that the database names have been checked before
- * @throws KvError if another process uses it, or if the system refuses; any other error if the
- * files are damaged
+ * Opens the LevelDB at this path, and creates it if necessary. LevelDB's lock belongs to an open
+ * file, so the kernel releases the lock however the process ends.
+ * @param checksTables false skips the verification of the table files, if they have been verified
+ * before
+ * @throws KvError if another process uses the database, or if the operating system reports an
+ * error. Any other error means that the files are damaged
  */
 export async function openDatabase(
   path: string,
@@ -38,11 +47,13 @@ export async function openDatabase(
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
     compression: false,
-    // The least that LevelDB allows. Open tables are mapped into memory, and we look nothing up.
+    // This is the minimum that LevelDB allows. Open tables are mapped into memory, and keeping more
+    // of them open would not help, because we serve no reads from the disk.
     maxOpenFiles: 74,
   })
   try {
-    // LevelDB must not read a damaged table. With `failing` it only tries the lock, and then gives up.
+    // LevelDB must not read a damaged table. With the options in `failing`, it only tries to take
+    // the lock and then fails, which shows whether another process uses the database.
     const failing = { createIfMissing: false, errorIfExists: true }
     await database.open(damaged.length === 0 ? { createIfMissing } : failing)
     return database
@@ -57,7 +68,8 @@ export async function openDatabase(
       )
     }
     if (damaged.length > 0 && code !== 'LEVEL_IO_ERROR') {
-      // A power failure during a compaction can leave a torn table that is no part of the database.
+      // A power failure during a compaction can leave a partly written table that the database does
+      // not use.
       if (await opensWithout(path, damaged)) {
         return await openDatabase(path, { createIfMissing, checksTables: false })
       }
@@ -69,8 +81,10 @@ export async function openDatabase(
 }
 
 /**
- * LevelDB refuses to open if a table is missing. It is asked about links, so the database stays as it
- * is. But it may overwrite an unfinished table, so no other process may have the database open.
+ * Whether the database opens without these tables, which proves that it does not use them. The
+ * attempt runs on a directory of hard links, so the database itself stays unchanged. But LevelDB
+ * may overwrite an unfinished table through its link, so no other process may have the database
+ * open.
  */
 async function opensWithout(path: string, tables: readonly string[]): Promise<boolean> {
   const links = `${snapshotPath(path)}-trial`
@@ -105,9 +119,10 @@ function missesFile(text: string): boolean {
 }
 
 /**
- * Writes all operations or none, and syncs. A chained batch takes less CPU for each operation than
- * an array does. But its copy of the data lives until the next full garbage collection, and V8 does
- * not know its size, so large values go as an array.
+ * Writes all operations atomically, and syncs them to the disk. Small values use a chained batch,
+ * which needs less CPU time per operation than an array. Large values use an array, because a
+ * chained batch keeps a copy of the data until the next full garbage collection, and V8 does not
+ * know the size of that copy.
  */
 export function writeDurably(database: Database, operations: Operation[]): Promise<void> {
   const bytes = operations.reduce((sum, each) => sum + ('value' in each ? each.value.length : 0), 0)
@@ -122,7 +137,10 @@ export function writeDurably(database: Database, operations: Operation[]): Promi
   return chain.write({ sync: true })
 }
 
-/** All pairs, or those of one space, in the order of the stored keys, in parts. */
+/**
+ * Reads the stored keys and values in key order, and yields them in parts. With `space`, it reads
+ * only the keys that begin with that byte.
+ */
 export async function* scan(database: Database, space?: number): AsyncGenerator<StoredPair[]> {
   const range =
     space === undefined ? {} : { gte: Buffer.from([space]), lt: Buffer.from([space + 1]) }
@@ -143,7 +161,7 @@ export async function* scan(database: Database, space?: number): AsyncGenerator<
 }
 
 /**
- * Loads LevelDB. Only those who keep a map on disk have installed it.
+ * Imports LevelDB. The package is optional, and only programs that keep a store on disk install it.
  * @throws KvError ERR_KV_STORAGE
  */
 export async function loadLevel(): Promise<typeof ClassicLevel> {

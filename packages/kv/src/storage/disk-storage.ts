@@ -15,7 +15,10 @@ import {
 } from './storage.ts'
 import { freeBytes, LOG_BYTES, MIB, roomToContinue, usageOf } from './usage.ts'
 
-/** How much one sync writes at most, so that preparing it does not block the event loop. */
+/**
+ * Waiting batches are grouped into one synced write until the group reaches this size. The limit
+ * keeps the preparation of a write from blocking the event loop.
+ */
 const GROUP_BYTES = 1_048_576
 const GROUP_RECORDS = 2_000
 
@@ -28,27 +31,33 @@ interface WaitingWrite {
 export interface Found {
   readonly meta: Map<string, Uint8Array>
   readonly damage?: StorageDamage | undefined
-  /** Undefined if the disk did not allow writing. */
+  /**
+   * The open database. Undefined if the disk is full or read-only, so that it could not be opened
+   * for writing.
+   */
   readonly files?: Files
   /** The size of the current records. It is needed only if `files` is undefined. */
   readonly liveBytes?: number
   readonly entries: CheckedEntries
 }
 
-/** A `Storage` in a LevelDB. Use `openStorage`. */
+/** A `Storage` that keeps its records in LevelDB. Create it with `openStorage`. */
 export class DiskStorage implements Storage {
   readonly damage: StorageDamage | undefined
   private readonly path: string
   private readonly maxBytes: number
   private readonly meta: Map<string, Uint8Array>
-  /** Undefined once they are loaded, or outdated by a write. */
+  /**
+   * The entries that were read while opening. Undefined after they were loaded, or after a write
+   * has made them outdated.
+   */
   private entries: CheckedEntries | undefined
   private files: Files | undefined
   /** The size of the current records at the time when the disk began to refuse writes. */
   private liveBytes: number
   /** Reclaiming reads the whole store, so it is tried only once until the database opens again. */
   private hasTriedReclaiming = false
-  /** Bound: the store limits what waits to be stored. */
+  /** The batches that are not being written yet. The store limits how many there can be. */
   private waiting: WaitingWrite[] = []
   private writing: Promise<void> | undefined
   private closed: Promise<void> | undefined
@@ -99,9 +108,12 @@ export class DiskStorage implements Storage {
     })
   }
 
-  /** One sync after the other: each has everything that came during the one before. */
+  /**
+   * Writes the waiting batches until none is left. Batches that arrive during one sync are written
+   * together in the next.
+   */
   private async writeAll(): Promise<void> {
-    // Include what the caller writes within the same turn.
+    // Wait for a microtask, so that the caller's other synchronous writes join the first group.
     await Promise.resolve()
     let isRetry = false
     while (this.waiting.length > 0) {
@@ -147,7 +159,8 @@ export class DiskStorage implements Storage {
   }
 
   private async reopen(): Promise<Files> {
-    // Checking reads the whole store, so we first find out whether LevelDB has room to open at all.
+    // `Files.open` reads and checks the whole store, so first test cheaply whether LevelDB has room
+    // to open at all.
     await (await openDatabase(this.path, { checksTables: false })).close()
     this.hasTriedReclaiming = false
     const files = await Files.open(this.path)
@@ -164,7 +177,10 @@ export class DiskStorage implements Storage {
     return recordBytes > this.liveBytes + LOG_BYTES && (await reclaim(this.path))
   }
 
-  /** A sentence on how much free space the store needs. Empty if the disk has that much. */
+  /**
+   * Returns a sentence that says how much free space the store needs, or an empty string if the
+   * disk has that much.
+   */
   private async missingRoom(): Promise<string> {
     const neededMiB = Math.ceil(roomToContinue(this.liveBytes) / MIB)
     const freeMiB = Math.floor((await freeBytes(this.path)) / MIB)
@@ -205,7 +221,10 @@ function closedError(): KvError {
   return new KvError('ERR_KV_CLOSED', 'The storage is closed and takes no more writes.')
 }
 
-/** Meta records stay in memory, so there must be few. More than that is a programming error. */
+/**
+ * Meta records stay in memory, so their number is limited. Exceeding the limit is a programming
+ * error.
+ */
 function checkMetaCount(count: number): void {
   if (count > maxMetaRecords)
     throw new RangeError(`${count} meta records; ${maxMetaRecords} at most`)

@@ -14,11 +14,17 @@ export function confirmedPath(path: string): string {
   return join(path, '..', 'confirmed')
 }
 
-/** The database, open for writing, with its ledger and witness: they show what is missing. */
+/**
+ * A database that is open for writing. Every write also updates the ledger (a count and checksum of
+ * all records) and the witness (a file with the number of the last batch), so that the next start
+ * can detect lost records.
+ */
 export class Files implements AsyncDisposable {
   database: Database
   readonly meta: Map<string, Uint8Array>
-  /** What is wrong, as the middle of a sentence. Undefined if nothing is. */
+  /**
+   * A description of the damage, worded to fit into a sentence. Undefined if the files are intact.
+   */
   readonly fault: string | undefined
   private readonly ledger: Ledger
   private compactor: Compactor
@@ -34,7 +40,7 @@ export class Files implements AsyncDisposable {
   }
 
   /**
-   * Reads and checks everything.
+   * Opens the database, and reads and checks all its records.
    * @throws KvError, or LevelDB's own error if the files are damaged
    */
   static async open(path: string, entries?: CheckedEntries): Promise<Files> {
@@ -88,7 +94,10 @@ export class Files implements AsyncDisposable {
     return storedValue(ledgerKey, encodeLine(this.ledger.line))
   }
 
-  /** Makes LevelDB start new report files. The records were checked before, and are not read again. */
+  /**
+   * Reopens the database, so that LevelDB replaces its ever-growing files `LOG` and `MANIFEST`. The
+   * records are not checked again.
+   */
   private async reopen(): Promise<void> {
     const { location } = this.database
     await this.database.close()
@@ -100,7 +109,10 @@ export class Files implements AsyncDisposable {
     }
   }
 
-  /** Call this after `write`. You need not wait for it. */
+  /**
+   * Records the number of the last batch in the witness file. Call this after `write`. The write
+   * can be acknowledged without waiting for this call.
+   */
   confirm(): Promise<void> {
     return confirm(this.witness, this.sequence)
   }

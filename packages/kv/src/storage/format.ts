@@ -10,9 +10,10 @@ import { newerVersion } from './inspection.ts'
 const FORMAT = 2
 
 /**
- * Returns whether the directory is marked with the current format. The first two releases wrote no
- * mark. It is a file of its own because merely opening a LevelDB rewrites its files.
- * @throws KvError ERR_KV_STORAGE if the format is a newer one
+ * Returns whether the directory's file `format` names the current format. The first two releases
+ * did not write that file. The number is kept outside LevelDB, because merely opening a LevelDB
+ * rewrites its files.
+ * @throws KvError ERR_KV_STORAGE if the directory has a newer format
  */
 export function checkFormat(directory: string): boolean {
   const path = join(directory, 'format')
@@ -25,6 +26,7 @@ export async function markFormat(directory: string): Promise<void> {
   try {
     await writeFile(join(directory, 'format'), `${FORMAT}\n`, { mode: 0o600 })
   } catch {
-    // A directory without the mark still opens, so the next start can write it.
+    // A directory without the file `format` still opens, so the next start can try to write it
+    // again.
   }
 }

@@ -12,15 +12,19 @@ export const ledgerKey = storedKey(spaces.ledger, Buffer.alloc(0))
 export interface Inspection {
   readonly ledger: Ledger
   readonly meta: Map<string, Uint8Array>
-  /** What is wrong, as the middle of a sentence. Undefined if nothing is. */
+  /**
+   * A description of the damage, worded to fit into a sentence. Undefined if the files are intact.
+   */
   readonly fault: string | undefined
 }
 
 /**
- * Reads all records, and compares them with the ledger, and the ledger with the witness.
- * `confirmed` is the number in the witness, or undefined if the witness itself is damaged.
- * @param entries gets the intact entries
- * @throws KvError if a later version of this program has written the files
+ * Reads all records to detect damage. Their count and checksums must match the stored ledger, and
+ * the ledger must include the last confirmed batch.
+ * @param confirmed the number of the last batch according to the witness file, or undefined if that
+ * file is damaged
+ * @param entries receives the intact entries
+ * @throws KvError if a later version of hearsay has written the files
  */
 export async function inspect(
   database: Database,
@@ -33,7 +37,7 @@ export async function inspect(
   let broken = 0
   let fault: string | undefined
   try {
-    // The ledger comes first, so that the progress can be told.
+    // Read the ledger first, because its count of records is needed to report the progress.
     for await (const [[key, value]] of scan(database, spaces.ledger)) {
       line = decodeLine(recordOf(key, value) ?? Buffer.alloc(0))
     }
@@ -53,7 +57,7 @@ export async function inspect(
       if (intact.length > 0) entries?.add(intact)
     }
   } catch (error) {
-    // A lack of memory says nothing about the files.
+    // Running out of memory does not mean that the files are damaged.
     if (error instanceof RangeError) throw unusable(database.location, error.message, error)
     fault = reasonOf(error).text
   }
@@ -73,7 +77,8 @@ export async function* entriesOf(database: Database): AsyncGenerator<readonly St
     yield pairs.map(([key, value]) => {
       const record = recordOf(key, value)
       if (record === undefined) throw changedUnderneath(database.location)
-      // A copy: LevelDB gives a part's records as views of one buffer, and values are kept long.
+      // Copy the record. LevelDB returns many records as views of one buffer, which a single
+      // long-lived value would keep in memory.
       return { key: key.subarray(1), record: new Uint8Array(record) }
     })
   }

@@ -13,18 +13,18 @@ const SAMPLES_PER_RANGE = 16
 /** The content of the ledger, which is stored with every batch. */
 export interface LedgerLine {
   readonly sequence: number
-  /** How many records exist, entries and meta records together. */
+  /** The number of records, counting both entries and meta records. */
   readonly count: number
   readonly sum: number
 }
 
 /**
- * Knows how many records there must be, and the sum of their checksums. If LevelDB finds a damaged
- * batch in its log, it drops that batch and continues without an error. The ledger in the other
- * batches then shows that something is missing.
+ * Tracks the number of records and the sum of their checksums, which are stored with every batch.
+ * If LevelDB finds a damaged batch in its log, it drops that batch and continues without an error.
+ * The totals from the other batches then show that records are missing.
  *
- * It keeps the checksum of every record, since a record that is replaced leaves the sum. Bound: the
- * number of records.
+ * The ledger keeps the checksum of every record in memory, because it must subtract that checksum
+ * from the sum when the record is replaced.
  */
 export class Ledger {
   /** The total size of the records that were overwritten or deleted since the database was opened. */
@@ -61,7 +61,7 @@ export class Ledger {
     this.setNew(key, value)
   }
 
-  /** For a key that is known not to be here, which spares the search. */
+  /** Like `set`, but faster, for a key that the ledger is known not to contain. */
   setNew(key: Buffer, value: Buffer): void {
     const checksum = checksumOf(value)
     this.checksums.add(key, checksum, key.length + value.length)
@@ -69,7 +69,7 @@ export class Ledger {
     this.add(checksum)
   }
 
-  /** Returns false if there is no such record, so that nothing needs to be done. */
+  /** Removes a key's record from the totals. Returns false if the key has no record. */
   delete(key: Buffer): boolean {
     const { liveBytes } = this
     const before = this.checksums.take(key)
@@ -90,19 +90,24 @@ export class Ledger {
     return this.line
   }
 
-  /** Whether these are the records of the last batch. Goes on with its sequence number. */
+  /**
+   * Whether the records match the totals that were stored with the last batch. Also adopts that
+   * batch's sequence number.
+   */
   agreesWith(line: LedgerLine): boolean {
     this.sequence = line.sequence
     return line.count === this.count && line.sum === this.sum
   }
 
-  /** Continues with a sequence number above all that were used. */
+  /** Makes sure that the next batch gets a sequence number above this one. */
   skipTo(sequence: number): void {
     this.sequence = Math.max(this.sequence, sequence)
   }
 }
 
-/** `version u8 | sequence u48 | count u48 | sum u48`, little endian. */
+/**
+ * Encodes the ledger's totals as `version u8 | sequence u48 | count u48 | sum u48`, little endian.
+ */
 export function encodeLine({ sequence, count, sum }: LedgerLine): Buffer {
   const bytes = Buffer.alloc(19)
   bytes[0] = VERSION
@@ -112,7 +117,10 @@ export function encodeLine({ sequence, count, sum }: LedgerLine): Buffer {
   return bytes
 }
 
-/** `newer`: a later version of this program has written it. Undefined: it is no ledger. */
+/**
+ * Returns `newer` if a later version of hearsay has written the ledger, and undefined if the bytes
+ * are not a valid ledger.
+ */
 export function decodeLine(bytes: Buffer): LedgerLine | 'newer' | undefined {
   const version = bytes[0] ?? 0
   if (version > VERSION) return 'newer'

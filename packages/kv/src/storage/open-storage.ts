@@ -22,11 +22,11 @@ import { readConfirmed } from './witness.ts'
  *     confirmed                    how many batches were confirmed
  *     entries.damaged-<time>/      damaged files, as they were found. We never delete them
  *
- * Reads and checks everything before it resolves. It does not fail if something is damaged: see
- * `Storage.damage`. It does not fail either if the disk takes no writes: you can read everything,
- * and writes are refused until the disk works.
+ * Reads and checks all records before it resolves. Damaged files do not make it fail: see
+ * `Storage.damage`. Neither does a full or read-only disk: you can then read all records, and writes
+ * are refused until the disk works again.
  *
- * Pass it to `openNativeStore` or `openGoExampleStore`, which close it.
+ * Pass the storage to `openNativeStore` or `openGoExampleStore`. Closing the store closes it too.
  *
  * @throws KvError ERR_KV_STORAGE with `data.reason`: `in-use` by another process, `unusable` (no
  * permission, not a directory), or `version` (a later hearsay wrote it). Then nothing has changed.
@@ -39,9 +39,10 @@ export function openStorage(
 }
 
 /**
- * Its type does not name `DiskStorage`, whose declaration needs the optional classic-level.
- * @param onProgress follows the opening, and then the first `load`
- * @param maxBytes the size limit of the store. The files are then kept below twice that size
+ * `openStorage` with the extra parameters that the agent needs. The return type avoids
+ * `DiskStorage`, whose declaration needs the optional package classic-level.
+ * @param onProgress receives the progress of opening, and then of the first `load`
+ * @param maxBytes the size limit of the store. Near that limit, the files are compacted earlier
  */
 export async function openStorageWithProgress(
   directory: string,
@@ -58,7 +59,8 @@ export async function openStorageWithProgress(
       if (!isMarked) await markFormat(directory)
       return new DiskStorage(path, found, maxBytes)
     } finally {
-      // Windows refuses if another process has the database open. The next start removes it then.
+      // Windows refuses to remove the snapshot if another process has the database open. The next
+      // start then removes it.
       await removeAll(snapshot).catch(() => undefined)
     }
   } catch (error) {
@@ -90,7 +92,10 @@ async function openOrRebuild(
   return rebuilt(path, snapshot, Math.max(sequence, confirmed ?? 0), fault, onProgress)
 }
 
-/** Reads everything again, since another process may have written while we did not hold the lock. */
+/**
+ * Opens and checks the database a second time, since another process may have written to it while
+ * we did not hold the lock.
+ */
 async function reopened(path: string, onProgress: OnProgress | undefined): Promise<Found> {
   const { files, entries, fault } = await openOrFault(path, onProgress)
   if (files !== undefined) return { files, entries, meta: files.meta }
@@ -132,7 +137,10 @@ async function openOrFault(path: string, onProgress: OnProgress | undefined): Pr
   }
 }
 
-/** Moves the damaged files aside and starts again with everything that can still be read. */
+/**
+ * Moves the damaged files aside, and opens a new database with all entries that can still be read
+ * from them.
+ */
 async function rebuilt(
   path: string,
   snapshot: string,
@@ -152,7 +160,10 @@ async function rebuilt(
   return { files, entries, meta, damage: { text, movedTo, kept } }
 }
 
-/** @param why the disk refuses to have it opened for writing */
+/**
+ * Reads the store from a disk that refuses writes.
+ * @param why the error with which opening the database for writing failed
+ */
 async function readOnly(path: string, why: unknown): Promise<Found> {
   const { text } = reasonOf(why)
   const entries = new CheckedEntries()

@@ -7,8 +7,9 @@ import { linkAll, removeAll } from './snapshot.ts'
 import { repairTables } from './table-repair.ts'
 
 /**
- * Makes a new database from the entries that can still be read in the damaged files, which stay.
- * It gets no meta records: they describe entries that may be lost, which would then look deleted.
+ * Builds a new database from the entries that can still be read in the damaged files, and leaves
+ * those files unchanged. Meta records are not copied: they list writes that may be lost, and the
+ * replica would conclude that those keys were deleted.
  */
 export async function rebuild(path: string, damaged: string, sequence: number): Promise<void> {
   const salvaged = `${path}.salvaged`
@@ -28,7 +29,8 @@ export async function rebuild(path: string, damaged: string, sequence: number): 
   } finally {
     await target.close()
   }
-  // Renamed and not removed: a process that is killed here must not leave half a database.
+  // The old database is renamed before it is removed, so that killing the process here cannot leave
+  // half a database in place.
   await rename(path, discarded)
   await rename(rebuilt, path)
   await removeAll(salvaged)
@@ -40,7 +42,10 @@ function openAsItIs(path: string): Promise<Database> {
   return openDatabase(path, { createIfMissing: false })
 }
 
-/** LevelDB's own repair takes everything in its tables and logs, whatever else is broken. */
+/**
+ * LevelDB's own repair recovers the records in its tables and logs, even if its other files are
+ * broken.
+ */
 async function repairAndOpen(path: string): Promise<Database> {
   const Level = await loadLevel()
   await Level.repair(path)

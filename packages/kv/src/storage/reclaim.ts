@@ -1,11 +1,12 @@
-// Frees the space of dead records on a full disk.
+// Frees the space of dead records, which were overwritten or deleted, on a full disk.
 //
 // LevelDB cannot do that itself, because it needs some MiB to open a database and more to compact
 // it. So we replace each table by a sparse file of the same length that lacks the dead records. A
 // table without a current record then takes one or two blocks of the disk.
 //
 // A read returns only the newest record of a key, and we keep that record and every deletion. The
-// database therefore has the same content after each replacement, wherever the process is killed.
+// database therefore has the same content after each replacement, so the process may be killed at
+// any point.
 import { open, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { spaces } from './checked-record.ts'
@@ -30,7 +31,8 @@ export function reclaim(path: string): Promise<boolean> {
     await removeSnapshots(path)
     const names = (await namesIn(path)).sort()
     for (const name of names) {
-      // LevelDB's text logs are never read, and may hold the only blocks that we can get.
+      // These files are only LevelDB's debug output. Deleting them may free the only disk blocks
+      // that we can get.
       if (name === 'LOG' || name === 'LOG.old') await rm(join(path, name))
       // A record in the log may be the reason why an older one is dead, so it must be durable.
       if (name.endsWith('.log')) await sync(join(path, name))
@@ -58,7 +60,8 @@ async function shrinkAll(tables: readonly string[], ledger: Ledger): Promise<boo
 
 async function shrink(file: string, ledger: Ledger): Promise<boolean> {
   const table = await readFile(file)
-  // A compaction ran out of room here. The database was read without a fault, so it does not use this file.
+  // A table without a footer was left by a compaction that ran out of room. The database cannot be
+  // using it, since all records were just read without an error.
   if (!hasFooter(table)) return rm(file).then(() => true)
   const pairs = intactBlocks(table)?.flatMap((block) => pairsOf(table, block)) ?? []
   const kept = pairs.filter((pair) => !isDead(pair, ledger))

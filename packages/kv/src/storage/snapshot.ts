@@ -5,9 +5,10 @@ import { makeDirectory } from './disk.ts'
 const MARK = '.opening-'
 
 /**
- * Keeps the files of a database as they are before it is opened, and returns where. Opening a
- * LevelDB removes the log that it has read, including parts that it could not read. LevelDB never
- * changes an existing file, so hard links keep everything and take no space.
+ * Preserves the files of a database before it is opened, and returns the directory that holds them.
+ * When LevelDB opens, it deletes the log that it has read, including any parts that it could not
+ * read. LevelDB never changes an existing file, so hard links preserve everything and take no
+ * space.
  */
 export async function takeSnapshot(original: string): Promise<string> {
   const path = snapshotPath(original)
@@ -20,7 +21,10 @@ export function snapshotPath(original: string): string {
   return `${original}${MARK}${process.pid}`
 }
 
-/** Also removes those of other processes, so the database must have been found undamaged. */
+/**
+ * Removes all snapshots of the database, including those of other processes. Call this only after
+ * the database was found undamaged.
+ */
 export async function removeSnapshots(original: string): Promise<void> {
   const directory = dirname(original)
   for (const name of await readdir(directory)) {
@@ -32,16 +36,22 @@ export async function removeAll(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true })
 }
 
-/** Creates `to`, with a link to every file of `from`, if that exists. */
+/**
+ * Creates the directory `to`, with a hard link to every file in `from`. It stays empty if `from`
+ * does not exist.
+ */
 export async function linkAll(from: string, to: string): Promise<void> {
   makeDirectory(to)
   for (const name of await namesIn(from)) {
-    // The file is empty, and closing a copy of it would release the kernel's lock.
+    // Skip the lock file. It is empty, and opening and closing it to make a copy would release the
+    // kernel's lock.
     if (name !== 'LOCK') await linkOrCopy(join(from, name), join(to, name))
   }
 }
 
-/** The files in a directory. None if it does not exist. */
+/**
+ * Returns the names of the files in a directory, or an empty list if the directory does not exist.
+ */
 export async function namesIn(path: string): Promise<string[]> {
   const entries = await readdir(path, { withFileTypes: true }).catch((error: unknown) => {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
@@ -54,7 +64,8 @@ async function linkOrCopy(from: string, to: string): Promise<void> {
   try {
     await link(from, to)
   } catch (error) {
-    // The file is gone because another process has the database open. The lock will tell.
+    // Another process has the database open, and has deleted the file. Taking the lock will fail
+    // later and report that.
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
     await copyFile(from, to)
   }

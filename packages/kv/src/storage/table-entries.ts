@@ -1,4 +1,5 @@
-// The entries in the blocks of LevelDB's tables.
+// Decodes the entries in a block of a LevelDB table. Each key is stored as the length of the prefix
+// that it shares with the previous key, followed by its own remaining bytes.
 //
 //     content   entries | offsets u32 | number of offsets u32
 //     entry     lengths of the key's shared part, of its own part and of the value | own part | value
@@ -11,7 +12,10 @@ import type { Block } from './tables.ts'
 export const SUFFIX_BYTES = 8
 export const [DELETION, VALUE] = [0, 1]
 
-/** Reads as far as the block makes sense. The values are views of the table. */
+/**
+ * Decodes the keys and values of a block, and stops at the first malformed entry. The values are
+ * views of the table.
+ */
 export function pairsOf(table: Buffer, [start, end]: Block): StoredPair[] {
   const countAt = end - 5
   if (countAt < start) return []
@@ -31,7 +35,10 @@ export function pairsOf(table: Buffer, [start, end]: Block): StoredPair[] {
   return pairs
 }
 
-/** By the stored key, and then the latest first. */
+/**
+ * Compares two entries in LevelDB's order: by stored key, and for equal keys the newest entry
+ * first.
+ */
 export function inTableOrder({ 0: one }: StoredPair, { 0: other }: StoredPair): number {
   let order = compareStoredKeys(one, other)
   for (let back = 1; order === 0 && back <= SUFFIX_BYTES; back++) {

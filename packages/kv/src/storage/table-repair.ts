@@ -1,4 +1,5 @@
-// Writes a damaged table anew, so that LevelDB can safely read every record that is still whole.
+// Rewrites damaged tables, so that LevelDB can safely read every record in them that is still
+// intact.
 import { join } from 'node:path'
 import { recordOf } from './checked-record.ts'
 import type { StoredPair } from './database.ts'
@@ -6,17 +7,23 @@ import { DELETION, inTableOrder, pairsOf, SUFFIX_BYTES, VALUE } from './table-en
 import { replaceTable } from './table-writer.ts'
 import { damagedTables, searchBlocks } from './tables.ts'
 
-/** Links to the files keep the originals. */
+/**
+ * Replaces each damaged table in the directory. Hard links to the tables keep the original content.
+ */
 export async function repairTables(directory: string): Promise<void> {
   for await (const { name, table, blocks = searchBlocks(table) } of damagedTables(directory)) {
     const pairs = blocks.flatMap((block) => pairsOf(table, block)).filter(isWhole)
-    // LevelDB asserts this order, and a damaged key can break it.
+    // LevelDB aborts the process if a table's keys are out of order, and a damaged key can break
+    // the order.
     pairs.sort(inTableOrder)
     await replaceTable(join(directory, name), pairs, table.length)
   }
 }
 
-/** A deletion has no checksum, but without it an older value would come back. */
+/**
+ * Whether to keep an entry. A deletion has no checksum to verify, but is kept, because an older
+ * value would return without it.
+ */
 function isWhole([key, value]: StoredPair): boolean {
   const type = key.at(-SUFFIX_BYTES)
   if (type === DELETION) return value.length === 0

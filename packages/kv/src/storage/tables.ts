@@ -9,7 +9,10 @@ import { join } from 'node:path'
 
 export const FOOTER_BYTES = 48
 export const MAGIC = Buffer.from('57fb808b247547db', 'hex')
-/** Eight tables, so that eight bytes take one step. Table n is for a byte that n more bytes follow. */
+/**
+ * Eight lookup tables for CRC-32C, so that one step processes eight bytes. Table n is for a byte
+ * that is followed by n more bytes in the step.
+ */
 const CRC32C = Int32Array.from({ length: 8 * 256 }, (_, index) => {
   let crc = index & 255
   for (let bit = 8 + 8 * (index >> 8); bit > 0; bit--)
@@ -17,10 +20,13 @@ const CRC32C = Int32Array.from({ length: 8 * 256 }, (_, index) => {
   return crc
 })
 
-/** `end` is where the checksum begins. */
+/** The position of a block in its table. The block's checksum begins at `end`. */
 export type Block = readonly [start: number, end: number]
 
-/** Skips what LevelDB handles by itself: files that it cannot read, and unfinished ones. */
+/**
+ * Yields the tables that have a wrong checksum. Skips unreadable and unfinished files, because
+ * LevelDB handles those safely.
+ */
 export async function* damagedTables(
   directory: string,
 ): AsyncGenerator<{ name: string; table: Buffer; blocks: Block[] | undefined }> {
@@ -33,7 +39,7 @@ export async function* damagedTables(
   }
 }
 
-/** The data blocks of a table. Undefined if one of them is damaged or compressed. */
+/** Returns the data blocks of a table, or undefined if one of them is damaged or compressed. */
 export function intactBlocks(table: Buffer): Block[] | undefined {
   const blocks = dataBlocks(table)
   const isReadable = (block: Block): boolean => isIntact(table, block) && table[block[1] - 1] === 0
@@ -44,7 +50,9 @@ export function hasFooter(table: Buffer): boolean {
   return table.length >= FOOTER_BYTES && table.subarray(-MAGIC.length).equals(MAGIC)
 }
 
-/** Undefined if the footer or the index is damaged. */
+/**
+ * Returns the positions of a table's data blocks, or undefined if its footer or index is damaged.
+ */
 function dataBlocks(table: Buffer): Block[] | undefined {
   let at = table.length - FOOTER_BYTES
   const readVarint = (): number => {
@@ -61,7 +69,8 @@ function dataBlocks(table: Buffer): Block[] | undefined {
   }
   const [metaIndex, index] = [readPlace(), readPlace()]
   if (!isIntact(table, metaIndex) || !isIntact(table, index)) return undefined
-  // Only LevelDB's repair compresses, and we read its tables once, right after it has written them.
+  // A compressed index is not checked further. Only LevelDB's repair writes compressed tables, and
+  // we read those once, right after it has written them.
   if (table[index[1] - 1] !== 0) return []
   // The entries are followed by offsets of four bytes each, and by the number of these offsets.
   const countAt = index[1] - 5
@@ -76,7 +85,10 @@ function dataBlocks(table: Buffer): Block[] | undefined {
   return blocks
 }
 
-/** Without the index, a block ends where its checksum follows. This stops at the first damaged one. */
+/**
+ * Finds the blocks of a table whose index is damaged. A block ends where the next four bytes are
+ * its checksum. The search finds nothing after the first damaged block.
+ */
 export function searchBlocks(table: Buffer): Block[] {
   const blocks: Block[] = []
   for (let start = 0, end = 0, crc = -1; end + 4 < table.length; ) {
@@ -118,7 +130,7 @@ function extended(crc: number, byte: number): number {
   return CRC32C[(crc ^ byte) & 255] ^ (crc >>> 8)
 }
 
-/** LevelDB stores a CRC-32C rotated and offset. */
+/** Converts a CRC-32C to the form that LevelDB stores: rotated, with a constant added. */
 function masked(crc: number): number {
   return (((~crc >>> 15) | (~crc << 17)) + 0xa282ead8) >>> 0
 }

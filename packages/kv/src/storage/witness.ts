@@ -2,12 +2,12 @@ import { type FileHandle, open, readFile } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 
 /**
- * Opens a file beside the database that says how many batches were confirmed. If the end of a log is
- * cut off, the log looks as if the missing batches had never been written. The witness shows that
- * they were. It is written after the batch is on disk and not synced. So after a loss of power it may
- * be behind, but never ahead.
+ * Opens the witness, a file beside the database that holds the number of the last stored batch. If
+ * the end of LevelDB's log is cut off, the log looks as if the missing batches had never been
+ * written, and only the witness shows that they were. The witness is written after the batch is on
+ * disk, and is not synced. After a power failure it may therefore be behind, but never ahead.
  *
- * It has one line of fixed length: the number in 16 digits, a space, and its checksum in 8
+ * The file has one line of fixed length: the number in 16 digits, a space, and its checksum in 8
  * hexadecimal digits.
  */
 export function openWitness(path: string): Promise<FileHandle> {
@@ -21,13 +21,16 @@ export async function confirm(witness: FileHandle, sequence: number): Promise<vo
   await witness.write(format(sequence), 0, 'latin1')
 }
 
-/** The number in the witness. Undefined if it is damaged. */
+/**
+ * Returns the number of the last stored batch from the witness file, or undefined if that file is
+ * damaged.
+ */
 export async function readConfirmed(path: string): Promise<number | undefined> {
   const text = await readFile(path, 'latin1').catch((error: unknown) => {
     if (!isMissing(error)) throw error
     return ''
   })
-  // There is no witness, or it is new: nothing was confirmed.
+  // A missing or empty witness file means that no batch was confirmed.
   if (text === '') return 0
   const sequence = Number(text.slice(0, 16))
   return Number.isSafeInteger(sequence) && format(sequence) === text ? sequence : undefined
