@@ -47,17 +47,17 @@ function complaining(found: Evidence): string[] {
     .map(([name]) => name)
 }
 
-describe('What the checkers of the chaos suite say', () => {
-  it('is nothing when the latest write is there, or the latest was a delete', () => {
+describe('The checkers of the chaos suite', () => {
+  it('report nothing if the replicas have the latest write, or lack a key that was deleted last', () => {
     expect(complaining(evidence(told({}, {}), [2]))).toEqual([])
     expect(complaining(evidence(told({}, { isDelete: true }), []))).toEqual([])
   })
 
-  it('is that a replica differs', () => {
+  it('report replicas that differ', () => {
     expect(complaining(evidence(told({}, { status: 0 }), [1], [2]))).toEqual(['equal replicas'])
   })
 
-  it('is that an acknowledged write is lost, unless the disks of all that had it are', () => {
+  it('report a lost acknowledged write, unless all members that had it lost their disks', () => {
     const lines = told({ holders: ['n2'] })
     expect(complaining(evidence(lines, []))).toEqual(['nothing lost'])
     const ledger = Object.assign(new Ledger(), { lines })
@@ -69,7 +69,7 @@ describe('What the checkers of the chaos suite say', () => {
     expect(complaining(evidence(lines, []))).toEqual([])
   })
 
-  it('does not count on a member whose disk was set back while the write was under way', () => {
+  it('do not count a member as holding a write if its disk was rolled back during that write', () => {
     const ledger = new Ledger()
     const line = ledger.begin({ key: 'a', member: 'n1', isDelete: false, ttlMs: 0 })
     ledger.diskWentBack('n2', 0)
@@ -78,7 +78,7 @@ describe('What the checkers of the chaos suite say', () => {
     expect([...line.holders]).toEqual(['n1', 'n3'])
   })
 
-  it('is that a write is lost although it was deleted before, and not when it may have been after', () => {
+  it('report a missing write that came after a delete, but not if the delete may have come later', () => {
     expect(complaining(evidence(told({ isDelete: true }, {}), []))).toEqual(['nothing lost'])
     expect(complaining(evidence(told({}, { isDelete: true, status: 0 }), []))).toEqual([])
     expect(complaining(evidence(told({}, { isDelete: true, status: 404 }), []))).toEqual([
@@ -86,12 +86,12 @@ describe('What the checkers of the chaos suite say', () => {
     ])
   })
 
-  it('is that a deleted or overwritten value is back', () => {
+  it('report a deleted or overwritten value that has returned', () => {
     expect(complaining(evidence(told({}, { isDelete: true }), [1]))).toEqual(['nothing back'])
     expect(complaining(evidence(told({}, {}), [1]))).toEqual(['nothing back'])
   })
 
-  it('is that a key is gone before its time to live is over, or there after it', () => {
+  it('report a key that disappears before its time to live ends, or stays afterwards', () => {
     const [twoHours, minute] = [7_200_000, 60_000]
     expect(complaining(evidence(told({ ttlMs: twoHours }), [1]))).toEqual([])
     expect(complaining(evidence(told({ ttlMs: twoHours }), []))).toEqual(['nothing lost'])
@@ -101,7 +101,7 @@ describe('What the checkers of the chaos suite say', () => {
     ])
   })
 
-  it('is that an answer was not true', () => {
+  it('report an HTTP response that contradicts the content of the replicas', () => {
     expect(complaining(evidence(told({ status: 507 }), [1]))).toEqual(['true answers'])
     expect(complaining(evidence(told({ before: '1' }), [1]))).toEqual(['true answers'])
     const nobodys = new Map([['a', { version: '1', line: 0 }]])
@@ -120,7 +120,7 @@ describe('What the checkers of the chaos suite say', () => {
     expect(complaining({ ...evidence([], []), seen })).toEqual(['true answers'])
   })
 
-  it('is that a member was said to have failed that nobody touched', () => {
+  it('report a member that was declared failed although no recent fault affected it', () => {
     const failures = [{ at: NOW, observer: 'n1', subject: 'n2' }]
     const touched = (who: string, to: number) => ({ who: [who], from: NOW - 90_000, to })
     const judge = (who: string, to: number) =>
@@ -130,22 +130,22 @@ describe('What the checkers of the chaos suite say', () => {
     expect(judge('n2', NOW)).toEqual([])
   })
 
-  it('is that a process took more memory than the manifests give it', () => {
+  it('report a process that used more memory than the Kubernetes manifests allow', () => {
     const peaks = new Map([['n1', 600 * 1_024 * 1_024]])
     expect(complaining({ ...evidence([], []), peaks })).toEqual(['memory bounded'])
   })
 })
 
-describe('The shape of a round', () => {
+describe('The cluster that is chosen for a chaos round', () => {
   const shapes = Array.from({ length: 200 }, (_, seed) => drawShape(seed))
 
-  it('has two, three and five members in turn, and every kind sooner or later', () => {
+  it('has two, three and five members in turn, and every configuration occurs for some seed', () => {
     expect(shapes.slice(0, 3).map(({ size }) => size)).toEqual([2, 3, 5])
     expect(new Set(shapes)).toEqual(new Set([LARGE, ...smallShapes]))
   })
 })
 
-describe('The plan of a round', () => {
+describe('The fault plan of a chaos round', () => {
   const names = ['n1', 'n2', 'n3', 'n4', 'n5']
   const plans = Array.from({ length: 200 }, (_, seed) => drawPlan(seed, names, faultNames))
 
@@ -153,7 +153,7 @@ describe('The plan of a round', () => {
     expect(plans.map((_, seed) => drawPlan(seed, names, faultNames))).toEqual(plans)
   })
 
-  it('has every fault sooner or later, and never two at once at the disk of one member', () => {
+  it("includes every fault for some seed, and never two faults on one member's disk at once", () => {
     expect(new Set(plans.flat().map(({ fault }) => fault))).toEqual(new Set(faultNames))
     const ofDisk = new Set(['wipe', 'rollback', 'copies', 'full', 'kill', 'move'])
     for (const plan of plans) {
@@ -167,8 +167,8 @@ describe('The plan of a round', () => {
   })
 })
 
-describe('the report of a failed round', () => {
-  it('shows the writes of a key that a complaint names, and who holds it', () => {
+describe('The report of a failed chaos round', () => {
+  it('shows the writes to a key that a checker complained about, and the members that hold it', () => {
     const lost = evidence(told({ key: 'once/1' }, { key: 'once/2' }), [1, 2], [1])
     const report = describeKeys(checkers['nothing lost'](lost), lost, new Timeline())
     expect(report).toEqual([
@@ -177,7 +177,7 @@ describe('the report of a failed round', () => {
     ])
   })
 
-  it('keeps a rare event amid a flood of others', () => {
+  it('keeps a rare event among a flood of other events', () => {
     const timeline = new Timeline()
     for (let count = 0; count < 1_000; count++) {
       timeline.addEvent('n1', { event: 'warning', code: 'undecryptable' })

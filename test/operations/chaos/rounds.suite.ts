@@ -7,6 +7,9 @@ const { ROUNDS = 3 } = process.env
 const seeds = Array.from({ length: Number(ROUNDS) }, (_, round) => firstSeed + round)
 if (!Number.isSafeInteger(seeds[0])) throw new Error('SEED and ROUNDS take whole numbers.')
 
-it.for(seeds)('keeps its promises with SEED=%i', async (seed) => {
-  await runRound(seed, drawShape(seed))
-})
+it.for(seeds)(
+  'real agents keep their guarantees under the random faults of SEED=%i',
+  async (seed) => {
+    await runRound(seed, drawShape(seed))
+  },
+)

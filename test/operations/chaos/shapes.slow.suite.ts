@@ -5,7 +5,7 @@ import { firstSeed, runRound } from './round.ts'
 import { describeShape, drawShape, smallShapes } from './shape.ts'
 
 for (const shape of smallShapes) {
-  it(`keeps its promises on ${describeShape(shape)}`, async () => {
+  it(`real agents keep their guarantees under random faults on ${describeShape(shape)}`, async () => {
     // The seed alone has to repeat the round.
     let seed = firstSeed
     while (!isDeepStrictEqual(drawShape(seed), shape)) seed++

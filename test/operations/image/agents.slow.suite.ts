@@ -68,7 +68,7 @@ async function start(...flags: string[]): Promise<string> {
   return id
 }
 
-it('keeps the keys of the Compose cluster when one agent is killed, and when all are', async () => {
+it('the Compose cluster keeps its keys when one agent is killed, and when all are killed', async () => {
   const variables = `HEARSAY_KEY=${key}\nHEARSAY_TOKEN=${token}\n`
   writeFileSync(join(engine.checkout, 'deploy/.env'), variables)
   const compose = engine.compose('deploy/compose.yaml')
@@ -93,7 +93,7 @@ it('keeps the keys of the Compose cluster when one agent is killed, and when all
   await formed()
 })
 
-it("serves its page, advertises the host's address and stops in good order", async () => {
+it("the agent's container serves the dashboard, advertises the host's address and stops cleanly", async () => {
   const id = await start('--env', 'HEARSAY_ADVERTISE=10.0.0.5', '--publish', '7946:7946/udp')
   expect((await call(4001, '/')).text).toContain('assets/')
   expect(await alive(4001)).toMatchObject([{ host: '10.0.0.5' }])
@@ -101,7 +101,7 @@ it("serves its page, advertises the host's address and stops in good order", asy
   expect(await engine.docker('wait', id)).toBe('0')
 })
 
-it('stores keys under an arbitrary user id in group 0', async () => {
+it("the agent's container stores keys when it runs under an arbitrary user id in group 0", async () => {
   const id = await start('--user', '1000680000:0', '--read-only', '--cap-drop', 'ALL')
   await put(4001, 'kept')
   await engine.docker('restart', id)
@@ -109,13 +109,16 @@ it('stores keys under an arbitrary user id in group 0', async () => {
   await expectKey(4001, 'kept')
 })
 
-it.each(['native', 'none'])('refuses a second container on a volume, with --kv %s', async (kv) => {
-  const flags = ['--volume', `shared-${kv}:/data`, '--env', `HEARSAY_KV=${kv}`]
-  const id = await start(...flags)
-  const owner = () => engine.docker('exec', id, 'cat', '/data/agent.pid')
-  const before = await owner()
-  const second = new Process(engine.command('run', '--rm', ...secrets, ...flags, 'hearsay'))
-  expect(await second.printed(/is ready|ERR_/)).toContain('another agent uses')
-  expect(await second.ended).toBe(2)
-  expect([await owner(), (await call(4001, '/readyz')).status]).toEqual([before, 200])
-})
+it.each(['native', 'none'])(
+  'a second container refuses to start on a volume that is in use, with --kv %s',
+  async (kv) => {
+    const flags = ['--volume', `shared-${kv}:/data`, '--env', `HEARSAY_KV=${kv}`]
+    const id = await start(...flags)
+    const owner = () => engine.docker('exec', id, 'cat', '/data/agent.pid')
+    const before = await owner()
+    const second = new Process(engine.command('run', '--rm', ...secrets, ...flags, 'hearsay'))
+    expect(await second.printed(/is ready|ERR_/)).toContain('another agent uses')
+    expect(await second.ended).toBe(2)
+    expect([await owner(), (await call(4001, '/readyz')).status]).toEqual([before, 200])
+  },
+)

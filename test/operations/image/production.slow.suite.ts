@@ -57,14 +57,14 @@ beforeAll(async () => {
   await up()
 }, 1_800_000)
 
-it("inspects the replicas with the manual's command", async () => {
+it("the manual's `docker compose exec` command inspects the replicas of the production example", async () => {
   const [command] = blockOf('guides/production.md', 'docker compose exec').split('\n')
   // It exits with 0 only if it finds nothing wrong.
   const diagnosis = await engine.shell(`${command} -o table </dev/null`, project)
   expect(diagnosis).toMatch(/\b3 members/)
 })
 
-it('keeps users and purchases when a replica is killed, and when all containers are', async () => {
+it('the production example keeps users and purchases when a replica is killed, and when all containers are killed', async () => {
   const ann = await signUp('ann')
   expect(await buy(ann, 1)).toEqual(hasSpent(1))
 
@@ -82,7 +82,7 @@ it('keeps users and purchases when a replica is killed, and when all containers 
   expect(await buy(ann, 3)).toEqual(hasSpent(3))
 })
 
-it("loses nothing while the deploy guide's script replaces every replica", async () => {
+it("the production example loses no data while the deploy guide's script replaces every replica", async () => {
   const users = await Promise.all(['bob', 'cat', 'dan'].map(signUp))
   const chatters = users.map((user) => new Chatter(user))
   await Promise.all(chatters.map(({ socket }) => once(socket, 'connect')))

@@ -18,7 +18,7 @@ import { holdImport, shellOn } from './shell.ts'
 
 const locksAt = (place) => shellOn(place)('locks', '-o', 'ndjson')
 
-it('works on a laptop, in the folder of the application and without any variable', async () => {
+it('the inspection commands find a local application from its folder, without environment variables', async () => {
   const cwd = temporaryFolder()
   writeFileSync(join(cwd, 'package.json'), '{ "name": "shop" }')
   const place = { cwd, env: { TMPDIR: temporaryFolder() } }
@@ -32,7 +32,7 @@ it('works on a laptop, in the folder of the application and without any variable
   expect(lost).toMatchObject({ code: 3, text: expect.stringContaining('HEARSAY_LABEL') })
 })
 
-it('gets past a dead address, names an older release, and leaves when it is interrupted', async () => {
+it('an inspection command skips a dead address, names a member of an older release, and leaves the cluster when interrupted', async () => {
   const checkout = await buildRelease(RELEASES['0.3'])
   const network = await createNetwork()
   const [dead, here, there] = network.hosts(3)
@@ -70,7 +70,7 @@ it('gets past a dead address, names an older release, and leaves when it is inte
   }
 })
 
-it('finds the pods through Kubernetes', async () => {
+it("the inspection commands find an application's pods through Kubernetes", async () => {
   const network = await createNetwork()
   const hosts = network.hosts(2)
   const { access, admin } = await startKubernetes(network.gateway)
@@ -104,7 +104,7 @@ it('finds the pods through Kubernetes', async () => {
 it.each([
   ['MariaDB', (host) => LocalMysql.create('MariaDB', host)],
   ['MongoDB', (host) => LocalMongodb.create(1, host)],
-])('finds the processes through %s', async (_name, start) => {
+])("the inspection commands find an application's processes through %s", async (_name, start) => {
   const network = await createNetwork()
   const host = network.host()
   const env = { HEARSAY_JOIN: undefined, HEARSAY_COORDINATOR: (await start(network.gateway)).url }

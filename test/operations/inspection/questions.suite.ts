@@ -11,7 +11,7 @@ import {
 } from '../../support/index.ts'
 import { holdImport, shellOn } from './shell.ts'
 
-it('answers each question without an agent, and leaves no trace', async () => {
+it('the inspection commands work without an agent, and leave no trace in the cluster', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
   const envOf = (index: number) => ({ HEARSAY_NAME: `shop-${index}`, HEARSAY_BIND: '0.0.0.0:7000' })
@@ -104,7 +104,7 @@ it('answers each question without an agent, and leaves no trace', async () => {
   if (home !== 'shop-2') expect(text).toContain(`The object "chat/room-7" is stuck at ${home}.`)
 })
 
-it('finds the processes through PostgreSQL, from behind a firewall that lets only their ports in', async () => {
+it("the inspection commands find the processes through PostgreSQL, behind a firewall that opens only the processes' ports", async () => {
   const [network, postgres] = await Promise.all([createNetwork(), startPostgres()])
   const hosts = network.hosts(2)
   const env = {
@@ -141,7 +141,7 @@ it('finds the processes through PostgreSQL, from behind a firewall that lets onl
   }
 })
 
-it('asks an agent that answers at the default address, which guards the maps in its store', async () => {
+it("the commands use an agent at the default address, and that agent protects the application's maps from wrong writes", async () => {
   const network = await createNetwork()
   const [host, other] = network.publish(network.hosts(2))
   const member = await startMember({ host: other })
@@ -177,7 +177,7 @@ it('asks an agent that answers at the default address, which guards the maps in 
   expect(await hearsay('map', 'get', 'shop:flags', 'on')).toMatchObject({ code: 1 })
 })
 
-it("never takes another application's agent for the one that the variables name", async () => {
+it('the commands do not use the agent of another application than the one that the environment variables name', async () => {
   const network = await createNetwork()
   const [host] = network.hosts(1)
   const variablesOf = (label: string, port: number) => ({

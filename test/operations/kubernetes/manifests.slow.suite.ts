@@ -96,12 +96,12 @@ async function expectSpread(): Promise<void> {
   }
 }
 
-it('starts every workload on both nodes, and leaves the settings of the kernel alone', async () => {
+it("the manifests start every workload on both nodes, without changing the kernel's settings", async () => {
   await expectSpread()
   expect(readKernelSettings()).toEqual(kernelSettings)
 })
 
-it('listens on exactly the single ports that the NetworkPolicy admits', async () => {
+it('the pods listen on exactly the ports that the NetworkPolicy admits', async () => {
   for (const workload of workloads) {
     const [{ name }] = await workload.settled()
     const sockets = async (protocol: string, state: string) => {
@@ -123,7 +123,7 @@ it('listens on exactly the single ports that the NetworkPolicy admits', async ()
   }
 })
 
-it("inspects the example with the manual's command, within its NetworkPolicy", async () => {
+it("the manual's `kubectl exec` command inspects the example, within its NetworkPolicy", async () => {
   const [, command] = blockOf('guides/production.md', 'kubectl exec').split('\n')
   for (const workload of workloads.slice(1)) {
     const pods = await workload.settled()
@@ -138,7 +138,7 @@ it("inspects the example with the manual's command, within its NetworkPolicy", a
   }
 })
 
-it('loses nothing in a rollout', async () => {
+it('the example loses no data in a rollout', async () => {
   const containers = async () =>
     (await onAll((each) => each.settled())).flat().map(({ container }) => container)
   const old = await containers()
@@ -146,11 +146,11 @@ it('loses nothing in a rollout', async () => {
   expect((await containers()).filter((each) => old.includes(each))).toEqual([])
 })
 
-it('loses nothing while it scales down to one pod, and up again', async () => {
+it('the example loses no data while it scales down to one pod, and up again', async () => {
   await underTraffic({ happen: () => onAll((each) => each.scale(1).then(() => each.scale(3))) })
 })
 
-it('keeps serving and runs nothing twice when a pod is killed', async () => {
+it('the example keeps serving and runs nothing twice when a pod is killed', async () => {
   let restartedAt = Number.POSITIVE_INFINITY
   await underTraffic({
     fault: splitBy((_, index) => index === 0),
@@ -172,7 +172,7 @@ it('keeps serving and runs nothing twice when a pod is killed', async () => {
   })
 })
 
-it('keeps serving and runs nothing twice when the node with two of three agents is cut off', async () => {
+it('the example keeps serving and runs nothing twice when the node with two of three agents is cut off', async () => {
   await expectSpread()
   const [, node] = (await workloads[0].pods()).map((pod) => pod.node).sort()
   const split = splitBy((pod) => pod.node === node)
@@ -201,7 +201,7 @@ it('keeps serving and runs nothing twice when the node with two of three agents 
   })
 })
 
-it('keeps serving while the API server restarts', async () => {
+it('the example keeps serving while the Kubernetes API server restarts', async () => {
   let readyAt = Number.POSITIVE_INFINITY
   await underTraffic({
     fault: splitBy(() => false),
@@ -215,7 +215,7 @@ it('keeps serving while the API server restarts', async () => {
   })
 })
 
-it('loses nothing while each node is drained in turn', async () => {
+it('the example loses no data while each node is drained in turn', async () => {
   await underTraffic({
     async happen() {
       for (const { name } of NODES) {
@@ -230,7 +230,7 @@ it('loses nothing while each node is drained in turn', async () => {
   })
 })
 
-it("starts by the coordinator's list while DNS still has only dead addresses", async () => {
+it("a pod joins through the coordinator's member list while DNS has only dead addresses", async () => {
   const chats = workloads.slice(1)
   const nameOf = ({ namespace }: Workload) => `chat-peers.${namespace}.svc.cluster.local`
   const records: Record<string, string[]> = {}
@@ -258,7 +258,7 @@ it("starts by the coordinator's list while DNS still has only dead addresses", a
 })
 
 // The example has no map, so this runs a program of its own in the example's image.
-it('warns when all pods stop at once and take the last copy of a map with them', async () => {
+it('the pods log a warning when they all stop at once and the last copy of a map is lost', async () => {
   const program = `
     import { joinCluster } from 'hearsay'
     const cluster = await joinCluster({ app: 'shop' })

@@ -35,7 +35,9 @@ beforeAll(async () => {
 })
 
 // One test, since each scene starts from the cluster that the last one has repaired.
-it('shows what the runbook says', { timeout: 1_200_000 }, async ({ skip }) => {
+it("each incident fires its alert, and the commands print what the runbook's transcripts show", {
+  timeout: 1_200_000,
+}, async ({ skip }) => {
   const outputs = new Map<string, string>()
   let stopped: string | undefined
   for (const name of process.env['SCENES']?.split(',') ?? Object.keys(scenes)) {

@@ -55,7 +55,7 @@ async function follow(heading, cwd, hosts = {}) {
   }
 }
 
-it("backs up, undoes a deletion, opens a copy and moves, with the manual's commands", async () => {
+it("the manual's commands back up a store, undo a deletion, open a copy and move the keys", async () => {
   const [folder, key] = [temporaryFolder(), newKey()]
   const a = await startAgent(['--label', 'production', '--http', '127.0.0.1:4001'], key)
   const flags = ['--label', 'production', '--join', a.gossip, '--data-dir', join(folder, 'backup')]
@@ -79,7 +79,7 @@ it("backs up, undoes a deletion, opens a copy and moves, with the manual's comma
   expect([await get(next, 'config/a'), await get(next, 'user')]).toEqual(['old', 'new'])
 })
 
-it('keeps a copied data directory out of the cluster, also after its own restart', async () => {
+it('an agent on a copied data directory stays out of the cluster, also after it restarts', async () => {
   const [original, copied, key] = [temporaryFolder(), temporaryFolder(), newKey()]
   const a = await startAgent([], key)
   const startB = () => startAgent(['--name', 'b', '--data-dir', original, '--join', a.gossip], key)
@@ -110,7 +110,7 @@ it('keeps a copied data directory out of the cluster, also after its own restart
   expect((await kv(joined, 'export', file)).exitCode).toBe(0)
 })
 
-it('tells the one agent that is kept after a crash of all how to export again', async () => {
+it('after all agents crash and only one is restarted, its export explains how to make exports work again', async () => {
   const disk = ['--data-dir', temporaryFolder()]
   const a = await startAgent(['--name', 'a'])
   const b = await startAgent([...disk, '--join', a.gossip])
@@ -127,7 +127,7 @@ it('tells the one agent that is kept after a crash of all how to export again', 
   expect(after).toEqual({ exitCode: 0, stderr: expect.stringContaining('Exported 1 key') })
 })
 
-it('exports from the last survivor after its restart, but not from who left earlier', async () => {
+it('an export works on the agent that stopped last, after its restart, but not on an agent that left earlier', async () => {
   const [last, earlier] = [0, 1].map(() => ['--data-dir', temporaryFolder()])
   const a = await startAgent(last)
   const b = await startAgent([...earlier, '--join', a.gossip])
@@ -161,7 +161,7 @@ async function behindNginx(agent) {
   return { http: `127.0.0.1:${port}` }
 }
 
-it('moves every key through nginx with its defaults, and names what nginx refuses', async () => {
+it('export and import move every key through nginx with default settings, and name the keys that nginx refuses', async () => {
   const [from, to] = await Promise.all([startAgent(), startAgent()])
   const [source, target] = [await behindNginx(from), await behindNginx(to)]
   const file = join(temporaryFolder(), 'keys')

@@ -54,7 +54,7 @@ async function countOf(agent) {
   return Number(/^hearsay_kv_keys\S* (\d+)/m.exec(metrics)[1])
 }
 
-it('restores dropped keys on every agent from the file that the log names, also after a kill', async () => {
+it('importing the file named in the log restores dropped keys on every agent, even after the dropping agent was killed', async () => {
   const [stayed, away] = [temporaryFolder(), temporaryFolder()]
   await storeOldData(stayed, away)
   const first = await startAgent(['--name', 'stayed', '--data-dir', stayed])

@@ -30,7 +30,7 @@ async function watchers(agent: Agent): Promise<number> {
   return (await (await agent.fetch('/v1/stats')).json()).kv.watchers
 }
 
-it('serves 10,000 watchers within its memory, and logs that it refuses more', async () => {
+it('an agent serves 10,000 watchers within its memory allowance, and logs that it refuses more', async () => {
   const agent = await startAgent()
   const idleMiB = residentMiB(agent)
   let told = 0
@@ -51,7 +51,7 @@ it('serves 10,000 watchers within its memory, and logs that it refuses more', as
   expect(await agent.stop()).toBe(0)
 })
 
-it('disconnects watchers that do not read, when too much waits for them', async () => {
+it('an agent disconnects watchers that do not read, once too much data is queued for them', async () => {
   const agent = await startAgent()
   await inBatches(400, async () => (await watch(agent, '/v1/kv?watch')).pause())
   const reader = await watch(agent, '/v1/kv?watch')

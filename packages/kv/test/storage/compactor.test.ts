@@ -110,7 +110,7 @@ describe('The files of a storage', () => {
     expect(compactions).toHaveLength(1)
   })
 
-  test("do not keep LevelDB's reports of its compactions for ever", async () => {
+  test('do not include an ever-growing LOG file of LevelDB', async () => {
     const directory = temporaryDirectory()
     {
       await using storage = await openSettling(directory)

@@ -82,7 +82,7 @@ async function openTwice(directory: string) {
   return { damage, found }
 }
 
-describe('a store that was damaged', () => {
+describe('Opening a damaged storage', () => {
   test.each([
     ['a log cut in half', () => files().log, half, 50],
     ['a log with a flipped bit', () => files().log, flipMiddle, 50],
@@ -100,7 +100,7 @@ describe('a store that was damaged', () => {
     ['no pointer to the manifest', () => 'entries/CURRENT', remove, 100],
     ['a count of writes that is garbage', () => 'confirmed', garbage, 100],
   ])(
-    'by %s is told, moved aside, and keeps what can be read',
+    'reports %s, moves the files aside, and keeps the readable entries',
     { tags: 'slow' },
     async (_, file, harm, kept) => {
       const directory = copyOfOriginal()
@@ -129,7 +129,7 @@ describe('a store that was damaged', () => {
   )
 
   test.each([0, 1, 2])(
-    'by zeros in sector %i of a table keeps the other blocks',
+    'keeps the other blocks of a table whose sector %i is zeroed',
     { tags: 'slow' },
     async (sector) => {
       const directory = temporaryDirectory()
@@ -158,7 +158,7 @@ describe('a store that was damaged', () => {
     ['the checksum of its index', 50],
     ['its footer', 48],
   ])(
-    'by a flipped bit in a table keeps all entries if the bit is in %s',
+    'keeps all entries of a table that has a flipped bit in %s',
     { tags: 'slow' },
     async (_, fromEnd) => {
       const directory = copyOfOriginal()
@@ -168,7 +168,7 @@ describe('a store that was damaged', () => {
     },
   )
 
-  test('by a flipped bit beside a deletion does not bring the deleted entry back', async () => {
+  test('does not bring back a deleted entry if a bit next to its deletion is flipped', async () => {
     const directory = temporaryDirectory()
     // Each opening makes a table of the batch before it.
     for (const entries of [{ gone: 'old' }, { gone: undefined, other: 'flipped' }, {}]) {
@@ -183,7 +183,7 @@ describe('a store that was damaged', () => {
     expect([damage.kept, found]).toEqual([0, {}])
   })
 
-  test('by the loss of its manifest keeps a long log, of which LevelDB makes a compressed table', {
+  test("keeps the entries of a long log when the manifest is lost, although LevelDB's repair compresses them", {
     tags: 'slow',
   }, async () => {
     const directory = temporaryDirectory()
@@ -195,7 +195,9 @@ describe('a store that was damaged', () => {
     expect((await openTwice(directory)).damage.kept).toBe(many.length)
   })
 
-  test('while it is in use is not repaired by a second user', { tags: 'slow' }, async () => {
+  test('does not repair the files while another storage has them open', {
+    tags: 'slow',
+  }, async () => {
     const directory = copyOfOriginal()
     const first = await openStorage(directory)
     flipMiddle(join(directory, files().table))
@@ -203,7 +205,7 @@ describe('a store that was damaged', () => {
     await first.close()
   })
 
-  test('by a kill while LevelDB wrote a new table is in order', async () => {
+  test('reports no damage for a table that was left unfinished by a killed process', async () => {
     const directory = copyOfOriginal()
     const unfinished = readFileSync(join(directory, files().table)).subarray(0, 5_000)
     writeFileSync(join(directory, 'entries', '000099.ldb'), unfinished)
@@ -211,7 +213,7 @@ describe('a store that was damaged', () => {
     expect([damage, Object.keys(found).length]).toEqual([undefined, keys.length])
   })
 
-  test('by a power failure that tore a hole into a new table is in order', async () => {
+  test('reports no damage for an unused new table that a power failure has torn', async () => {
     const directory = copyOfOriginal()
     const torn = readFileSync(join(directory, files().table)).fill(0, 512, 1_024)
     writeFileSync(join(directory, 'entries', '000099.ldb'), torn)
@@ -220,7 +222,7 @@ describe('a store that was damaged', () => {
     expect(readdirSync(directory).sort()).toEqual(['confirmed', 'entries', 'format'])
   })
 
-  test('and is open elsewhere keeps the tables that are being written there', async () => {
+  test('leaves the unfinished tables alone if another storage has the database open', async () => {
     const directory = copyOfOriginal()
     const first = await openStorage(directory)
     await first.write(batchOf({ inLog: 'value' }))
@@ -235,7 +237,7 @@ describe('a store that was damaged', () => {
     await first.close()
   })
 
-  test('by the loss of all its files is told, and empty', async () => {
+  test('reports the damage and starts empty if all database files are gone', async () => {
     const directory = copyOfOriginal()
     rmSync(join(directory, 'entries'), { recursive: true })
     const { damage, found } = await openTwice(directory)
@@ -246,7 +248,7 @@ describe('a store that was damaged', () => {
   test.each([
     ['native', openNativeStore],
     ['go-example', openGoExampleStore],
-  ])('is told by the %s store to the first who listens', async (_, open) => {
+  ])('makes the %s store report the damage to its first listener', async (_, open) => {
     const directory = copyOfOriginal()
     rmSync(join(directory, 'entries'), { recursive: true })
     const storage = await openStorage(directory)
@@ -255,7 +257,7 @@ describe('a store that was damaged', () => {
     expect(await told).toEqual({ code: 'damaged', text: storage.damage?.text })
   })
 
-  test('never loses a write without saying so, whatever bit of whatever file flips', {
+  test('reports every lost write, whichever bit of whichever file is flipped', {
     tags: 'slow',
   }, async () => {
     const names = readdirSync(join(original, 'entries')).filter(
@@ -279,7 +281,7 @@ describe('a store that was damaged', () => {
     )
   })
 
-  test('written by a later version is left as it is', async () => {
+  test('refuses the files of a later version, and leaves them unchanged', async () => {
     const directory = copyOfOriginal()
     const { openDatabase } = await import('../../src/storage/database.ts')
     const { ledgerKey } = await import('../../src/storage/inspection.ts')

@@ -17,22 +17,22 @@ function onSmallDisk(directory: string, ...command: string[]) {
 
 const canMount = onSmallDisk(import.meta.dirname, 'true').status === 0
 
-describe('A disk that takes no writes', { timeout: 60_000 }, () => {
+describe('A storage on a full or read-only disk', { timeout: 60_000 }, () => {
   beforeEach(({ skip }) => skip(!canMount, 'a small disk needs the mount namespaces of Linux'))
 
   test.each([
-    ['loses nothing that was stored, and takes writes again', 'under writes'],
-    ['is retried without reading the tables again', 'retried'],
-    ['can be started on, and is written to when there is room', 'at the start'],
+    ['keeps all acknowledged writes, and accepts writes again once there is room', 'under writes'],
+    ['retries writing without reading its tables again', 'retried'],
+    ['opens, and accepts writes once there is room', 'at the start'],
     [
-      'is cleared of dead values, and the write that filled it succeeds',
+      'removes its dead values, so that the write which found no room succeeds',
       'dead values under writes',
     ],
-    ['is cleared of dead values after a restart', 'dead values at the start'],
-    ['causes an error that names enough free space to continue', 'needed room'],
+    ['removes its dead values after a restart', 'dead values at the start'],
+    ['says how much free space it needs, and works with that much', 'needed room'],
     ['can be read although a failed compaction has left tables behind', 'leftover tables'],
-    ['can be started on with nothing there', 'at the very first start'],
-    ['can be started on while it is read-only', 'read-only'],
+    ['opens for the first time although no file can be written', 'at the very first start'],
+    ['opens read-only, and accepts writes once the disk is writable', 'read-only'],
   ])('%s', (_, scenario) => {
     const directory = temporaryDirectory()
     const node = [process.execPath, '--import', fromSources, program]

@@ -25,7 +25,7 @@ async function writeAndKill(directory: string, first: number, stored: number) {
   return lines.slice(1).map((line) => Number(/^stored (\d+)$/.exec(line)?.[1]))
 }
 
-test('what was said to be stored is there after every kill in the middle of writes', async () => {
+test('A storage keeps every acknowledged write when its process is killed while writing', async () => {
   const directory = temporaryDirectory()
   const confirmed = new Set<number>()
   let next = 0
@@ -47,7 +47,7 @@ test('what was said to be stored is there after every kill in the middle of writ
   }
 })
 
-test('a directory is free again as soon as its process is killed, and not before', async () => {
+test('A storage directory stays locked while its process runs, and is free once the process is killed', async () => {
   const directory = temporaryDirectory()
   const writer = startWriter(directory)
   await writer.printed('open')

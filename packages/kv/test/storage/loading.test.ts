@@ -11,7 +11,7 @@ async function stored(entries) {
   return directory
 }
 
-test('Opening and loading report a progress that only grows, and give every entry', {
+test('Opening and loading a storage reports increasing progress, and yields every entry', {
   tags: 'slow',
 }, async () => {
   const entries = Object.fromEntries(Array.from({ length: 5_000 }, (_, n) => [`k${n}`, `${n}`]))
@@ -25,19 +25,19 @@ test('Opening and loading report a progress that only grows, and give every entr
   expect(shares.at(-1)).toBe(1)
 })
 
-test('A second load gives the entries again', async () => {
+test('Loading a storage a second time yields its entries again', async () => {
   await using storage = await openStorage(await stored({ a: '1', empty: '' }))
   await contents(storage)
   expect(await contents(storage)).toEqual({ a: '1', empty: '' })
 })
 
-test('A load after a write does not give what was there at the opening', async () => {
+test('Loading a storage after a write yields the current entries, not those read while opening', async () => {
   await using storage = await openStorage(await stored({ a: '1', b: '2' }))
   await storage.write(batchOf({ a: undefined, b: '3' }))
   expect(await contents(storage)).toEqual({ b: '3' })
 })
 
-test('The checksums of keys that share buckets stay apart while those grow and shrink', () => {
+test('The checksum table returns the right checksum for each key while its buckets grow and shrink', () => {
   const checksums = new Checksums()
   const keys = Array.from({ length: 40_000 }, (_, n) =>
     Buffer.from(`${n}`.padEnd(n % 50 === 0 ? 513 : 0)),

@@ -36,14 +36,14 @@ async function startAndWrite(directory: string, ...keys: string[]): Promise<void
   }
 }
 
-test('a store whose open tables cannot be unlinked restarts with all keys, and leaves no links', async () => {
+test('If open tables cannot be unlinked, as on Windows, a storage reopens with all keys and leaves no snapshot', async () => {
   const directory = temporaryDirectory()
   await startAndWrite(directory, 'a', 'b', 'c')
   await using storage = await openStorage(directory)
   expect(await contents(storage)).toEqual({ a: '1', b: '1', c: '1' })
 })
 
-test('a store that another one wrote to while the links were deleted has that write', async () => {
+test('A storage sees a write that another storage made while it was closed to delete its snapshot', async () => {
   const directory = temporaryDirectory()
   await startAndWrite(directory, 'a', 'b')
   afterRemoval = () => {
@@ -54,7 +54,7 @@ test('a store that another one wrote to while the links were deleted has that wr
   expect(await contents(storage)).toEqual({ a: '1', b: '1', other: '1' })
 })
 
-test('a store in use says so although the links stay, which its next start deletes', async () => {
+test('Opening a storage that is in use reports that although its snapshot cannot be deleted, and the next start deletes the snapshot', async () => {
   const directory = temporaryDirectory()
   await startAndWrite(directory, 'a')
   await using storage = await openStorage(directory)

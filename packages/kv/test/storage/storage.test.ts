@@ -28,7 +28,7 @@ async function onDisk(directory = temporaryDirectory()): Promise<Opened> {
 describe.each([
   ['memory', () => onMemory()],
   ['disk', () => onDisk()],
-])('a storage in %s', (_, open) => {
+])('A storage (%s)', (_, open) => {
   test('is empty at first', { tags: 'slow' }, async () => {
     const { storage } = await open()
     expect(await contents(storage)).toEqual({})
@@ -36,7 +36,7 @@ describe.each([
     expect(storage.damage).toBeUndefined()
   })
 
-  test('gives back in the order of the keys what was written before', async () => {
+  test('returns the written entries in the order of their keys', async () => {
     const { storage, reopen } = await open()
     await storage.write(batchOf({ b: '2', a: '1', 'a\u{10000}': '4', 'a\uffff': '3', c: '' }))
     await storage.write(batchOf({ b: 'two', c: undefined, d: undefined }))
@@ -49,7 +49,7 @@ describe.each([
     ])
   })
 
-  test('keeps meta with the entries of its batch', async () => {
+  test('stores meta records together with the entries of their batch', async () => {
     const { storage, reopen } = await open()
     await storage.write({ ...batchOf({ a: '1' }), meta: [['clock', Buffer.from('1')]] })
     await storage.write({
@@ -67,7 +67,7 @@ describe.each([
     expect(await contents(after)).toEqual({ a: '1' })
   })
 
-  test('takes writes in the order of the calls, whoever waits for what', async () => {
+  test('applies writes in the order of the calls, even if the caller does not await each one', async () => {
     const { storage, reopen } = await open()
     const writes = Array.from({ length: 300 }, (_item, index) =>
       storage.write(batchOf({ same: `${index}`, [`key-${index}`]: `${index}` })),
@@ -78,7 +78,7 @@ describe.each([
     expect(Object.keys(found)).toHaveLength(301)
   })
 
-  test('keeps any bytes, and large ones', { tags: 'slow' }, async () => {
+  test('stores arbitrary bytes and large records', { tags: 'slow' }, async () => {
     const { storage, reopen } = await open()
     const key = Buffer.from([0, 255, 128, 10, 101])
     const record = Buffer.alloc(9_000_000, 'large')
@@ -91,7 +91,7 @@ describe.each([
     }
   })
 
-  test('refuses what comes after the close, which may be asked for twice', async () => {
+  test('rejects writes after it was closed, and can be closed twice', async () => {
     const { storage } = await open()
     const last = storage.write(batchOf({ a: '1' }))
     await storage.close()
@@ -102,7 +102,7 @@ describe.each([
     })
   })
 
-  test('refuses to hold more meta than fits in memory by the way', async () => {
+  test('refuses more than the maximum number of meta records', async () => {
     const { storage } = await open()
     const meta = Array.from(
       { length: 65 },
@@ -112,7 +112,7 @@ describe.each([
   })
 })
 
-test('holds what a map would hold, over any course of writes and restarts', {
+test('A storage has the same content as a Map after random writes and restarts', {
   tags: 'slow',
 }, async () => {
   const word = fc.constantFrom('a', 'b', 'c', 'd', 'e')
@@ -145,8 +145,8 @@ test('holds what a map would hold, over any course of writes and restarts', {
   )
 })
 
-describe('a directory', () => {
-  test('is for one at a time, and says so', async () => {
+describe('A storage directory', () => {
+  test('cannot be opened twice at once, and the error says that it is in use', async () => {
     const directory = temporaryDirectory()
     const { storage, reopen } = await onDisk(directory)
     await storage.write(batchOf({ a: '1' }))
@@ -160,7 +160,7 @@ describe('a directory', () => {
     expect(readdirSync(directory).sort()).toEqual(['confirmed', 'entries', 'format'])
   })
 
-  test('that is a file, or stands in one, cannot be used', async () => {
+  test('cannot be opened if it or its parent is a file', async () => {
     const file = join(temporaryDirectory(), 'file')
     writeFileSync(file, '')
     for (const path of [file, join(file, 'below')]) {
