@@ -28,7 +28,7 @@ interface WaitingWrite {
   readonly reject: (error: Error) => void
 }
 
-export interface Found {
+export interface InitialState {
   readonly meta: Map<string, Uint8Array>
   readonly damage?: StorageDamage | undefined
   /**
@@ -64,7 +64,7 @@ export class DiskStorage implements Storage {
 
   constructor(
     path: string,
-    { files, entries, meta, damage, liveBytes = 0 }: Found,
+    { files, entries, meta, damage, liveBytes = 0 }: InitialState,
     maxBytes: number,
   ) {
     this.path = path

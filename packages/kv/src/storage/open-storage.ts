@@ -5,7 +5,7 @@ import { KvError } from '../errors.ts'
 import { CheckedEntries, type OnProgress } from './checked-entries.ts'
 import { unusable } from './database.ts'
 import { diskRefuses, makeDirectory, reasonOf } from './disk.ts'
-import { DiskStorage, type Found } from './disk-storage.ts'
+import { DiskStorage, type InitialState } from './disk-storage.ts'
 import { readElsewhere } from './elsewhere.ts'
 import { confirmedPath, Files } from './files.ts'
 import { checkFormat, markFormat } from './format.ts'
@@ -74,7 +74,7 @@ async function openOrRebuild(
   path: string,
   snapshot: string,
   onProgress: OnProgress | undefined,
-): Promise<Found> {
+): Promise<InitialState> {
   const { files, entries, fault, sequence = 0 } = await openOrFault(path, onProgress)
   if (files !== undefined) {
     try {
@@ -96,7 +96,7 @@ async function openOrRebuild(
  * Opens and checks the database a second time, since another process may have written to it while
  * we did not hold the lock.
  */
-async function reopened(path: string, onProgress: OnProgress | undefined): Promise<Found> {
+async function reopened(path: string, onProgress: OnProgress | undefined): Promise<InitialState> {
   const { files, entries, fault } = await openOrFault(path, onProgress)
   if (files !== undefined) return { files, entries, meta: files.meta }
   throw new Error(`it is damaged (${fault}); start again, and it is rebuilt`)
@@ -147,7 +147,7 @@ async function rebuilt(
   sequence: number,
   fault: string,
   onProgress: OnProgress | undefined,
-): Promise<Found> {
+): Promise<InitialState> {
   const movedTo = `${path}.damaged-${new Date().toISOString().replaceAll(':', '-')}`
   await rename(snapshot, movedTo)
   await rebuild(path, movedTo, sequence)
@@ -164,7 +164,7 @@ async function rebuilt(
  * Reads the store from a disk that refuses writes.
  * @param why the error with which opening the database for writing failed
  */
-async function readOnly(path: string, why: unknown): Promise<Found> {
+async function readOnly(path: string, why: unknown): Promise<InitialState> {
   const { text } = reasonOf(why)
   const entries = new CheckedEntries()
   const { fault, meta, ledger } = await readElsewhere(path, entries).catch((error: unknown) => {
