@@ -5,13 +5,13 @@ import { parseJsonInput } from '../src/json.ts'
 import { decodeText, TextReader } from '../src/text.ts'
 import { cleanJoinAddress, splitPairs } from '../src/variables.ts'
 
-describe.each(['', '\uFEFF'])('text that begins with %j', (mark) => {
+describe.each(['', '\uFEFF'])('TextReader, with the byte order mark %j,', (mark) => {
   const text = '{"café": "🌍"}'
   it.each([
     ['UTF-8', Buffer.from(mark + text)],
     ['UTF-16LE', Buffer.from(mark + text, 'utf16le')],
     ['UTF-16BE', Buffer.from(mark + text, 'utf16le').swap16()],
-  ])('is read from %s, wherever it is cut', (_, bytes) => {
+  ])('decodes %s wherever the input is split into chunks', (_, bytes) => {
     for (let at = 0; at <= bytes.length; at++) {
       const reader = new TextReader('stdin')
       expect(reader.read(bytes.subarray(0, at)) + reader.read(bytes.subarray(at), true)).toBe(text)
@@ -19,7 +19,7 @@ describe.each(['', '\uFEFF'])('text that begins with %j', (mark) => {
   })
 })
 
-it('refuses Latin-1, also in the last byte', () => {
+it('decodeText rejects Latin-1, even if only the last byte is invalid', () => {
   expect(() => decodeText(Buffer.from('café', 'latin1'), 'file')).toThrow('save it as UTF-8')
 })
 
@@ -29,17 +29,17 @@ it.each([
   ["['secret']", `column 2 has ' in place of "`],
   ['[secret]', "Unexpected token 's'"],
   [' \n', 'it is empty'],
-])('says why %j is not JSON, without quoting it', (text, reason) => {
+])('parseJsonInput explains why %j is invalid, without quoting the text', (text, reason) => {
   expect(() => parseJsonInput(text, 'file')).toThrow(`file is not JSON: ${reason}.`)
 })
 
-it('takes 1,000 levels of JSON, and does not count brackets in strings', () => {
+it('parseJsonInput accepts 1,000 levels of nesting, and ignores brackets in strings', () => {
   const nested = (levels: number) => `${'['.repeat(levels)}"\\"[["${']'.repeat(levels)}`
   expect(parseJsonInput(nested(1_000), 'file')).toHaveLength(1)
   expect(() => parseJsonInput(nested(1_001), 'file')).toThrow('limit of 1000 levels')
 })
 
-it('stops reading a file that has no size and no end', () => {
+it('readInputFile stops at the size limit when reading an endless device', () => {
   needs('/dev/zero')
   expect(() => readInputFile('/dev/zero')).toThrow('larger than the limit of 1 MiB')
 })
@@ -49,7 +49,7 @@ it.each([
   ['city=New York, b=2', ['city=New York', 'b=2']],
   ['dsn=host=a;port=1', ['dsn=host=a;port=1']],
   ['{"a": 1, "b": 2}', ['{"a": 1, "b": 2}']],
-])('splits the pairs of %s', (text, pairs) => {
+])('splitPairs splits %s into its pairs', (text, pairs) => {
   expect(splitPairs(text)).toEqual(pairs)
 })
 
@@ -61,6 +61,6 @@ it.each([
   'a/10.0.0.1',
   '_gossip._tcp.a',
   'bücher.de',
-])('leaves the join address %s as it is', (address) =>
+])('cleanJoinAddress returns the valid address %s unchanged', (address) =>
   expect(cleanJoinAddress(address)).toBe(address),
 )

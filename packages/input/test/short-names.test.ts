@@ -7,11 +7,11 @@ it.each([
   ['checkout-service-eu-1-7946', 'checkout-service-eu-10-7946', 'checkout-ser…eu-1…'],
   ['ip-10-0-1-5.ec2.internal', 'ip-10-0-1-6.ec2.internal', 'ip-10-0-1-5.ec2.i…'],
   ['web-1', 'web-2', 'web-1'],
-])('shortens %s beside %s to %s', (name, other, short) => {
+])('shortNames distinguishes %s from %s by shortening it to %s', (name, other, short) => {
   expect(shortNames([name, other], 18).get(name)).toBe(short)
 })
 
-it('shortens any name to the given length, and splits no character', () => {
+it('shortNames never exceeds the given length or splits a character', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '-', '😀'), maxLength: 30 })
   fc.assert(
     fc.property(text, fc.array(text), fc.integer({ min: 1, max: 20 }), (start, ends, length) => {

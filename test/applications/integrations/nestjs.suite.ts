@@ -43,7 +43,7 @@ describe.each(majors)('NestJS $major as $type', ({ major, schedule, type, jest }
     expect(compiler.output.trim()).toBe('')
   })
 
-  it('runs each job once, keeps limits and reaches all clients, through a rolling deploy', async () => {
+  it('runs each job once, keeps rate limits and reaches all clients during a rolling deploy', async () => {
     const env = {
       APP_KEY: randomBytes(32).toString('base64'),
       HEARSAY_BIND: '127.0.0.1',
@@ -101,7 +101,7 @@ describe.each(majors)('NestJS $major as $type', ({ major, schedule, type, jest }
     await request()
     for (const each of statuses)
       expect(each).toEqual([...Array(5).fill(200), ...Array(7).fill(429)])
-    // Once all processes are leaving, nobody takes a run.
+    // Ignore the last runs, since no process takes a run once all are leaving.
     const end = Date.now() - 2_000
     await settle('after')
     await Promise.all(replicas.map(({ child }) => child.stop()))
@@ -138,7 +138,7 @@ describe.each(majors)('NestJS $major as $type', ({ major, schedule, type, jest }
       expect(await situation('closing')).toEqual(['old with database', 'new with database'])
     })
 
-    it('of one class all run if each has a name, and otherwise start with an error', async () => {
+    it('in two instances of one class all run if each has a name, and otherwise report an error', async () => {
       expect(await situation('tenants', true)).toEqual({ reasons: [], errors: [] })
       expect(await situation('tenants', false)).toEqual({
         reasons: ['job-name-clash'],
@@ -146,17 +146,17 @@ describe.each(majors)('NestJS $major as $type', ({ major, schedule, type, jest }
       })
     })
 
-    it('run when they are fired by hand', async () => {
+    it('run when they are triggered manually', async () => {
       expect(await situation('byHand')).toBe(3)
     })
 
-    it('that the application adds run once if they ask for it, and otherwise warn', async () => {
+    it('that are added at runtime run once per cluster if they opt in, and otherwise cause a warning', async () => {
       const { runs, periods, warnings } = await situation('added')
       expect(runs).toBeLessThanOrEqual(periods)
       expect(warnings).toEqual([expect.stringContaining('The job replaced was added with')])
     })
 
-    it('go on when another application in the process closes', async () => {
+    it('keep running when another Nest application in the process closes', async () => {
       expect(await situation('shared')).toEqual(['healthy', 'leaving'])
     })
   })
@@ -180,7 +180,7 @@ describe.each(majors)('NestJS $major as $type', ({ major, schedule, type, jest }
     await run([...command, '--config', config], { cwd: project })
   })
 
-  it('finds the time at which a late timer was due', () => {
+  it('computes the scheduled time of a cron job whose timer fired late', () => {
     const { CronJob } = createRequire(join(installed, 'package.json'))('cron')
     const due = (cronTime, zone, now) => {
       const at = dueOfCron(CronJob.from({ cronTime, onTick() {}, ...zone }), Date.parse(now))?.at
@@ -203,7 +203,7 @@ describe.each(majors)('NestJS $major as $type', ({ major, schedule, type, jest }
     expect(due('0 3 1 1 *', utc, '2026-05-01T03:00:00Z')).toBeUndefined()
   })
 
-  it('needs none of the optional packages, and explains mistakes', async () => {
+  it('works without the optional packages, and explains configuration mistakes', async () => {
     const bare = await createProject(installed, ['@nestjs/common', '@nestjs/core'])
     const program = await startProgram(join(bare, 'nest-bare.mjs'), { cwd: bare })
     expect(await program.call('joinAndLeave')).toEqual(['healthy', 'leaving'])

@@ -124,7 +124,7 @@ it('continues traces in another process with Sentry as the SDK', async () => {
   }
 })
 
-it('records nothing once it is stopped', async () => {
+it('records no spans after the instrumentation is stopped', async () => {
   await web.call('stop')
   const { length } = web.events
   await web.call('publish', 'orders', { order: 1_000 })

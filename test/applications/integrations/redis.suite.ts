@@ -1,4 +1,5 @@
-// Each messaging adapter beside its original: one scenario on real processes, with hearsay and with Redis.
+// Compares each messaging adapter with the Redis adapter that it replaces, by running the same
+// scenario on real processes with both.
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -25,8 +26,9 @@ const originals = [
 ]
 
 /**
- * `awaitsSubscription`: the host has a way to wait for one. `keepsDates`: with hearsay a `Date` stays
- * one, where Redis gives text. That is the only difference, and the adapter's page states it.
+ * The libraries under test. `awaitsSubscription` means that the library can wait for a subscription
+ * to take effect. `keepsDates` means that a `Date` stays a `Date` with hearsay, while Redis returns
+ * a string. That is the only difference, and the adapter's page documents it.
  */
 const hosts = [
   { name: 'socket.io' },
@@ -45,7 +47,8 @@ beforeAll(async () => {
   program = join(await installNpm('redis-adapters', ...originals), 'beside-redis.mjs')
   copyFileSync(new URL('beside-redis.mjs', import.meta.url), program)
   const redis = [await installDebian('redis-server'), '--save', '', '--bind', '127.0.0.1']
-  // By default it disconnects a subscriber that is 32 MB behind, which depends on the machine's speed.
+  // By default Redis disconnects a subscriber that is 32 MB behind, which would make the test
+  // depend on the machine's speed.
   const unlimited = ['--client-output-buffer-limit', 'pubsub 0 0 0']
   await startServer([...redis, ...unlimited], 6379, { cwd: temporaryFolder() })
 })
@@ -67,7 +70,10 @@ async function start(transport, name) {
     )
     return await subscriber.call('takeReceived')
   }
-  /** For a subscription that cannot be awaited. The last probe follows all the others. */
+  /**
+   * Publishes probes until a subscription that cannot be awaited is active. A final probe shows
+   * that the earlier ones have arrived.
+   */
   const probe = async () => {
     await until('the subscription is known', async () => {
       await publisher.call('publish', { count: 1, names: ['b'] })
@@ -82,9 +88,10 @@ async function start(transport, name) {
   return { publisher, subscriber, transfer, probe }
 }
 
-// The run on Redis shows that the expectations are those of the originals. It runs none of our code.
+// The run on Redis uses none of our code. It shows that the original adapters meet the same
+// expectations.
 describe.each(variants('hearsay', 'redis'))('on %s', (transport) => {
-  it.each(hosts)('$name loses and reorders nothing', async (host) => {
+  it.each(hosts)('$name neither loses nor reorders messages', async (host) => {
     const { subscriber, transfer, probe } = await start(transport, host.name)
     const idsOf = (messages) => messages.map(([id]) => id)
     await subscriber.call('subscribe', ['a', 'b'])
@@ -98,7 +105,8 @@ describe.each(variants('hearsay', 'redis'))('on %s', (transport) => {
     expect(idsOf(burst), 'a burst above the log').toEqual(range(2_500))
 
     await subscriber.call('block', 500)
-    // Two loops of GraphQL run side by side on any transport, so they have no common order.
+    // Two GraphQL subscriptions run concurrently on any transport, so there is no order between
+    // them.
     const names = host.name === 'a GraphQL resolver' ? ['a'] : ['a', 'a', 'a', 'b']
     const backlog = await transfer({ count: 1_000, bytes: 1_000, names })
     expect(idsOf(backlog), 'a backlog on two names').toEqual(range(1_000))

@@ -3,7 +3,7 @@ import { slowIt } from '../../support/variants.ts'
 import { adapters } from './adapters.mjs'
 import { Aging } from './age.ts'
 
-it('no feature keeps anything for names that are no longer used, or peers that crashed', async () => {
+it('no feature leaks memory for unused names or crashed peers', async () => {
   await using aging = await new Aging().start()
   await aging.warmUp()
   const before = await aging.measure()
@@ -11,7 +11,7 @@ it('no feature keeps anything for names that are no longer used, or peers that c
   await aging.expectNoGrowthSince(before)
 })
 
-slowIt('nor does any adapter', async () => {
+slowIt('no adapter leaks memory for unused names or crashed peers', async () => {
   await using aging = await new Aging(adapters).start()
   // The bounded caches and the records of jobs take more than one round to fill.
   for (let round = 0; round < 3; round++) await aging.round(1, 60_000)

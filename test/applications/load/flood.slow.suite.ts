@@ -3,6 +3,6 @@ import { it } from 'vitest'
 import { flooded, survivesFlood } from './flood.ts'
 
 it.each(flooded(true))(
-  '%s survives a flood of its own and one from a larger peer, and recovers',
+  '%s survives a local flood and a flood from a peer with a larger heap, and recovers',
   survivesFlood,
 )

@@ -3,11 +3,11 @@ import { expect, it } from 'vitest'
 import { floodBeyondLimit, flooded, start, survivesFlood } from './flood.ts'
 
 it.each(flooded(false))(
-  '%s survive a flood of their own and one from a larger peer, and recover',
+  '%s survive a local flood and a flood from a peer with a larger heap, and recover',
   survivesFlood,
 )
 
-it('the matrix fails for locks without a cap', async () => {
+it('the flood test detects a heap overflow when the memory limits for locks are removed', async () => {
   const { small } = await start('locks')
   await small.call('removeCaps')
   await expect(floodBeyondLimit(small)).rejects.toThrow(/SIGABRT|heap/)

@@ -1,4 +1,5 @@
-// Every feature under every stress that runs in virtual time. flood.suite.ts and age.suite.ts have the rest.
+// The load matrix: runs every feature under every kind of stress that works in virtual time.
+// flood.suite.ts and age.suite.ts cover the other kinds.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Cluster } from '../../../packages/toolkit/src/cluster.ts'
@@ -26,16 +27,16 @@ const uncovered = (names, descriptions) => {
   return names.filter((name) => !covered.includes(name))
 }
 
-it('has a description for every method of the cluster', () => {
+it('the load matrix covers every method of Cluster', () => {
   expect(uncovered(Object.getOwnPropertyNames(Cluster.prototype), features)).toEqual([])
 })
 
-it('has something to make large in every description', () => {
+it('the load matrix has a large-payload case for every feature and adapter', () => {
   const all = Object.entries({ ...features, ...adapters })
   expect(all.filter(([, { sizes, excused }]) => !sizes && !excused?.size)).toEqual([])
 })
 
-it('has a description that imports each entry point', () => {
+it('the load matrix covers every entry point of the package', () => {
   const manifest = new URL('../../../packages/toolkit/package.json', import.meta.url)
   const paths = Object.keys(JSON.parse(readFileSync(manifest, 'utf8')).exports).slice(1)
   const entries = paths.map((path) => path.slice(2))
@@ -51,28 +52,29 @@ for (const [name, feature] of Object.entries({ ...features, ...adapters })) {
   const cell = (stress, title, run) => {
     if (feature.excused?.[stress] === undefined) it(`${name} ${title}`, run)
   }
-  cell('burst', 'stall briefly in a burst for one name', () =>
+  cell('burst', 'block the event loop only briefly in a burst on one name', () =>
     burst(feature, { names: 1, isAsync: false }),
   )
-  cell('burst', 'stall briefly in a burst for many names, which blocks after an await', () =>
+  cell('burst', 'block only briefly in a burst on many names, with work after an await', () =>
     burst(feature, { names: 1_000, isAsync: true }),
   )
-  cell('hot', 'serve a quiet name beside a hot one', () => hot(feature))
-  cell('overload', 'keep their rate at ten times their capacity', () => overload(feature))
-  cell('throwing', 'go on beside a callback that throws', () => throwing(feature))
-  cell('hanging', 'go on beside a callback that never returns', () => hanging(feature))
-  // The state of the host. In the other cells it is idle.
-  cell('busy', 'keep up in a host that is busy', () => busy(feature))
-  cell('joining', 'serve a host that is still joining', () => joining(feature))
-  cell('stopping', 'end truthfully in a host that is stopping', () => stopping(feature))
+  cell('hot', 'serve a quiet name while another is flooded', () => hot(feature))
+  cell('overload', 'keep their throughput under ten times their capacity', () => overload(feature))
+  cell('throwing', 'keep working when a callback throws', () => throwing(feature))
+  cell('hanging', 'keep working when a callback never returns', () => hanging(feature))
+  // These cases vary the state of the process. In the other cases it is idle.
+  cell('busy', 'keep up in a busy process', () => busy(feature))
+  cell('joining', 'work in a process that is still joining', () => joining(feature))
+  cell('stopping', 'report correct outcomes in a process that is stopping', () => stopping(feature))
   for (const [large, optionsOf] of Object.entries(feature.sizes ?? {})) {
-    cell('size', `count what the heap shows, with large ${large}`, () => size(feature, optionsOf))
+    cell('size', `count their real heap use, with large ${large}`, () => size(feature, optionsOf))
   }
-  if (name in adapters) cell('full', 'throw nothing while every share is full', () => full(feature))
+  if (name in adapters)
+    cell('full', 'throw nothing while every memory share is full', () => full(feature))
 }
 
-describe('the matrix fails', () => {
-  it.each(['topics', 'requests', 'maps'])('for %s without slices', async (name) => {
+describe('the load matrix detects the fault', () => {
+  it.each(['topics', 'requests', 'maps'])('when %s run without time slices', async (name) => {
     onTestFinished(() => vi.restoreAllMocks())
     vi.spyOn(Slices.prototype, 'hasTime', 'get').mockReturnValue(true)
     const running = burst(features[name], { names: 1, isAsync: false })
@@ -80,7 +82,7 @@ describe('the matrix fails', () => {
   })
 
   it.each(['topics', 'requests', 'objects'])(
-    'for %s in a busy host, if slices do not grow',
+    'when %s run in a busy process whose time slices do not grow',
     async (name) => {
       onTestFinished(() => vi.restoreAllMocks())
       vi.spyOn(SliceLimit.prototype, 'spareMs').mockReturnValue(0)
@@ -88,14 +90,14 @@ describe('the matrix fails', () => {
     },
   )
 
-  it('for Socket.IO if it counts no bytes', async () => {
+  it('when the Socket.IO adapter does not count its memory', async () => {
     onTestFinished(() => vi.restoreAllMocks())
     vi.spyOn(Share.prototype, 'add').mockReturnValue(undefined)
     const sessions = adapters['socket.io sessions']
     await expect(size(sessions, sessions.sizes.text)).rejects.toThrow('0 KiB counted')
   })
 
-  it('for locks without an allowance for each name', async () => {
+  it('when locks have no memory limit per name', async () => {
     const { admit } = Share.prototype
     onTestFinished(() => Object.assign(Share.prototype, { admit }))
     Share.prototype.admit = Share.prototype.reserve

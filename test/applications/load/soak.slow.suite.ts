@@ -1,10 +1,10 @@
-// npm run soak. SOAK_MINUTES sets its length.
+// Run this with `npm run soak`. SOAK_MINUTES sets the duration.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { createNetwork, startProgram } from '../../support/index.ts'
 
 const MINUTES = Number(process.env.SOAK_MINUTES ?? 9)
-/** What the compiler and the work in progress add or take between two samples. */
+/** The variation between two samples that the compiler and work in progress can cause. */
 const NOISE_BYTES = 2 ** 20
 const NOISE_DESCRIPTORS = 2
 

@@ -1,8 +1,8 @@
 import { it } from 'vitest'
 import { Aging, DAY_MS } from './age.ts'
 
-// It computes for about ten minutes, on what the other checks leave of the processor.
-it('nothing stays behind in a week with new names and a crash every six hours', {
+// This test needs about ten minutes of CPU time, and shares the processor with the other checks.
+it('no memory leaks in a simulated week with ever new names and a crash every six hours', {
   timeout: 120 * 60_000,
 }, async () => {
   await using aging = await new Aging().start()

@@ -1,4 +1,4 @@
-// Runs the programs of the guides as they stand there, on several processes and through faults.
+// Runs the example programs of the guides unchanged, on several processes and with injected faults.
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -13,7 +13,10 @@ import { createNetwork, defer, Process, root } from '../../support/index.ts'
 
 const PORT = 3000
 
-/** Starts the program of a guide or its reference page that contains the text, on one host each. */
+/**
+ * Finds the program that contains `text` in a guide or its reference page, and starts `count`
+ * copies on separate hosts.
+ */
 async function start(guide, text, count, addition = '') {
   const pages = ['guides', 'reference'].map((each) => join(root, `docs/${each}/${guide}.md`))
   const programs = pages
@@ -38,7 +41,7 @@ async function start(guide, text, count, addition = '') {
   return replicas
 }
 
-it('exits by the shutdown recipe while a WebSocket and an event stream are open', async () => {
+it("the health guide's program exits on SIGTERM while a WebSocket and an event stream are open", async () => {
   const addition = `
     server.on('upgrade', (_, socket) => socket.write('HTTP/1.1 101 Switching Protocols\\r\\n\\r\\n'))
     server.prependListener('request', (_, response) => {
@@ -62,7 +65,7 @@ async function enter({ address }) {
   return client
 }
 
-it('routes WebSockets to one room, which keeps its lines while every home is replaced', async () => {
+it("the objects guide's chat routes WebSockets to one room, which keeps its lines while every process is replaced", async () => {
   const replicas = await start('objects', 'WebSocketServer', 3)
   const said = []
   while (replicas.length > 0) {
@@ -77,7 +80,7 @@ it('routes WebSockets to one room, which keeps its lines while every home is rep
   }
 })
 
-it('keeps the lines that a room has confirmed when its process crashes', async () => {
+it("the objects guide's chat keeps confirmed lines when the room's process crashes", async () => {
   const addition = `process.stdin.on('data', async () => {
     console.log('HOME', (await rooms.locate('/lobby')).object !== undefined)
   })`
@@ -94,7 +97,7 @@ it('keeps the lines that a room has confirmed when its process crashes', async (
   await expect.poll(() => reader.lines).toEqual(said)
 })
 
-it('rings an alarm once although its process and the next are replaced', async () => {
+it("the objects guide's alarm fires once, although two processes in a row are stopped", async () => {
   const [first, second, last] = await start('objects', 'alarms', 3)
   for (const id of ['lamp', 'vase', 'desk']) first.writeLine(id)
   await first.printed('desk has a bid')
@@ -164,7 +167,7 @@ it('resumes a chat of the AI SDK after a reload and a deploy, and shows a crash 
   expect([late.status, late.error.message]).toEqual(cutOff)
 })
 
-it('stops an answer of the AI SDK without an error, and passes on whatever the SDK can send', async () => {
+it('stops an AI SDK answer without an error, and relays large files and tool results', async () => {
   const addition = `
     const counting = model.doStream
     const tool = { toolCallId: 'c', toolName: 'mean', providerExecuted: true, dynamic: true }
@@ -201,7 +204,7 @@ it('stops an answer of the AI SDK without an error, and passes on whatever the S
   expect([output.mean, output.seen]).toEqual([null, {}])
 })
 
-it('takes a web stream as a producer under the `lib` settings of Next.js', () => {
+it('streams.start() accepts a web stream under the TypeScript `lib` settings of Next.js', () => {
   const file = join(root, 'node_modules/.cache/guides/web-stream.ts')
   mkdirSync(dirname(file), { recursive: true })
   const program = `

@@ -3,7 +3,7 @@ import { createNetwork, startMember, startPostgres } from '../../support/index.t
 
 const COUNT = 5_000
 
-/** Counters that a map keeps while they are closed. */
+/** Defines counter objects that save their count to a map when they close. */
 function defineCounters(cluster) {
   const saved = cluster.map('saved')
   cluster.objects('counter', {
@@ -25,31 +25,34 @@ async function addToAll(cluster, count) {
   return [...new Set(await Promise.all(calls))]
 }
 
-it.each(['the peers', 'PostgreSQL'])('keeps and moves 5,000 objects on %s', async (store) => {
-  const network = await createNetwork()
-  const url = store === 'PostgreSQL' ? (await startPostgres()).url : undefined
-  const env = { HEARSAY_COORDINATOR: url?.replace('127.0.0.1', network.gateway) }
-  const hosts = network.publish(network.hosts(3))
-  const [caller, old, fresh] = await Promise.all(hosts.map((host) => startMember({ host, env })))
-  await caller.run((cluster) => cluster.ready({ members: 3 }))
-  await old.run(defineCounters)
-  expect(await caller.run(addToAll, COUNT)).toEqual([1])
-  // Calls go on for longer than a lease lasts, so every object has to be renewed.
-  let count = 1
-  for (const end = performance.now() + 10_000; performance.now() < end; ) {
+it.each(['the peers', 'PostgreSQL'])(
+  '5,000 objects stay open and then move to another process, with leases on %s',
+  async (store) => {
+    const network = await createNetwork()
+    const url = store === 'PostgreSQL' ? (await startPostgres()).url : undefined
+    const env = { HEARSAY_COORDINATOR: url?.replace('127.0.0.1', network.gateway) }
+    const hosts = network.publish(network.hosts(3))
+    const [caller, old, fresh] = await Promise.all(hosts.map((host) => startMember({ host, env })))
+    await caller.run((cluster) => cluster.ready({ members: 3 }))
+    await old.run(defineCounters)
+    expect(await caller.run(addToAll, COUNT)).toEqual([1])
+    // Calls go on for longer than a lease lasts, so every object has to be renewed.
+    let count = 1
+    for (const end = performance.now() + 10_000; performance.now() < end; ) {
+      expect(await caller.run(addToAll, COUNT)).toEqual([++count])
+    }
+    await fresh.run(defineCounters)
+    const stats = (member) => member.run((cluster) => cluster.stats().objects)
+    expect(await stats(old)).toMatchObject({ open: COUNT, opened: COUNT, lost: 0 })
+    const stopping = old.stop()
+    while (old.isRunning) expect(await caller.run(addToAll, COUNT)).toEqual([++count])
+    await stopping
     expect(await caller.run(addToAll, COUNT)).toEqual([++count])
-  }
-  await fresh.run(defineCounters)
-  const stats = (member) => member.run((cluster) => cluster.stats().objects)
-  expect(await stats(old)).toMatchObject({ open: COUNT, opened: COUNT, lost: 0 })
-  const stopping = old.stop()
-  while (old.isRunning) expect(await caller.run(addToAll, COUNT)).toEqual([++count])
-  await stopping
-  expect(await caller.run(addToAll, COUNT)).toEqual([++count])
-  expect(await stats(fresh)).toMatchObject({ open: COUNT, lost: 0 })
-})
+    expect(await stats(fresh)).toMatchObject({ open: COUNT, lost: 0 })
+  },
+)
 
-it('loses no large state that close saves to a map, although any process may open it next', async () => {
+it('large state that an object saves to a map on close is never lost, whichever process opens it next', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(4))
   const [caller, ...homes] = await Promise.all(hosts.map((host) => startMember({ host })))
@@ -74,7 +77,7 @@ it('loses no large state that close saves to a map, although any process may ope
   expect(await caller.run(addToAll, 120)).toEqual([++count])
 })
 
-it('refuses the writes of a frozen holder by fence, and opens the object elsewhere', async () => {
+it('fence() rejects the writes of a frozen process after its object has opened elsewhere', async () => {
   const [network, server] = await Promise.all([createNetwork(), startPostgres()])
   const url = server.url.replace('127.0.0.1', network.gateway)
   const hosts = network.publish(network.hosts(2))
@@ -92,7 +95,7 @@ it('refuses the writes of a frozen holder by fence, and opens the object elsewhe
       return cluster.self.name
     }
     const open = (_, lease) => {
-      // With a signal that never aborts, only the database can refuse it.
+      // Use a signal that never aborts, so that only the database can reject the write.
       globalThis.writeLate = () => write({ ...lease, signal: new AbortController().signal })
       return { write: () => write(lease) }
     }

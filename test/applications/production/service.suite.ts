@@ -1,4 +1,5 @@
-// examples/production under traffic, through the three events that its page promises to survive.
+// Runs examples/production under traffic, through the three events that its page promises to
+// survive: a deploy, a crash and a database restart.
 import { availableParallelism, loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
@@ -16,14 +17,14 @@ import {
 
 const CREDITS = 1_000
 const DEPLOYS = IS_ALL ? 3 : 1
-/** This outlasts every lease. */
+/** The duration of the database outage, which is longer than any lease. */
 const OUTAGE_MS = 12_000
 
 const otherThan = (status: number, answers: Answer[]) =>
   answers.filter((each) => each.status !== status)
 const repeated = <Item>(list: Item[]) => list.filter((each, index) => list.indexOf(each) < index)
 
-/** When each run was due that a replica has finished. */
+/** Returns the scheduled times of the job runs that any replica has finished. */
 const finishedRuns = ({ processes }: Service): number[] =>
   processes
     .flatMap(({ events }) => events.filter(({ msg }) => msg === 'report written'))
@@ -43,7 +44,7 @@ async function begin(prefix: string) {
   return { service, traffic }
 }
 
-/** The runs that were due under traffic, and that no replica has finished. */
+/** Returns the job runs that were due during the traffic, but that no replica has finished. */
 function skippedRuns(service: Service, { startedAt }: Traffic, endedAt: number): number[] {
   const finished = finishedRuns(service)
   const first = Math.ceil(startedAt / REPORT_MS)
@@ -52,7 +53,10 @@ function skippedRuns(service: Service, { startedAt }: Traffic, endedAt: number):
   return all.filter((due) => !finished.includes(due))
 }
 
-/** No job has run twice, every confirmed gift is stored, and each stored gift has cost one credit. */
+/**
+ * Checks that no job has run twice, every confirmed gift is stored, and each stored gift has cost
+ * one credit.
+ */
 async function expectSoundData({ query }: Service, { gifts }: Traffic): Promise<void> {
   expect(await query('SELECT due FROM reports GROUP BY due HAVING count(*) > 1')).toEqual([])
   const stored = (await query('SELECT id FROM gifts')).map(({ id }) => id)
@@ -75,7 +79,7 @@ async function expectAllHeard({ chatters }: Traffic, isExcused: Excuse = () => f
   await expect.poll(() => chatters.flatMap(missedBy), { timeout: 20_000 }).toEqual([])
 }
 
-it('passes its unit test', async () => {
+it('the production example passes its unit test', async () => {
   const file = 'examples/production/test/app.test.ts'
   const output = await run([process.execPath, ...ON_SOURCES, '--test-reporter=tap', file], {
     cwd: root,
@@ -83,7 +87,7 @@ it('passes its unit test', async () => {
   expect(output).toMatch(/^# pass [1-9]/m)
 })
 
-it(`loses nothing while every replica is replaced (rolling deploys: ${DEPLOYS})`, async () => {
+it(`the production example loses nothing while every replica is replaced (rolling deploys: ${DEPLOYS})`, async () => {
   const { service, traffic } = await begin('deploy')
   const { replicas } = service
   for (let deploy = 0; deploy < DEPLOYS; deploy++) {
@@ -110,19 +114,21 @@ it(`loses nothing while every replica is replaced (rolling deploys: ${DEPLOYS})`
   expect(traffic.incompleteLists()).toEqual([])
   await expect.poll(() => skippedRuns(service, traffic, endedAt), { timeout: 20_000 }).toEqual([])
   await expectSoundData(service, traffic)
-  // hearsay and Node warn on stderr, and the application in its own log, from pino's level 40.
+  // Collect the warnings. hearsay and Node write them to stderr, and the application logs them at
+  // pino's level 40 or above.
   const warnings = service.processes.flatMap(({ stderr, events }) => [
     ...stderr.split('\n').filter((line) => line !== ''),
     ...events.filter(({ level }) => level >= 40),
   ])
-  // A process that gets no processor for seconds rightly causes these two, and CI overloads its machine.
+  // These two warnings are correct if a process gets no CPU for seconds, which happens on an
+  // overloaded CI machine.
   const isOverloaded = loadavg()[0] > 2 * availableParallelism()
   const ofOverload = /is that process overloaded|could not be decided/
   const isExcused = (warning) => isOverloaded && ofOverload.test(JSON.stringify(warning))
   expect(warnings.filter((warning) => !isExcused(warning))).toEqual([])
 })
 
-slowIt('loses only what was under way at a replica that is killed', async () => {
+slowIt('the production example loses only the work in progress on a killed replica', async () => {
   const { service, traffic } = await begin('crash')
   const [victim] = service.replicas
   await victim.process.kill()
@@ -132,7 +138,7 @@ slowIt('loses only what was under way at a replica that is killed', async () => 
   await until('its clients are back', () => cutOff().length >= 2)
   await service.start(victim.host)
   await allGoesOn(service, traffic)
-  // This waits for the requests that wait for the victim's locks.
+  // Stopping also waits for the requests that are blocked on the victim's locks.
   await traffic.stop()
   const endedAt = Date.now()
 
@@ -140,7 +146,8 @@ slowIt('loses only what was under way at a replica that is killed', async () => 
   const atVictim = `${victim.host.address}:${PORT} did not answer.`
   expect(failures.filter(({ body }) => body !== atVictim)).toEqual([])
   expect(cutOff()).toHaveLength(2)
-  // Its clients are told that they have a gap, and their last messages may have ended with it.
+  // The victim's clients are told of a gap, and their last messages may have been lost in the
+  // crash.
   const lastWords = cutOff().flatMap(({ said }) =>
     said.filter(({ at }) => at <= killedAt).slice(-2),
   )
@@ -161,7 +168,7 @@ slowIt('loses only what was under way at a replica that is killed', async () => 
 })
 
 slowIt(
-  'runs nothing twice, and keeps chat and limits going, while the database restarts',
+  'the production example runs nothing twice, and keeps chat and limits working, while the database restarts',
   async () => {
     const { service, traffic } = await begin('outage')
     await service.database.crash()

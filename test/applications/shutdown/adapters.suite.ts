@@ -1,4 +1,4 @@
-// No adapter keeps a process running after it has left.
+// Checks that no adapter keeps a process running after it has left the cluster.
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'

@@ -86,14 +86,17 @@ describe.each(variants([12, 12], [11, 6]))('NestJS %i', (major, schedule) => {
   it.each([
     ['with', 'app.enableShutdownHooks()', 'SIGTERM'],
     ['without', '', 143],
-  ])('%s its shutdown hooks finishes work, and clients recover', async (_, hooks, code) => {
-    const own = ['common', 'core', 'platform-express', 'platform-socket.io', 'websockets']
-    const nest = [...own.map((name) => `${name}@${major}`), `schedule@${schedule}`, 'throttler@6']
-    const others = ['reflect-metadata', 'rxjs', 'esbuild@0.28']
-    const packages = [...nest.map((each) => `@nestjs/${each}`), ...others]
-    const installed = await installNpm(`shutdown-nestjs-${major}`, ...packages)
-    // The page shows parts of an application. The job is made frequent and slow.
-    const main = `import { setTimeout as sleep } from 'node:timers/promises'
+  ])(
+    '%s its shutdown hooks finishes running work, and its clients recover',
+    async (_, hooks, code) => {
+      const own = ['common', 'core', 'platform-express', 'platform-socket.io', 'websockets']
+      const nest = [...own.map((name) => `${name}@${major}`), `schedule@${schedule}`, 'throttler@6']
+      const others = ['reflect-metadata', 'rxjs', 'esbuild@0.28']
+      const packages = [...nest.map((each) => `@nestjs/${each}`), ...others]
+      const installed = await installNpm(`shutdown-nestjs-${major}`, ...packages)
+      // Build an application from the fragments on the page, with a job that is changed to run often
+      // and slowly.
+      const main = `import { setTimeout as sleep } from 'node:timers/promises'
       import { Controller, Get, Injectable, Module, Sse } from '@nestjs/common'
       import { NestFactory } from '@nestjs/core'
       import { Cron, ScheduleModule } from '@nestjs/schedule'
@@ -141,42 +144,44 @@ describe.each(variants([12, 12], [11, 6]))('NestJS %i', (major, schedule) => {
       ${blockOf('adapters/nestjs.md', 'useWebSocketAdapter')}
       ${hooks}
       await app.listen(process.env.PORT)`
-    const tsconfig = '{ "compilerOptions": { "experimentalDecorators": true } }'
-    const cwd = projectWithHearsay({ 'main.ts': main, 'tsconfig.json': tsconfig }, installed)
-    const esbuild = join(installed, 'node_modules/.bin/esbuild')
-    await run([esbuild, 'main.ts', '--target=node20', '--outfile=main.mjs'], { cwd })
-    const old = await startReplica(cwd)
-    await old.child.printed('began')
-    const stays = await startReplica(cwd, undefined, { SENDS: '1' })
-    const socket = io(`http://127.0.0.1:${old.port}`, { transports: ['websocket'] })
-    defer(() => socket.close())
-    const heard = []
-    socket.on('count', (count) => heard.push(count))
-    socket.on('disconnect', () => {
-      Object.assign(socket.io, { uri: `http://127.0.0.1:${stays.port}` })
-      Object.assign(socket.io.opts, { port: stays.port })
-    })
-    await more(heard, 200)
-    const events = ending(await fetch(`http://127.0.0.1:${old.port}/events`))
-    const slow = fetch(`http://127.0.0.1:${old.port}/slow`).then(ending)
-    await old.child.printed('requested')
-    await fetch(`http://127.0.0.1:${stays.port}/produce`)
-    const relayed = ending(await fetch(`http://127.0.0.1:${old.port}/relay`))
-    const stopped = old.child.stop()
-    // The answer outlasts every ordinary request, so only its reader holds the process.
-    expect(await slow).toBe('finished')
-    stays.child.signal('SIGWINCH')
-    expect([await stopped, await events]).toEqual([code, 'broken off'])
-    expect(await relayed).toMatch(/data: first.*data: last/s)
-    const count = (text: string) => old.child.lines.filter((line) => line === text).length
-    expect(count('ended')).toBe(count('began'))
-    await more(heard)
-    expect(socket.recovered).toBe(true)
-    expect(heard).toEqual(heard.map((_, index) => heard[0] + index))
-  })
+      const tsconfig = '{ "compilerOptions": { "experimentalDecorators": true } }'
+      const cwd = projectWithHearsay({ 'main.ts': main, 'tsconfig.json': tsconfig }, installed)
+      const esbuild = join(installed, 'node_modules/.bin/esbuild')
+      await run([esbuild, 'main.ts', '--target=node20', '--outfile=main.mjs'], { cwd })
+      const old = await startReplica(cwd)
+      await old.child.printed('began')
+      const stays = await startReplica(cwd, undefined, { SENDS: '1' })
+      const socket = io(`http://127.0.0.1:${old.port}`, { transports: ['websocket'] })
+      defer(() => socket.close())
+      const heard = []
+      socket.on('count', (count) => heard.push(count))
+      socket.on('disconnect', () => {
+        Object.assign(socket.io, { uri: `http://127.0.0.1:${stays.port}` })
+        Object.assign(socket.io.opts, { port: stays.port })
+      })
+      await more(heard, 200)
+      const events = ending(await fetch(`http://127.0.0.1:${old.port}/events`))
+      const slow = fetch(`http://127.0.0.1:${old.port}/slow`).then(ending)
+      await old.child.printed('requested')
+      await fetch(`http://127.0.0.1:${stays.port}/produce`)
+      const relayed = ending(await fetch(`http://127.0.0.1:${old.port}/relay`))
+      const stopped = old.child.stop()
+      // The streamed answer outlasts every ordinary request, so only its reader keeps the process
+      // running.
+      expect(await slow).toBe('finished')
+      stays.child.signal('SIGWINCH')
+      expect([await stopped, await events]).toEqual([code, 'broken off'])
+      expect(await relayed).toMatch(/data: first.*data: last/s)
+      const count = (text: string) => old.child.lines.filter((line) => line === text).length
+      expect(count('ended')).toBe(count('began'))
+      await more(heard)
+      expect(socket.recovered).toBe(true)
+      expect(heard).toEqual(heard.map((_, index) => heard[0] + index))
+    },
+  )
 })
 
-it('graphql-ws and graphql-sse go on at the other server', async () => {
+it('graphql-ws and graphql-sse subscriptions continue on the other server after a deploy', async () => {
   const installed = await installNpm(
     'shutdown-graphql',
     ...['graphql@16', 'graphql-yoga@5', 'graphql-ws@6', 'graphql-sse@2', 'ws@8'],
@@ -231,7 +236,7 @@ it.each([
     'terminus',
     `(await import('@godaddy/terminus')).default.createTerminus(server, { timeout: 60_000, useExit0: true, onSignal: finish })`,
   ],
-])('%s still decides when the process exits', async (_, handler) => {
+])('a signal handler that uses %s still decides when the process exits', async (_, handler) => {
   const installed = await installNpm(
     'shutdown-handlers',
     'close-with-grace@2',

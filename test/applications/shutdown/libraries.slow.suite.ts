@@ -1,4 +1,5 @@
-// The shutdown beside real libraries, tools and runtimes that have to be installed first.
+// Tests the shutdown together with real libraries, tools and runtimes, which have to be installed
+// first.
 import { once } from 'node:events'
 import { createServer, get } from 'node:http'
 import { join } from 'node:path'
@@ -20,7 +21,7 @@ beforeAll(async () => {
   installed = await installNpm('shutdown-libraries', ...packages)
 })
 
-/** It outlasts the time in which a second signal counts as a duplicate. */
+/** A job that runs for longer than the time in which a second signal counts as a duplicate. */
 const task = `
 import { setTimeout as sleep } from 'node:timers/promises'
 import { trace } from '@opentelemetry/api'
@@ -60,7 +61,7 @@ async function stopDuringJob(change: (program: string) => string, jobEnds = true
   return { code: await child.ended, output: child.output, exported: bodies.join() }
 }
 
-it('finishes a job of graphile-worker and exports its span, as the guide shows', async () => {
+it("the shutdown guide's program finishes a graphile-worker job and exports its span", async () => {
   const { code, output, exported } = await stopDuringJob((program) => program)
   expect(code).toBe(0)
   expect(output).toMatch(/job finished.*Completed task/s)
@@ -68,7 +69,7 @@ it('finishes a job of graphile-worker and exports its span, as the guide shows',
   expect(exported).toContain('the-last-span')
 })
 
-it('lets graphile-worker finish its job with its own signal handling', async () => {
+it('the shutdown lets graphile-worker finish its job when that handles signals itself', async () => {
   const { code, output } = await stopDuringJob((program) =>
     program.replace(', noHandleSignals: true', '').replace(/^ {2}beforeLeave.*$/m, ''),
   )
@@ -76,14 +77,14 @@ it('lets graphile-worker finish its job with its own signal handling', async () 
   expect(output).toMatch(/job finished.*killing self via SIGTERM/s)
 })
 
-it("warns when OpenTelemetry's usual listener exits under the job", async () => {
+it("the shutdown warns when OpenTelemetry's usual SIGTERM listener exits during a job", async () => {
   const usual = "process.on('SIGTERM', () => sdk.shutdown().finally(() => process.exit(0)))"
   const { output } = await stopDuringJob((program) => `${program}\n${usual}`, false)
   expect(output).not.toContain('job finished')
   expect(output).toContain('If another listener for SIGTERM called process.exit()')
 })
 
-it('skips delayMs under tsx watch, but not under tsx', async () => {
+it('the shutdown skips delayMs under tsx watch, but not under tsx', async () => {
   const tsx = [process.execPath, join(installed, 'node_modules/.bin/tsx')]
   const watched = await start({ delayMs: 600_000 }, [...tsx, 'watch', '--clear-screen=false'])
   watched.child.signal('SIGTERM')
@@ -98,13 +99,17 @@ it('skips delayMs under tsx watch, but not under tsx', async () => {
   await child.ended
 })
 
-it.each(['Bun', 'Deno'] as const)('sends a large response to a slow reader on %s', async (name) => {
-  const { child, url } = await start({}, await commandOf(name), QUIET)
-  const [response] = await once(get(`${url}/large`), 'response')
-  child.signal('SIGTERM')
-  await child.printed('waits for running requests: "GET /large"')
-  // Further downloads would keep the process for as long as they overlap.
-  const further = once(get(`${url}/large`, { agent: false }), 'response')
-  await expect(further).rejects.toMatchObject({ code: expect.stringMatching(/^ECONN|^EPIPE/) })
-  expect([(await buffer(response)).length, await child.ended]).toEqual([32 << 20, 0])
-})
+it.each(['Bun', 'Deno'] as const)(
+  'the shutdown finishes sending a large response to a slow client on %s',
+  async (name) => {
+    const { child, url } = await start({}, await commandOf(name), QUIET)
+    const [response] = await once(get(`${url}/large`), 'response')
+    child.signal('SIGTERM')
+    await child.printed('waits for running requests: "GET /large"')
+    // New downloads are refused, since overlapping downloads could keep the process running
+    // indefinitely.
+    const further = once(get(`${url}/large`, { agent: false }), 'response')
+    await expect(further).rejects.toMatchObject({ code: expect.stringMatching(/^ECONN|^EPIPE/) })
+    expect([(await buffer(response)).length, await child.ended]).toEqual([32 << 20, 0])
+  },
+)

@@ -9,8 +9,8 @@ import { slowIt } from '../../support/variants.ts'
 import { program, start } from './neighbours.ts'
 import { blockOf, projectOf, startReplica } from './pages.ts'
 
-describe('another listener for the signal', () => {
-  it('is named in a warning if it exits under a request', async () => {
+describe('another listener for the shutdown signal', () => {
+  it('is named in a warning if it exits the process during a request', async () => {
     const { child, url } = await start({ listener: 'exits' })
     const answer = fetch(`${url}/slow`).catch(() => 'failed')
     await child.event({ step: 'began' })
@@ -29,7 +29,7 @@ describe('another listener for the signal', () => {
     expect(child.output).not.toContain('listener')
   })
 
-  it('may raise the signal again, which ends no request', async () => {
+  it('can raise the signal again without cutting off a request', async () => {
     const { child, url, release } = await start({ listener: 'raises', lingers: true })
     const answer = fetch(url).then((response) => response.text())
     await child.event({ step: 'began' })
@@ -40,7 +40,7 @@ describe('another listener for the signal', () => {
     expect(child.output).not.toContain('listener')
   })
 
-  slowIt('does not keep a process for ever', async () => {
+  slowIt('cannot keep the process running forever', async () => {
     const { child } = await start({ listener: 'logs', lingers: true })
     expect(await child.stop()).toBe(0)
     expect(child.output).toContain('another listener for SIGTERM may still be at work')
@@ -55,7 +55,7 @@ describe('the shutdown waits for', () => {
     await child.event({ step: 'closed' })
   }
 
-  slowIt('a handler whose HTTP/2 client has gone, also after the hooks', async () => {
+  slowIt('a handler whose HTTP/2 client has disconnected, even after the hooks', async () => {
     const server = await start({ lingers: true })
     const { child, http2, release, steps } = server
     await abandon(server, connectHttp2(`http://127.0.0.1:${http2}`).request().session)
@@ -66,15 +66,15 @@ describe('the shutdown waits for', () => {
     expect(steps().slice(-2)).toEqual(['afterLeave', 'finished'])
   })
 
-  it('a handler without a client only while Node has work left', async () => {
+  it('a handler whose client has disconnected, but only while Node has other work', async () => {
     const server = await start()
     await abandon(server, get(server.url))
     expect(await server.child.stop()).toBe(0)
     expect(server.steps().slice(-2)).toEqual(['afterLeave', 'out of work'])
   })
 
-  // Each wait takes 2 s until it is logged, so one process has all of them.
-  it('a handler without a client, an upload at checkContinue, and a relayed stream', async () => {
+  // Each wait is logged only after 2 s, so one process covers all three cases to save time.
+  it('a handler whose client has disconnected, an upload at checkContinue, and a relayed stream', async () => {
     const producer = await start({ app: 'relay' })
     const relay = await start({ app: 'relay' })
     const { child, url } = relay
@@ -104,7 +104,7 @@ describe('the shutdown waits for', () => {
   })
 })
 
-it("does not wait for an idle long poll of Socket.IO without hearsay's adapter", async () => {
+it("the shutdown does not wait for an idle Socket.IO long poll, even without hearsay's adapter", async () => {
   const { child, url } = await start({ socketIo: true })
   const client = io(url, { transports: ['polling'], reconnection: false })
   defer(() => client.close())

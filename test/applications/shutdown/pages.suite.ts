@@ -16,7 +16,7 @@ it.each([
   ['guides/health.md', '/ready'],
   ['adapters/caches.md', 'bentocache'],
   ['adapters/caches.md', 'cacheable'],
-])('%s with %s answers every request through a deploy', async (page, having) => {
+])('the example in %s with %s answers every request during a deploy', async (page, having) => {
   const { balancer, deploy } = await startPair(blockOf(page, having))
   const statuses = []
   const clients = ['GET', 'GET', 'DELETE'].map((method) =>
@@ -112,7 +112,7 @@ it.each([
 })
 
 it.each(['hearsaySync', 'WebSocketServer'])(
-  'WebSockets with %s: a client is disconnected, and hears the room at the other server',
+  "WebSockets with %s: a client is disconnected by a deploy, and receives the room's messages on the other server",
   async (having) => {
     const { stays, balancer, deploy } = await startPair(blockOf('adapters/crossws.md', having))
     const heard = []
@@ -128,7 +128,7 @@ it.each(['hearsaySync', 'WebSocketServer'])(
     const closed = once(await listen(), 'close')
     await more(heard)
     await deploy()
-    // Clients take 1000 for the end of the conversation.
+    // The close code must not be 1000, which clients treat as a normal end without reconnecting.
     expect((await closed)[0]).toBe(1006)
     await listen()
     await more(heard)
@@ -163,7 +163,7 @@ it('GraphQL: a subscription is broken off, not completed, and no mutation fails'
 })
 
 it.each(['setRunCoordinator', 'noOverlap'])(
-  'node-cron with %s: running jobs finish, and the other replica goes on',
+  'node-cron with %s: running jobs finish on shutdown, and the other replica takes over',
   async (having) => {
     const cwd = projectOf({ 'main.mjs': blockOf('adapters/node-cron.md', having) })
     const preload = join(import.meta.dirname, 'fixtures/slow-cron.mjs')

@@ -9,7 +9,7 @@ import { expect, it } from 'vitest'
 import { defer, Process, until } from '../../support/index.ts'
 import { isListening } from './pages.ts'
 
-/** A shared secret needs no certificate. */
+/** TLS with a pre-shared key, which needs no certificate. */
 const tlsOptions = { ciphers: 'PSK+HIGH', maxVersion: 'TLSv1.2' } as const
 
 async function start(setup = {}) {
@@ -28,7 +28,7 @@ async function start(setup = {}) {
 
 const ending = (reading: Promise<string>) => reading.catch(() => 'broken off')
 
-it('finishes requests, then disconnects every kind of client, then leaves', async () => {
+it('the shutdown finishes requests, then disconnects every kind of client, and then leaves', async () => {
   const { child, ports, url, steps, untilClosed } = await start()
   const upgrading = request(url, { headers: { connection: 'upgrade', upgrade: 'websocket' } }).end()
   const [, upgraded] = await once(upgrading, 'upgrade')
@@ -49,7 +49,7 @@ it('finishes requests, then disconnects every kind of client, then leaves', asyn
     (await fetch(`${url}/chat`, { method: 'POST' })).text(),
     text(session.request({ ':path': '/slow' })),
   ]
-  // The server has ended this response, but cannot send it while nobody reads.
+  // The server has ended this response, but cannot finish sending it until the client reads.
   const [large] = await once(get(`${url}/large`), 'response')
   await until('the requests begin', () => steps().length === 3)
 
@@ -66,7 +66,7 @@ it('finishes requests, then disconnects every kind of client, then leaves', asyn
   expect(child.output).not.toMatch(/cuts off|failed|Error/)
 })
 
-it('serves as before during delayMs, but unready, until a second signal', async () => {
+it('a process keeps serving but is not ready during delayMs, until a second signal ends it', async () => {
   const { child, url } = await start({ delayMs: 600_000 })
   child.signal('SIGTERM')
   await child.event({ step: 'unready' })
@@ -77,7 +77,7 @@ it('serves as before during delayMs, but unready, until a second signal', async 
   expect(await child.ended).toBe(143)
 })
 
-it('takes two signals at once for one, and listens despite signals: false', async () => {
+it('shutDownOnSignal treats two simultaneous signals as one, and works despite signals: false', async () => {
   const { child, steps } = await start({ options: { signals: false } })
   child.signal('SIGSTOP')
   child.signal('SIGINT')
@@ -87,7 +87,7 @@ it('takes two signals at once for one, and listens despite signals: false', asyn
   expect(steps()).toEqual(['unready', 'beforeLeave', 'afterLeave ERR_CLOSED'])
 })
 
-it('names the request and the hook that outlast drainTimeoutMs, and still leaves', async () => {
+it('the shutdown names a request and a hook that exceed drainTimeoutMs, and still leaves', async () => {
   const { child, url, steps } = await start({ hook: 'hangs', options: { drainTimeoutMs: 1_000 } })
   const slow = ending(fetch(`${url}/slow?token=secret`).then((response) => response.text()))
   await child.event({ step: 'began /slow' })
@@ -98,14 +98,14 @@ it('names the request and the hook that outlast drainTimeoutMs, and still leaves
   expect(steps().at(-1)).toBe('afterLeave ERR_CLOSED')
 })
 
-it('reports a hook that throws, goes on, and exits with 1', async () => {
+it('the shutdown reports a hook that throws, continues, and exits with 1', async () => {
   const { child, steps } = await start({ hook: 'throws' })
   expect(await child.stop()).toBe(1)
   expect(child.output).toContain('The queue is broken.')
   expect(steps().at(-1)).toBe('afterLeave ERR_CLOSED')
 })
 
-it('cleans up, and warns once, if a timer still publishes on two topics after the leave', async () => {
+it('the shutdown completes, and warns once, if a timer still publishes on two topics after leaving', async () => {
   const { child, steps } = await start({ hook: 'publishes' })
   expect(await child.stop()).toBe(0)
   expect(child.output.match(/nothing can be published.*/g)).toEqual([

@@ -13,7 +13,7 @@ beforeEach(() => {
 const join = async (options: JoinClusterOptions) => (await deployment.join(options)).cluster
 
 describe('a cluster', () => {
-  it('refuses to track what cannot be sent, or is too much for all to keep', async () => {
+  it('rejects presence metadata that cannot be encoded or is too large', async () => {
     const room = (await join({ name: 'one' })).presence<unknown>('room')
     expect(() => room.track('key', { socket: () => 1 })).toThrow(
       '`meta.socket` is of type Function',
@@ -21,7 +21,7 @@ describe('a cluster', () => {
     expect(() => room.track('key', 'x'.repeat(10_000))).toThrow('may have 8192')
   })
 
-  it('knows who is online at a process with more of them than one answer can hold', async () => {
+  it('receives all presence keys of a peer, even if they exceed the size of one response', async () => {
     const one = await join({ name: 'one' })
     const meta = 'm'.repeat(8_000)
     for (let user = 0; user < 2_200; user++) one.presence('room').track(`user-${user}`, meta)
@@ -29,7 +29,7 @@ describe('a cluster', () => {
     expect(two.presence('room').list()).toHaveLength(2_200)
   })
 
-  it('refuses a misspelt option, which would do nothing', async () => {
+  it('rejects misspelt options instead of ignoring them', async () => {
     const one = await join({ name: 'one' })
     const seconds = { ttl: 5, timeout: 5, grace: 5 } as object
     await expect(one.map('m').set('a', 1, seconds)).rejects.toThrow('set has no option "ttl"')
@@ -41,7 +41,7 @@ describe('a cluster', () => {
     expect(one.map('m').has('a')).toBe(false)
   })
 
-  it('refuses a time that is none, and a signal that is none', async () => {
+  it('rejects invalid durations and invalid abort signals', async () => {
     const one = await join({ name: 'one' })
     const text = '1000' as unknown as number
     await expect(one.claim('job', { ttlMs: text })).rejects.toThrow('ttlMs as a number of mill')
@@ -58,7 +58,7 @@ describe('a cluster', () => {
     await expect(one.ask('one', 'h', 1, { signal })).rejects.toThrow('the signal of an AbortCont')
   })
 
-  it('waits for others as long as it is told, until it leaves', async () => {
+  it('rejects ready() with ERR_CLOSED on leaving, even with an infinite timeout', async () => {
     const one = await join({ name: 'one' })
     const closed = { code: 'ERR_CLOSED' }
     const waiting = expect(one.ready({ members: 2, timeoutMs: Infinity })).rejects
@@ -66,7 +66,7 @@ describe('a cluster', () => {
     await expect(one.ready({ members: 2 })).rejects.toMatchObject(closed)
   })
 
-  it('never asks what was given up before, and waits for as long as it is told', async () => {
+  it('does not send an aborted or oversized request, and accepts an infinite timeout', async () => {
     const one = await join({ name: 'one' })
     let runs = 0
     one.handle('h', () => ++runs)
@@ -78,7 +78,7 @@ describe('a cluster', () => {
     expect(runs).toBe(1)
   })
 
-  it('says what is wrong with a question to nobody, or an event that is none', async () => {
+  it('explains invalid request targets, names, keys, listeners and events', async () => {
     const one = await join({ name: 'one' })
     const two = await join({ name: 'two' })
     await two.leave()
@@ -98,7 +98,7 @@ describe('a cluster', () => {
     expect(() => one.presence('p').on(none as 'change', () => undefined)).toThrow('there is change')
   })
 
-  it('forgets topics that nobody listens to, but not who still holds one', async () => {
+  it('discards idle topics, but returns the same topic while the application references it', async () => {
     const one = await join({ name: 'one' })
     const held = one.topic<number>('held')
     const got: number[] = []
@@ -113,7 +113,7 @@ describe('a cluster', () => {
     expect(got.sort()).toEqual([1, 2])
   })
 
-  it('gives each reader that asks ahead a message of its own', async () => {
+  it('gives each overlapping next() call on a topic iterator its own message', async () => {
     const one = await join({ name: 'one' })
     const messages = one.topic<number>('t')[Symbol.asyncIterator]()
     const asked = [messages.next(), messages.next(), messages.next()]
@@ -123,7 +123,7 @@ describe('a cluster', () => {
     await messages.return?.()
   })
 
-  it('ends the readers of its topics when it leaves', async () => {
+  it('ends `for await` loops over its topics when it leaves', async () => {
     const one = await join({ name: 'one' })
     const topic = one.topic<number>('t')
     const got: number[] = []
@@ -136,7 +136,7 @@ describe('a cluster', () => {
     expect(got).toEqual([1])
   })
 
-  it('lets what others asked it end before it leaves', async () => {
+  it('finishes handling running requests before it leaves', async () => {
     const one = await join({ name: 'one' })
     const two = await join({ name: 'two' })
     const leaving = new Promise<void>((resolve) => {
@@ -150,7 +150,7 @@ describe('a cluster', () => {
     await leaving
   })
 
-  it('tells of a failure however long its message is, and keeps the connection', async () => {
+  it("reports a handler's error to the caller even if its message is huge", async () => {
     const one = await join({ name: 'one' })
     const two = await join({ name: 'two' })
     two.handle('fails', () => {
@@ -160,7 +160,7 @@ describe('a cluster', () => {
     await expect(failure).rejects.toThrow('"fails" at two failed: long long')
   })
 
-  it('keeps a newer handler when an older one of the same function is stopped', async () => {
+  it('keeps a replacement handler when the earlier registration of the same function is stopped', async () => {
     const one = await join({ name: 'one' })
     const answer = (): string => 'here'
     const stop = one.handle('h', answer)
@@ -169,7 +169,7 @@ describe('a cluster', () => {
     expect(await one.ask('one', 'h', 1)).toBe('here')
   })
 
-  it('can publish nothing any more once it has left', async () => {
+  it('rejects publish, ask, subscribe, handle and track with ERR_CLOSED after leaving', async () => {
     const one = await join({ name: 'one' })
     await one.leave()
     await expect(one.topic('t').publish(1)).rejects.toMatchObject({ code: 'ERR_CLOSED' })
@@ -180,7 +180,7 @@ describe('a cluster', () => {
     expect(() => one.presence('p').track('key', {})).toThrow(closed)
   })
 
-  it('is ready when others can be asked, and not while they are still joining', async () => {
+  it("resolves ready() only once the new process's handlers can be reached", async () => {
     const one = await join({ name: 'one' })
     const ready = one.ready({ members: 2 }).then(() => one.ask({ any: true }, 'double', 2))
     const { cluster: two, started } = deployment.start()
@@ -189,7 +189,7 @@ describe('a cluster', () => {
     expect(await ready).toBe(4)
   })
 
-  it('is refused a name that another process has, and leaves nothing open', async () => {
+  it('fails to start if its name is taken, and leaves no port open', async () => {
     await join({ name: 'one' })
     await join({ name: 'other' })
     const { started, machine } = deployment.start({ name: 'one' })
@@ -197,7 +197,7 @@ describe('a cluster', () => {
     expect(machine.listeners.size).toBe(0)
   })
 
-  it('names a name conflict in its health if it meets the others only after its start', async () => {
+  it('reports a name conflict in health() if it meets its peers only after starting', async () => {
     const first = await deployment.join({ name: 'one' })
     await join({ name: 'other' })
     const heal = deployment.drop((from, to) => [from, to].includes(deployment.processes[2]))
@@ -214,7 +214,7 @@ describe('a cluster', () => {
     expect(codes()).toEqual([])
   })
 
-  it('waits for nobody whose connection is refused, as after a crash that nobody noticed yet', async () => {
+  it('joins quickly beside a crashed member that is still listed but refuses connections', async () => {
     await (await join({ name: 'one' })).map('m').set('k', 1)
     const crashed = await deployment.join()
     crashed.crash()
@@ -224,7 +224,7 @@ describe('a cluster', () => {
     expect([two.members.length, two.map('m').get('k')]).toEqual([3, 1])
   })
 
-  it('asks another process and itself, and gets the result or why there is none', async () => {
+  it('sends requests to a peer and to itself, and gets the result or the matching error', async () => {
     const [one, two] = [await join({ name: 'one' }), await join({ name: 'two' })]
     await expect(one.ask('two', 'greet', 'hi')).rejects.toMatchObject({ code: 'ERR_NO_HANDLER' })
     two.handle('greet', (text: string, { from }) => `${text.toUpperCase()} ${from}`)
@@ -234,7 +234,7 @@ describe('a cluster', () => {
     expect(await one.ask({ owner: 'document' }, 'greet', 'hi')).toBe('HI one')
   })
 
-  it('has its singleton taken over while it is paused, and wakes to an aborted signal', async () => {
+  it('loses its singleton while it is paused, and finds the signal aborted when it resumes', async () => {
     const runs = []
     for (const process of [await deployment.join(), await deployment.join()]) {
       process.cluster.singleton('job', ({ signal }) => {
@@ -251,7 +251,7 @@ describe('a cluster', () => {
     expect(await deployment.during(firstLook)).toEqual([2, true])
   })
 
-  it('of twelve gets all that two publish while a third is killed and a fourth is paused', async () => {
+  it('of twelve processes delivers all messages of two publishers while a third is killed and a fourth is paused', async () => {
     const all = await Promise.all(Array.from({ length: 12 }, () => deployment.join()))
     const [killed, one, two, paused] = all
     const heard = all.slice(1).map(({ cluster }) => {

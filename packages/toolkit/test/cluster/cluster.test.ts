@@ -12,11 +12,11 @@ import { test as base, describe, expect, vi } from 'vitest'
 import { has, needs } from '../../../../test/support/platform.ts'
 import { Machine, MEMBER, type Program, WORKERS } from '../support/processes.ts'
 
-// Starting a process takes its time on a busy machine.
+// Starting a process can be slow on a busy machine.
 vi.setConfig({ testTimeout: 90_000 })
 
 const it = base.extend<{ machine: Machine }>({
-  // Vitest reads from the parameter what a fixture needs.
+  // Vitest reads a fixture's dependencies from its destructured parameter.
   // biome-ignore lint/correctness/noEmptyPattern: this one needs nothing
   machine: async ({}, use) => {
     const machine = new Machine()
@@ -26,7 +26,7 @@ const it = base.extend<{ machine: Machine }>({
 })
 
 describe('processes of one checkout', () => {
-  it('find each other with no option at all, and tell everyone', async ({ machine }) => {
+  it('find each other without any options, and exchange messages', async ({ machine }) => {
     const shop = machine.checkout('shop')
     const one = machine.start(shop)
     const name = (await one.says('ready')).split(' ')[1]
@@ -35,7 +35,8 @@ describe('processes of one checkout', () => {
     const two = machine.start(shop)
     expect(await two.says('ready')).toMatch(/ 2$/)
     await one.says('join')
-    // A message may cross a new subscription and become a gap. This one arrives behind it.
+    // A message that is sent during a new subscription may become a gap. Wait for a message that
+    // follows the subscription.
     two.tell('subscribe')
     two.tell('publish subscribed')
     await one.says('got subscribed')
@@ -45,7 +46,7 @@ describe('processes of one checkout', () => {
     await one.says('published 2')
   })
 
-  it('find each other at an IPv6 address, too', async ({ machine, skip }) => {
+  it('find each other on an IPv6 address', async ({ machine, skip }) => {
     needs('IPv6', { skip })
     const shop = machine.checkout('shop')
     const one = machine.start(shop, { HEARSAY_BIND: '::1' })
@@ -54,7 +55,7 @@ describe('processes of one checkout', () => {
     expect(await two.says('ready')).toMatch(/ 2$/)
   })
 
-  it('meet as workers of node:cluster, each at a port of its own, and end when it lets them go', async ({
+  it('join as node:cluster workers on separate ports, and exit when the primary disconnects them', async ({
     machine,
   }) => {
     const primary = machine.start(machine.checkout('shop'), {}, WORKERS)
@@ -64,14 +65,15 @@ describe('processes of one checkout', () => {
     }
     const answers = primary.lines.filter((line) => /^(?:other|self)/.test(line))
     expect(answers.sort()).toEqual(['other true', 'other true', 'self true', 'self true'])
-    // PM2 would take the worker for ready, and end the one that it replaces.
+    // A `listening` event would make PM2 consider the worker ready, and stop the worker that it
+    // replaces.
     expect(primary.lines).not.toContain('listening')
     primary.tell('let go')
     expect(await primary.ended).toBe(0)
     expect(primary.lines.filter((line) => line === 'ended 0')).toHaveLength(2)
   })
 
-  it('join from a program that Node is given as text, too', ({ machine }) => {
+  it('can join from a program that is run with `node --eval`', ({ machine }) => {
     const text = `await import(${JSON.stringify(pathToFileURL(MEMBER).href)}); process.exit()`
     const cwd = machine.checkout('shop')
     const env = { PATH: process.env['PATH'] ?? '', TMPDIR: cwd }
@@ -79,7 +81,7 @@ describe('processes of one checkout', () => {
     expect(execFileSync(process.execPath, program, { cwd, env }).toString()).toMatch(/^ready /m)
   })
 
-  it('load what NODE_OPTIONS names once, and not again for the thread of the member', async ({
+  it('load a NODE_OPTIONS preload once, and not again in the gossip thread', async ({
     machine,
   }) => {
     const shop = machine.checkout('shop')
@@ -89,7 +91,7 @@ describe('processes of one checkout', () => {
     expect(program.lines.filter((line) => line === 'loaded')).toHaveLength(1)
   })
 
-  it('let a test run end, although its program still listens', async ({ machine }) => {
+  it('exit at the end of a test run, even with an open subscription', async ({ machine }) => {
     const program = machine.start(machine.checkout('shop'), { NODE_TEST_CONTEXT: 'child' })
     await program.says('ready')
     program.tell('subscribe')
@@ -99,7 +101,9 @@ describe('processes of one checkout', () => {
     expect(await program.ended).toBe(0)
   })
 
-  it('do not meet those of another checkout, or of another program in it', async ({ machine }) => {
+  it('do not join processes of another checkout, or of another app in the same checkout', async ({
+    machine,
+  }) => {
     const shop = machine.checkout('shop')
     await machine.start(shop).says('ready')
     expect(await machine.start(machine.checkout('shop')).says('ready')).toMatch(/ 1$/)
@@ -107,7 +111,7 @@ describe('processes of one checkout', () => {
   })
 })
 
-/** Ends it; what its exit code is then. */
+/** The ways to end a program, each with its expected exit code. */
 const endings = {
   'process.exit': { end: (program: Program) => program.tell('exit 3'), code: 3 },
   'the end of its work': { end: (program: Program) => program.tell('end'), code: 0 },
@@ -124,9 +128,9 @@ const endings = {
   },
 } as const
 
-// They wait for others to see it, so they do it together.
+// These tests mostly wait for peers to notice an exit, so they run concurrently.
 describe.concurrent('a process that stops', () => {
-  it('has no keys while its thread is blocked, or once it is about to end', async ({
+  it('owns no keys while its main thread is blocked, or after SIGTERM', async ({
     machine,
     skip,
   }) => {
@@ -153,7 +157,7 @@ describe.concurrent('a process that stops', () => {
     await one.says('owns 100')
   })
 
-  it('is seen to leave when it is asked to end while it is still joining', async ({
+  it('is reported as having left if it gets SIGTERM while still joining', async ({
     machine,
     skip,
   }) => {
@@ -161,7 +165,7 @@ describe.concurrent('a process that stops', () => {
     const shop = machine.checkout('shop')
     const stays = machine.start(shop)
     const port = /-(\d+) /.exec(await stays.says('ready'))?.[1]
-    // It takes connections and never answers, which is waited for.
+    // This server accepts connections but never answers, which keeps the process joining.
     const silent = createServer().listen(0, '127.0.0.1')
     await once(silent, 'listening')
     const silentPort = (silent.address() as AddressInfo).port
@@ -176,7 +180,9 @@ describe.concurrent('a process that stops', () => {
     silent.close()
   })
 
-  it('leaves its place to no test or other checkout when it crashed', async ({ machine }) => {
+  it('keeps its port reserved against tests and other checkouts after a crash', async ({
+    machine,
+  }) => {
     const shop = machine.checkout('shop')
     const stays = machine.start(shop)
     await stays.says('ready')
@@ -199,13 +205,13 @@ describe.concurrent('a process that stops', () => {
     ['with a key', { HEARSAY_KEY: secret, HEARSAY_BIND: '127.0.0.1' }],
   ] as const
   it.for(keys)(
-    'sends what it published in the turn of process.exit: %s',
+    'delivers the messages that it published right before process.exit(): %s',
     async ([, key], { machine }) => {
       const shop = machine.checkout('shop')
       const stays = machine.start(shop, key)
       stays.tell('subscribe')
       await stays.says('subscribed')
-      // It starts later, so that its first message cannot cross the subscription.
+      // Start the publisher later, so that it knows of the subscription before its first message.
       const exits = machine.start(shop, key)
       exits.tell('publish zero')
       await stays.says('got zero')
@@ -217,14 +223,15 @@ describe.concurrent('a process that stops', () => {
   )
 
   it.for(keys)(
-    'gets the last message of one that left while it was blocked, even if it writes first: %s',
+    'delivers its last message to a blocked peer, even if that peer then writes to the link first: %s',
     async ([, key], { machine }) => {
       const shop = machine.checkout('shop')
       const [stays, exits] = [machine.start(shop, key), machine.start(shop, key)]
       stays.tell('subscribe')
       await stays.says('subscribed')
       exits.tell('publish first')
-      // It may cross the subscription. Either way, the publisher knows of that afterwards.
+      // The message may race with the subscription. Either way, the publisher knows of the
+      // subscription afterwards.
       await Promise.race([stays.says('got first'), stays.says('gap')])
       const freed = join(shop, 'freed')
       stays.tell(`block ${freed} subscribe`)
@@ -242,8 +249,8 @@ describe.concurrent('a process that stops', () => {
   )
 
   it.for(keys)(
-    'is seen to leave however it ends, but for a crash; only then something may be missing: %s',
-    // A goodbye has a time limit, which nine processes that end beside nine others can miss.
+    'causes `leave` for every kind of exit, and `fail` with a gap only for a crash: %s',
+    // A goodbye has a time limit, which could be missed if eighteen processes ended at once.
     { concurrent: false },
     async ([, key], { machine }) => {
       const shop = machine.checkout('shop')

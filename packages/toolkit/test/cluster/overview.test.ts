@@ -13,8 +13,8 @@ const forever = () => new Promise(() => undefined)
 const hold = (cluster, name) => void cluster.lock(name, forever).catch(() => undefined)
 const inspectorOf = (cluster) => internalsOf(cluster).node.use(Inspector)
 
-describe.each(['the peers', 'a coordinator'])('with %s', (store) => {
-  it('says who holds a lock and a singleton, since when, and how many wait', async () => {
+describe.each(['the peers', 'a coordinator'])('overview(), with leases on %s,', (store) => {
+  it('reports who holds each lock and singleton, for how long, and how many callers wait', async () => {
     const { network } = await virtualCluster(0)
     const options = store === 'the peers' ? {} : { coordinator: network.coordinator() }
     const [a, b, c] = [
@@ -66,7 +66,7 @@ describe.each(['the peers', 'a coordinator'])('with %s', (store) => {
   })
 })
 
-describe('a singleton whose function throws', () => {
+describe('overview() of a singleton whose function throws', () => {
   async function running(work) {
     const { network, members } = await virtualCluster(2)
     const sleep = (ms) =>
@@ -84,7 +84,7 @@ describe('a singleton whose function throws', () => {
     return after
   }
 
-  it('shows its failed starts everywhere, until a start has lasted', async () => {
+  it('counts the failed starts on every process, until one start keeps running', async () => {
     let starts = 0
     const after = await running((_sleep, lease) => {
       if (++starts <= 4) throw new Error('The index is missing.')
@@ -94,7 +94,7 @@ describe('a singleton whose function throws', () => {
     expect(await after(30_000)).toBe(0)
   })
 
-  it('shows them also if each start throws only after a minute', async () => {
+  it('counts failed starts even if each throws only after a minute', async () => {
     const after = await running(async (sleep) => {
       await sleep(60_000)
       throw new Error('The database does not answer.')
@@ -110,7 +110,7 @@ describe('a singleton whose function throws', () => {
     expect(await after(1_230_000)).toBe(1)
   })
 
-  it('shows none once a start has returned', async () => {
+  it('shows no failed starts once the function has returned', async () => {
     let starts = 0
     const after = await running(() => {
       if (++starts <= 3) throw new Error('Not yet.')
@@ -119,7 +119,7 @@ describe('a singleton whose function throws', () => {
   })
 })
 
-it('does not take a visiting command that vanishes for a problem', async () => {
+it('overview() and health() ignore a visiting CLI command that disappears', async () => {
   const { network, members } = await virtualCluster(2)
   const [a] = members
   network.partition(members, [await network.join({ name: 'visitor-0badcafe', logger: false })])
@@ -136,7 +136,7 @@ it('does not take a visiting command that vanishes for a problem', async () => {
   expect(await a.ask(a.self.name, 'hearsay:sees', null)).toMatchObject({ sees: [] })
 })
 
-it('names the maps that have keys when an operator misspells one', async () => {
+it('map access lists the existing maps when an operator misspells a name', async () => {
   const { members } = await virtualCluster(1)
   const [a] = members
   await Promise.all(['shop:flags', 'carts'].map((name) => a.map(name).set('on', true)))
@@ -149,7 +149,7 @@ it('names the maps that have keys when an operator misspells one', async () => {
   expect(await ask({ action: 'get', map: 'shop:flags' })).not.toHaveProperty('otherMaps')
 })
 
-it('names a silent member at the timeout, and lists those who wait for its lock', async () => {
+it('overview() names a member that times out, and still lists the callers waiting for its lock', async () => {
   const {
     network,
     members: [a, b],
@@ -167,7 +167,7 @@ it('names a silent member at the timeout, and lists those who wait for its lock'
   expect(network.now - startedAt).toBeLessThan(600)
 })
 
-it('says where an object lives and whether it is stuck, and tells doctor only of trouble', async () => {
+it('overview() shows where objects live and whether they are stuck, and `troubled` keeps only problems', async () => {
   const {
     network,
     members: [a, b],
@@ -204,7 +204,7 @@ it('says where an object lives and whether it is stuck, and tells doctor only of
   })
 })
 
-it('names a member that is too old, or answers nonsense', async () => {
+it('overview() lists a member as silent if it lacks the handler or sends an invalid reply', async () => {
   const { world, all } = await deploy(3)
   all[1].node.requests.handle('hearsay:overview', anything, () => undefined)()
   all[2].node.requests.handle('hearsay:overview', anything, () => ({ locks: [{ name: 7 }] }))
@@ -213,7 +213,7 @@ it('names a member that is too old, or answers nonsense', async () => {
   expect(all[0].cluster.stats().malformed).toBe(1)
 })
 
-it('refuses bad options, bad requests and a flood of requests', async () => {
+it('overview() rejects invalid options, malformed requests and a flood of requests', async () => {
   const {
     world,
     all: [a, b],
@@ -235,13 +235,13 @@ it('refuses bad options, bad requests and a flood of requests', async () => {
   await expect(a.cluster.overview()).rejects.toMatchObject({ code: 'ERR_CLOSED' })
 })
 
-describe('the runs of jobs', () => {
+describe('the history of job runs', () => {
   const at = (minute) => new Date(Date.UTC(2030, 0, 1, 0, minute)).toISOString()
   const runsOf = async (cluster) => (await cluster.overview()).jobs[0].runs
   const record = (cluster, minute, work = () => undefined, job = 'report') =>
     internalsOf(cluster).jobs.record({ job, scheduledAt: Date.parse(at(minute)) }, work)
 
-  it('are the last ten, survive a rolling deploy, and leave no deleted keys', async () => {
+  it('keeps the last ten runs through a rolling deploy, without leaving tombstones', async () => {
     const { network, members } = await virtualCluster(3)
     for (let minute = 0; minute < 24; minute++) {
       await record(members[minute % 3], minute, () => network.advance(2_000))
@@ -264,7 +264,7 @@ describe('the runs of jobs', () => {
     expect(latest.stats().maps).toMatchObject({ keys: 10, tombstones: 0 })
   })
 
-  it('that overlap at several processes are all kept', async () => {
+  it('keeps all runs that overlap on several processes', async () => {
     const { network, members } = await virtualCluster(3)
     const runs = []
     for (let minute = 0; minute < 9; minute++) {
@@ -276,7 +276,7 @@ describe('the runs of jobs', () => {
     expect((await runsOf(members[0])).map(({ outcome }) => outcome)).toEqual(Array(9).fill('done'))
   })
 
-  it('show a run as lost if its first step kills the process, also once the name is back', async () => {
+  it('shows a run as lost if its process crashes, even after a restart with the same name', async () => {
     const {
       network,
       members: [a],
@@ -296,7 +296,7 @@ describe('the runs of jobs', () => {
     expect(await runsOf(a)).toMatchObject([lost, lost])
   })
 
-  it('show a run as undecided only if no process ran it', async () => {
+  it('shows a run as undecided only if no process ran it', async () => {
     const { network } = await virtualCluster(0)
     const coordinator = network.coordinator()
     const members = [await network.join({ coordinator }), await network.join({ coordinator })]
@@ -320,7 +320,7 @@ describe('the runs of jobs', () => {
     ])
   })
 
-  it('are bounded under ever new names, and run although the process has left', async () => {
+  it('stays bounded with ever new job names, and lets a job run after the process has left', async () => {
     const {
       members: [a],
     } = await virtualCluster(1)
@@ -328,7 +328,8 @@ describe('the runs of jobs', () => {
     expect(a.stats().maps.keys).toBe(jobLimits.records)
     const { jobs, truncated } = await a.overview()
     expect([jobs.length, jobs[0].name, truncated]).toEqual([1_000, 'tenant 10', ['jobs']])
-    // The oldest run's key goes to a new one, which must not be dropped in its place.
+    // Overwrite the oldest record with a newer run, which must not be evicted as if it were still
+    // the oldest.
     const history = internalsOf(a).node.use(Maps).get('hearsay:jobs')
     const [key, oldest] = [...history].find(([, { job }]) => job === 'tenant 3')
     await history.set(key, { ...oldest, scheduledAt: Date.parse(at(20_000)) })
@@ -358,7 +359,7 @@ describe('a limiter', () => {
     return results
   }
 
-  it('can be peeked at without taking anything', async () => {
+  it("reports a key's state with peek() without consuming points", async () => {
     const { limiters } = await exhausted()
     await limiters[0].take('bob')
     for (const limiter of limiters) {
@@ -384,7 +385,7 @@ describe('a limiter', () => {
   })
 
   it.each([0, 1, 2])(
-    'is reset from process %i, with the refusals that the others cached',
+    'resets a key from process %i, which also clears the refusals that peers have cached',
     async (index) => {
       const { limiters } = await exhausted()
       await limiters[index].reset('ada')
@@ -403,7 +404,7 @@ describe('a limiter', () => {
   })
 })
 
-it('lets an operator list, set and delete the keys of a map, within bounds', async () => {
+it('map access lets an operator list, set and delete keys, and truncates long lists', async () => {
   const {
     network,
     members: [a, b],
@@ -435,7 +436,7 @@ it('lets an operator list, set and delete the keys of a map, within bounds', asy
   })
 })
 
-it("carries out an operator's delete in a process that the key has not reached yet", async () => {
+it("map access applies an operator's delete even if the key has not reached that process yet", async () => {
   const {
     network,
     members: [a, b],
@@ -451,7 +452,7 @@ it("carries out an operator's delete in a process that the key has not reached y
   expect([a, b].map((each) => each.map('flags').has('on'))).toEqual([false, false])
 })
 
-it('finds the busy topic among a thousand that once had more messages', async () => {
+it('topic rates find the currently busy topic among a thousand with higher totals', async () => {
   const {
     network,
     members: [a, b],

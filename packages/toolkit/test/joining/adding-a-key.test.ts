@@ -19,7 +19,7 @@ async function start(options) {
 }
 
 it.each(['gossipVerifyIncoming', 'gossipVerifyOutgoing'])(
-  'a process with a key warns and tells doctor while %s is off',
+  'a process with a key warns, and reports it to doctor, while %s is off',
   async (name) => {
     const { infos, warnings, report } = await start({ key, settings: { [name]: false } })
     expect(warnings).toEqual([expect.stringContaining(`${name} is off`)])
@@ -31,7 +31,7 @@ it.each(['gossipVerifyIncoming', 'gossipVerifyOutgoing'])(
 it.each([
   ['encrypted', { key }],
   ['without a key', { settings: { gossipVerifyIncoming: false } }],
-])('a process that runs %s says so without a warning', async (text, options) => {
+])('a process that runs %s logs that at startup, without a warning', async (text, options) => {
   const { infos, warnings, report } = await start(options)
   expect(warnings).toEqual([])
   expect(infos).toEqual([expect.stringContaining(`; ${text})`)])
@@ -43,7 +43,7 @@ it.each([
   [{ suspicionMultiplier: 6 }, '', 0],
   [undefined, 'suspicionMultiplier=6', 0],
 ])(
-  'settings %j beside HEARSAY_SET=%s are not merged, with %i warnings',
+  'the option settings %j is not merged with HEARSAY_SET=%s, and causes %i warnings',
   (settings, text, count) => {
     const logger = recorder()
     const read = clusterSettings({ app: 'shop', settings, logger }, { HEARSAY_SET: text })

@@ -19,7 +19,10 @@ const settings = (options, environment = {}) =>
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
 afterEach(() => vi.useRealTimers())
 
-/** Each address ends in its outcome, as in `10.0.0.2 refused`. `slow` fails after 10 s. */
+/**
+ * Starts a search with fake joins. Each address names its own outcome, as in `10.0.0.2 refused`.
+ * The address `slow` fails after 10 s.
+ */
 function searching(options, environment = {}) {
   const self = { name: 'a', host: '10.0.0.1', port: 7946 }
   const host = {
@@ -45,7 +48,7 @@ function searching(options, environment = {}) {
   return { search, host, started: search.start() }
 }
 
-describe('a search', () => {
+describe('the discovery search', () => {
   it.each([
     [['a self', 'b refused'], []],
     [['b joined', 'c refused'], []],
@@ -56,16 +59,19 @@ describe('a search', () => {
     [['b refused'], ['not-listed']],
     [[], ['not-listed']],
     ['no list', ['discovery-failed']],
-  ])('that finds %j has the doubts %j, and warns once', async (answer, codes) => {
-    const { search, host } = searching({ join: () => answer })
-    expect(search.isExhaustive).toBe(false)
-    await vi.advanceTimersByTimeAsync(3_000)
-    expect(search.reasons().map(({ code }) => code)).toEqual(codes)
-    expect(search.isExhaustive).toBe(codes.length === 0)
-    expect(host.logger.warn).toHaveBeenCalledTimes(codes.length)
-  })
+  ])(
+    'with the lookup result %j reports the health reasons %j, and warns once for each',
+    async (answer, codes) => {
+      const { search, host } = searching({ join: () => answer })
+      expect(search.isExhaustive).toBe(false)
+      await vi.advanceTimersByTimeAsync(3_000)
+      expect(search.reasons().map(({ code }) => code)).toEqual(codes)
+      expect(search.isExhaustive).toBe(codes.length === 0)
+      expect(host.logger.warn).toHaveBeenCalledTimes(codes.length)
+    },
+  )
 
-  it('does not warn of a dead address beside a member, unless joining drags on', async () => {
+  it('does not warn about a dead address once a member has answered, unless joining takes long', async () => {
     const { search, host } = searching({ join: () => ['a self', 'b joined', 'c failed'] })
     await vi.advanceTimersByTimeAsync(3_000)
     expect(search.reasons()).toMatchObject([{ code: 'seeds-unreachable' }])
@@ -76,7 +82,7 @@ describe('a search', () => {
     expect(host.logger.warn).toHaveBeenCalledTimes(1)
   })
 
-  it('tries suggested addresses, waits a second for them, and takes their silence lightly', async () => {
+  it('waits one second for suggested addresses, and does not warn if they stay silent', async () => {
     const { search, host } = searching({
       join: ({ suggest }) => {
         suggest(['slow'])
@@ -92,14 +98,14 @@ describe('a search', () => {
     expect([search.isExhaustive, host.logger.warn.mock.calls]).toEqual([true, []])
   })
 
-  it('has no evidence while a member answers that gossip has lost', async () => {
+  it('is not exhaustive while a member answers joins but is missing from the member list', async () => {
     const { search, host, started } = searching({ join: () => ['a self', 'b joined'] })
     await started
     host.members = () => [host.self()]
     expect(search).toMatchObject({ isExhaustive: false, hasFoundOthers: true })
   })
 
-  it('drops a dead address as soon as it is withdrawn, and for good', async () => {
+  it('ignores a dead address as soon as the source stops listing it', async () => {
     const join = vi.fn(() => ['a self']).mockReturnValueOnce(['a self', 'slow'])
     const { search, host } = searching({ join })
     await vi.advanceTimersByTimeAsync(1_000)
@@ -108,7 +114,7 @@ describe('a search', () => {
     expect(host.changed).toHaveBeenCalledTimes(1)
   })
 
-  it('aborts a lookup that hangs, asks again, and leaves no timer when it stops', async () => {
+  it('aborts a hanging lookup, retries it, and leaves no timer when it stops', async () => {
     const join = vi.fn(() => new Promise(() => undefined))
     const { search } = searching({ join })
     await vi.advanceTimersByTimeAsync(11_000)
@@ -121,14 +127,17 @@ describe('a search', () => {
   it.each([
     ['a registry', { withdraw: () => undefined }, true],
     ['a list', {}, false],
-  ])('names HEARSAY_ADVERTISE for a silent address only in a registry: %s', (_, more, isNamed) => {
-    const source = { description: 'it', lookup: async () => [], ...more }
-    const outcomes = [{ address: '10.0.0.2:7946', result: 'failed', problem: 'No answer.' }]
-    const [{ code, message }] = reasonsOf(source, { outcomes }, true)
-    expect([code, message.includes('HEARSAY_ADVERTISE')]).toEqual(['seeds-unreachable', isNamed])
-  })
+  ])(
+    'suggests HEARSAY_ADVERTISE for a silent address only if the source is a registry: %s',
+    (_, more, isNamed) => {
+      const source = { description: 'it', lookup: async () => [], ...more }
+      const outcomes = [{ address: '10.0.0.2:7946', result: 'failed', problem: 'No answer.' }]
+      const [{ code, message }] = reasonsOf(source, { outcomes }, true)
+      expect([code, message.includes('HEARSAY_ADVERTISE')]).toEqual(['seeds-unreachable', isNamed])
+    },
+  )
 
-  it('does not let a function lead it onto the network without a key', async () => {
+  it('rejects non-loopback addresses from a `join` function if there is no key', async () => {
     const { search, started } = searching({ key: undefined, join: () => ['10.0.0.2 joined'] })
     await started
     expect(search.reasons()[0].message).toContain('there is no gossip key')
@@ -136,7 +145,10 @@ describe('a search', () => {
 })
 
 describe('a host whose process is on a fallback port', () => {
-  /** A refused address is pinged for a while. */
+  /**
+   * Joins the address while advancing the timers, because an address that refuses is pinged for a
+   * while.
+   */
   async function joinAt(joiner, address) {
     const reports = []
     void joiner.join([address]).then((report) => reports.push(report))
@@ -147,7 +159,7 @@ describe('a host whose process is on a fallback port', () => {
   it.each([
     ['10.0.0.2', 'joined'],
     ['10.0.0.2:7946', 'refused'],
-  ])('listed as %s is %s', async (address, result) => {
+  ])('has, when listed as %s, the join result "%s"', async (address, result) => {
     const network = new MemoryNetwork()
     const start = async (host, port) =>
       Memberlist.create({ name: host, transport: await network.transport({ host, port }) })
@@ -158,7 +170,7 @@ describe('a host whose process is on a fallback port', () => {
     expect(outcomes).toMatchObject([{ result }])
   })
 
-  it('is found by a process that has a neighbour already, which looks every 30 s', {
+  it('is found within 30 s by a process that already has a peer', {
     tags: 'slow',
   }, async () => {
     const network = new MemoryNetwork()
@@ -183,7 +195,7 @@ describe('a host whose process is on a fallback port', () => {
 })
 
 describe('a listed seed that restarts and knows no address', () => {
-  it('is called within a second, before the next round', async () => {
+  it('is contacted within a second, before the next discovery round', async () => {
     await using cluster = new VirtualCluster()
     const [seed, a, b] = await Promise.all(['seed', 'a', 'b'].map((name) => cluster.start(name)))
     const { host, port } = seed.local
@@ -199,7 +211,7 @@ describe('a listed seed that restarts and knows no address', () => {
   })
 })
 
-describe('a list with many silent addresses', () => {
+describe('a join list with many unresponsive addresses', () => {
   it('has its last address dialled within a second', async () => {
     const network = new MemoryNetwork()
     const transport = await network.transport({ host: '10.0.0.1', port: 7946 })
@@ -218,12 +230,12 @@ describe('the settings', () => {
   it.each([
     { RAILWAY_REPLICA_ID: '1', RAILWAY_PRIVATE_DOMAIN: 'peers' },
     { RENDER: 'true', RENDER_DISCOVERY_SERVICE: 'peers' },
-  ])("use the platform's name with a key, and warn without one: %j", (environment) => {
+  ])("use the platform's DNS name if there is a key, and warn otherwise: %j", (environment) => {
     expect(settings({ key }, environment).discovery.addresses).toEqual(['peers'])
     expect(sourcesOf(settings({}, environment))[0].warning).toContain('HEARSAY_KEY')
   })
 
-  it('warn on Azure Container Apps, which has no such name', () => {
+  it('warn on Azure Container Apps, which has no DNS name for the replicas', () => {
     const [source] = sourcesOf(settings({ key }, { CONTAINER_APP_REPLICA_NAME: 'shop-1' }))
     expect(source.warning).toContain('HEARSAY_COORDINATOR')
   })
@@ -235,7 +247,7 @@ describe('the settings', () => {
     ['WEBSITE_INSTANCE_ID', 'Azure App Service'],
     ['NOMAD_ALLOC_ID', 'Nomad'],
     ['CF_INSTANCE_GUID', 'Cloud Foundry'],
-  ])('start with %s, and warn until the others can be found', (variable, platform) => {
+  ])('allow starting with %s, and warn unless peers can be discovered', (variable, platform) => {
     const warningWith = (options, more = {}) =>
       sourcesOf(settings(options, { [variable]: '1', ...more }))[0]?.warning
     const coordinator = { HEARSAY_COORDINATOR: 'postgres://db' }
@@ -262,12 +274,12 @@ describe('the settings', () => {
     expect(source.warning).toBeUndefined()
   })
 
-  it('need no addresses with a coordinator', () => {
+  it('need no join addresses with a coordinator', () => {
     const environment = { KUBERNETES_SERVICE_HOST: '1', HEARSAY_COORDINATOR: 'kubernetes' }
     expect(sourcesOf(settings({ key }, environment))).toEqual([])
   })
 
-  it('register the private IPv6 address with a coordinator on Fly.io', () => {
+  it('advertise the private IPv6 address on Fly.io when there is a coordinator', () => {
     const environment = {
       FLY_APP_NAME: 'shop',
       FLY_PRIVATE_IP: 'fdaa::2',

@@ -3,7 +3,8 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { joinCluster } from '../../src/index.ts'
 import { connectCluster } from '../../src/internal.ts'
 
-// In this process: the member runs on this thread, and finds nobody but those it is told of.
+// Options for a member in the test's own process. It runs on this thread, and joins only the
+// addresses that it is given.
 const here = {
   app: 'test',
   thread: false,
@@ -24,7 +25,7 @@ async function join(...given: Parameters<typeof joinCluster>) {
 }
 
 describe('joinCluster', () => {
-  it('gives the same cluster to each who calls it, and another one for another name', {
+  it('returns the same cluster to every caller, and a new one for another name', {
     tags: 'slow',
   }, async () => {
     const one = await join({ ...here, name: 'one' })
@@ -37,7 +38,7 @@ describe('joinCluster', () => {
     expect(await joinCluster()).toBe(two)
   })
 
-  it('counts no agent for its minimum', { tags: 'slow' }, async () => {
+  it('does not count agents towards `minimum`', { tags: 'slow' }, async () => {
     const list = await Memberlist.create({
       name: 'agent',
       label: 'test',
@@ -53,7 +54,7 @@ describe('joinCluster', () => {
     expect(await acts()).toEqual([true, true])
   })
 
-  it('sends its bye to no agent, which would take it for a message', async () => {
+  it('sends no goodbye packet to an agent, which would treat it as a user message', async () => {
     const list = await Memberlist.create({ label: 'test', bind: { host: HOST, port: 0 } })
     const { cluster: agent } = await connectCluster(list)
     open.push(() => agent.leave().then(() => list.shutdown()))
@@ -66,7 +67,7 @@ describe('joinCluster', () => {
     expect(messages).toEqual([])
   })
 
-  it('warns whoever asks for something else than what the process joined with', async () => {
+  it('warns if a later call passes different options', async () => {
     const warnings: string[] = []
     const logger = { info: () => undefined, warn: (text: string) => warnings.push(text) }
     const first = { ...here, logger, minimum: 1 }
@@ -79,7 +80,7 @@ describe('joinCluster', () => {
     expect(warnings).toEqual([expect.stringContaining('do nothing: logger, minimum.')])
   })
 
-  it('warns of another application that comes, unless nobody was to be found by address', async () => {
+  it('warns when another app contacts it, unless it has no join addresses', async () => {
     const warnings: string[] = []
     const loggerOf = (name: string) => ({
       info: () => undefined,
@@ -92,14 +93,14 @@ describe('joinCluster', () => {
     await expect.poll(() => warnings).toEqual([expect.stringMatching(/^named: 127.0.0.1 belongs/)])
   })
 
-  it('takes a logger that refers to itself, as that of winston does', async () => {
+  it("accepts a logger with a circular reference, such as winston's", async () => {
     const logger = { info: () => undefined, warn: () => undefined, itself: {} }
     logger.itself = logger
     const one = await join({ ...here, logger })
     expect(await joinCluster({ logger })).toBe(one)
   })
 
-  it('waits for nothing from a member that has links but is no process of this kind', async () => {
+  it('does not wait for the state of a member that has links but does not use the toolkit', async () => {
     const one = await join({ ...here, name: 'one' })
     const other = await Memberlist.create({ name: 'other', label: 'test', bind: { host: HOST } })
     open.push(() => other.shutdown())
@@ -112,7 +113,7 @@ describe('joinCluster', () => {
     expect(two.members).toHaveLength(3)
   })
 
-  it('rejects a port that is taken, and can be called again', async () => {
+  it('rejects if the port is in use, and can be called again', async () => {
     const one = await join({ ...here, name: 'one' })
     const bind = { host: '127.0.0.1', port: one.self.port }
     await expect(joinCluster({ ...here, name: 'two', bind })).rejects.toMatchObject({
@@ -129,11 +130,11 @@ describe('joinCluster', () => {
     [{ logger: {} }, 'the functions info and warn'],
     [{ settings: { probeMs: 1 } }, 'no setting "probeMs"'],
     [null, 'an object, not: null'],
-  ])('refuses %j in one sentence, and opens nothing', async (options, text) => {
+  ])('rejects the invalid options %j with a clear message', async (options, text) => {
     await expect(joinCluster(options as typeof here)).rejects.toThrow(text)
   })
 
-  it('begins anew while the former cluster leaves', async () => {
+  it('creates a new cluster while the previous one is still leaving', async () => {
     const one = await join({ ...here, name: 'one' })
     const leaving = one.leave()
     const next = await join({ ...here, name: 'one' })

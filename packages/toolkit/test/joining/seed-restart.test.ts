@@ -5,7 +5,10 @@ const HOSTS = ['10.0.9.1', '10.0.9.2']
 const SEED = `${HOSTS[0]}:7946`
 const claim = ({ cluster }) => cluster.claim('job', { ttlMs: 3_600_000 })
 
-/** Resolves as soon as the process is ready, which is when a deploy goes on. */
+/**
+ * Starts a process, and resolves as soon as it is ready, which is when a real deploy would
+ * continue.
+ */
 async function ready(deployment, index, join = [SEED], options = {}) {
   const process = deployment.start({ join, ...options }, { host: HOSTS[index] })
   await deployment.during(process.started)
@@ -19,11 +22,11 @@ describe('With only the first of two processes in `join`', () => {
     ['crash', [SEED], {}],
     ['stop', [], {}],
     ['crash', [], {}],
-    // Nothing but the search of the leaving process finds the new seed.
+    // Without reconnects, only the leaving process's search can find the new seed.
     ['stop', [SEED], { settings: { reconnectIntervalMs: 0 } }],
     ['crash', [SEED], { settings: { reconnectIntervalMs: 0 } }],
   ])(
-    'maps and claims survive a %s of a seed that joins %j, with %j',
+    'maps and claims survive a %s of the seed, whose `join` is %j, with the options %j',
     { tags: 'slow' },
     async (end, join, options) => {
       await using deployment = new Deployment(1)
@@ -48,7 +51,7 @@ describe('With only the first of two processes in `join`', () => {
   )
 
   test.each(['stop', 'crash'])(
-    'a seed is not ready and empty after a %s',
+    'a seed that restarts after a %s has the maps and claims as soon as it is ready',
     { tags: 'slow' },
     async (end) => {
       await using deployment = new Deployment(1)
@@ -64,7 +67,7 @@ describe('With only the first of two processes in `join`', () => {
     },
   )
 
-  test('the last one hands over to a seed that has restarted on another port', async () => {
+  test('the last process hands over to a seed that has restarted on another port', async () => {
     await using deployment = new Deployment(1)
     const seed = await ready(deployment, 0, [HOSTS[0]])
     const other = await ready(deployment, 1, [HOSTS[0]])
@@ -98,7 +101,7 @@ describe('With only the first of two processes in `join`', () => {
     expect(deployment.now).toBeLessThan(1_000)
   })
 
-  test('the last one leaves within a second if the seed has gone for good', async () => {
+  test('the last process leaves within a second if the seed is gone for good', async () => {
     await using deployment = new Deployment(1)
     const seed = await ready(deployment, 0)
     const other = await ready(deployment, 1)
@@ -112,7 +115,7 @@ describe('With only the first of two processes in `join`', () => {
   })
 })
 
-describe('When the last process leaves, and another one runs where a member was', () => {
+describe("When the last process leaves, and a new process runs at a former member's address", () => {
   async function leaveLast(deployment, startHeir) {
     const last = await ready(deployment, 0)
     const gone = await ready(deployment, 1, [SEED], { name: 'second' })
@@ -138,8 +141,12 @@ describe('When the last process leaves, and another one runs where a member was'
   test.each([
     ['stranger', 'theirs'],
     ['second', 'ours'],
-  ])('a lone process called %s ends up with %s', { tags: 'slow' }, async (name, value) => {
-    await using deployment = new Deployment(1)
-    expect(await leaveLast(deployment, () => ready(deployment, 1, [], { name }))).toBe(value)
-  })
+  ])(
+    'a lone process named %s ends up with the value "%s"',
+    { tags: 'slow' },
+    async (name, value) => {
+      await using deployment = new Deployment(1)
+      expect(await leaveLast(deployment, () => ready(deployment, 1, [], { name }))).toBe(value)
+    },
+  )
 })

@@ -10,7 +10,7 @@ afterAll(() => {
   rmSync(root, { recursive: true })
 })
 
-/** A folder below the root, with these files in it. */
+/** Creates a folder below the root, with the given files. */
 function folder(path: string, files: Record<string, string> = {}): string {
   const made = join(root, path)
   mkdirSync(made, { recursive: true })
@@ -25,8 +25,8 @@ function settings(options: JoinClusterOptions = {}, environment: Record<string, 
   return clusterSettings({ logger: false, ...options }, environment, shop)
 }
 
-describe('the app', () => {
-  it('is the nearest package.json with a name, and the checkout the folder with .git', () => {
+describe('the app name', () => {
+  it('comes from the nearest package.json with a name, and the checkout is the folder with .git', () => {
     folder('repository/.git')
     const server = folder('repository/server', { 'package.json': '{ "name": "server" }' })
     const dist = folder('repository/server/dist', { 'package.json': '{ "type": "module" }' })
@@ -36,26 +36,26 @@ describe('the app', () => {
     expect(findApp(shop)).toEqual({ name: 'shop', checkout: shop })
   })
 
-  it('has to be given where there is no package.json', () => {
+  it('must be passed as an option if there is no package.json', () => {
     expect(() => clusterSettings({}, {}, folder('bare'))).toThrow("joinCluster({ app: 'shop' })")
     expect(clusterSettings({ app: 'a' }, {}, folder('bare')).app).toBe('a')
   })
 })
 
-describe('where the others are', () => {
+describe('automatic discovery', () => {
   it.each<[string, Record<string, string>, unknown]>([
     [
-      'what HEARSAY_JOIN says',
+      'the addresses in HEARSAY_JOIN',
       { HEARSAY_JOIN: '127.0.0.1, localhost:1' },
       ['127.0.0.1', 'localhost:1'],
     ],
-    ['the name that Fly.io has for them', { FLY_APP_NAME: 'shop' }, ['shop.internal']],
-  ])('is %s', (_what, environment, addresses) => {
+    ["the app's internal DNS name on Fly.io", { FLY_APP_NAME: 'shop' }, ['shop.internal']],
+  ])('joins %s', (_what, environment, addresses) => {
     const { discovery } = settings({ key }, environment)
     expect(discovery).toMatchObject({ by: 'addresses', addresses })
   })
 
-  it('is this machine, but nowhere in a test or a build', () => {
+  it('searches this machine by default, and is off in a test or a build', () => {
     expect(settings().discovery.by).toBe('machine')
     for (const environment of [
       { VITEST: 'true' },
@@ -74,14 +74,14 @@ describe('where the others are', () => {
     ['DYNO', 'Private Space'],
     ['FUNCTIONS_WORKER_RUNTIME', 'join: []'],
     ['AWS_LAMBDA_FUNCTION_NAME', 'join: []'],
-  ])('has to be said on a platform that does not: %s', (variable, advice) => {
+  ])('throws with advice on a platform that does not list its replicas: %s', (variable, advice) => {
     expect(() => settings({}, { [variable]: '1' })).toThrow(advice)
     expect(settings({ join: ['10.0.0.1'], key }, { [variable]: '1' }).discovery.by).toBe(
       'addresses',
     )
   })
 
-  it('may be members of another cluster object', () => {
+  it('is replaced by `join` entries that are objects with a host and a port', () => {
     const join = [
       { host: '127.0.0.1', port: 7946 },
       { host: '::1', port: 1 },
@@ -95,20 +95,20 @@ describe('without a gossip key', () => {
     ['an address to join', { join: ['127.0.0.1', '10.0.0.5'] }],
     ['a name to join', { join: ['shop.internal'] }],
     ['the address to bind to', { bind: { host: '0.0.0.0' } }],
-  ])('%s that others can reach is refused, unless it is asked for', (_what, options) => {
+  ])('%s that is not loopback is rejected, unless `insecure` or a key is set', (_what, options) => {
     expect(() => settings(options)).toThrow('there is no gossip key')
     expect(settings({ ...options, insecure: true }).keys).toEqual([])
     expect(settings({ ...options, key }).keys).toHaveLength(1)
   })
 
-  it('the member is on loopback, else on all addresses', () => {
+  it('the member binds to loopback, whereas with a key it binds to all addresses', () => {
     expect(settings().hosts).toEqual(['127.0.0.1'])
     expect(settings({ key }).hosts).toEqual(['::', '0.0.0.0'])
   })
 })
 
-describe('a variable of the environment', () => {
-  it('means what it means to the agent', () => {
+describe('environment variables', () => {
+  it('are parsed in the same way as by the agent', () => {
     const hex = '01'.repeat(16)
     const given = settings(
       {},
@@ -143,17 +143,20 @@ describe('a variable of the environment', () => {
     ['HEARSAY_MINIMUM', '0', 'from 1 on'],
     ['HEARSAY_INSECURE', 'maybe', 'true or false'],
     ['HEARSAY_SET', 'probeMs=1', 'such as probeIntervalMs=500'],
-  ])('that is wrong is refused with what it takes: %s=%s', (variable, value, text) => {
-    expect(() => settings({}, { [variable]: value })).toThrow(
-      expect.objectContaining({
-        code: 'ERR_CONFIG',
-        message: expect.stringContaining(text) as string,
-      }),
-    )
-  })
+  ])(
+    'with an invalid value are rejected, and the error names the valid values: %s=%s',
+    (variable, value, text) => {
+      expect(() => settings({}, { [variable]: value })).toThrow(
+        expect.objectContaining({
+          code: 'ERR_CONFIG',
+          message: expect.stringContaining(text) as string,
+        }),
+      )
+    },
+  )
 
   it.each([{ key: 'YWJj' }, { key: '' }, { key: [] }, { key: ['no base64!'] }])(
-    'or an option with a gossip key that is none has a code of its own: %j',
+    'and options with an invalid gossip key are rejected with ERR_KEY: %j',
     (options) => {
       const code = expect.objectContaining({ code: 'ERR_KEY' }) as Error
       expect(() => settings(options)).toThrow(code)

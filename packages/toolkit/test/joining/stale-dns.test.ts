@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { Deployment } from '../../src/testing/deployment.ts'
 
-/** DNS goes on listing a process that has ended, and its machine is gone. */
+/** Stops a process and powers off its machine, while DNS keeps listing its address. */
 async function afterReplacement(deployment, options) {
   const old = await deployment.join(options)
   await deployment.advance(2_000)
@@ -15,19 +15,23 @@ describe('When DNS is out of date', () => {
     ['lists a dead address', undefined, 10_500],
     ['does not know the name', 'ENOTFOUND', 6_500],
     ['does not answer', 'ETIMEOUT', 10_500],
-  ])("and %s, the coordinator's list is enough", { tags: 'slow' }, async (_, failure, readyMs) => {
-    await using deployment = new Deployment(1)
-    const coordinator = deployment.coordinator()
-    await afterReplacement(deployment, { coordinator })
-    deployment.dns.failure = failure
-    const processes = [deployment.start({ coordinator }), deployment.start({ coordinator })]
-    await deployment.advance(readyMs)
-    expect(processes.map(({ cluster }) => cluster.health().ready)).toEqual([true, true])
-    await deployment.advance(15_000)
-    expect(processes.flatMap(({ warnings }) => warnings).join()).not.toContain('firewall')
-  })
+  ])(
+    "and %s, processes become ready from the coordinator's list alone",
+    { tags: 'slow' },
+    async (_, failure, readyMs) => {
+      await using deployment = new Deployment(1)
+      const coordinator = deployment.coordinator()
+      await afterReplacement(deployment, { coordinator })
+      deployment.dns.failure = failure
+      const processes = [deployment.start({ coordinator }), deployment.start({ coordinator })]
+      await deployment.advance(readyMs)
+      expect(processes.map(({ cluster }) => cluster.health().ready)).toEqual([true, true])
+      await deployment.advance(15_000)
+      expect(processes.flatMap(({ warnings }) => warnings).join()).not.toContain('firewall')
+    },
+  )
 
-  test('a process without a coordinator waits, and says that the others may have ended', async () => {
+  test('a process without a coordinator waits, and warns that the listed processes may have ended', async () => {
     await using deployment = new Deployment(1)
     await afterReplacement(deployment, {})
     const { cluster, warnings } = deployment.start()
@@ -37,8 +41,8 @@ describe('When DNS is out of date', () => {
   })
 })
 
-describe("A coordinator's list is not enough", () => {
-  test('while a process may run without the coordinator', async () => {
+describe("A new process does not become ready from the coordinator's list alone", () => {
+  test('while another process may be running without the coordinator', async () => {
     await using deployment = new Deployment(1)
     deployment.partition([await deployment.join()])
     const { cluster } = deployment.start({ coordinator: deployment.coordinator() })
@@ -47,7 +51,7 @@ describe("A coordinator's list is not enough", () => {
   })
 
   test.each([5_000, 15_000])(
-    'while DNS of %i ms may lead to the only maps',
+    'while a DNS lookup that takes %i ms may lead to the only copy of the maps',
     { tags: 'slow' },
     async (delayMs) => {
       await using deployment = new Deployment(1)
@@ -63,7 +67,7 @@ describe("A coordinator's list is not enough", () => {
     },
   )
 
-  test('while one of its own addresses is silent', async () => {
+  test('while an address on that list does not answer', async () => {
     await using deployment = new Deployment(1)
     const coordinator = deployment.coordinator()
     const first = await deployment.join({ coordinator })

@@ -26,14 +26,14 @@ describe('a process whose sidecar starts late', () => {
     expect([pod.cluster.map('m').get('key'), await claiming]).toEqual([1, false])
   })
 
-  it('stays joining through a round in which all its packets are lost', async () => {
+  it('keeps joining through a discovery round in which all its UDP packets are lost', async () => {
     const { world, pod } = await start()
     pod.machine.sendPacket = () => undefined
     await world.advance(1_800)
     expect(pod.cluster.health().status).toBe('joining')
   })
 
-  it('wins no claim after bootstrapTimeoutMs either', async () => {
+  it('does not win an old claim even after bootstrapTimeoutMs', async () => {
     const { world, pod } = await start({ bootstrapTimeoutMs: 5_000 })
     await world.advance(10_000)
     expect(codesOf(pod)).toContain('bootstrap-timeout')
@@ -41,7 +41,7 @@ describe('a process whose sidecar starts late', () => {
   })
 })
 
-describe('a first process, beside a listed host without one,', () => {
+describe('the first process, when no process runs on another listed host,', () => {
   async function start() {
     const { world } = await deploy(0)
     const other = await world.join({ join: [] })
@@ -58,7 +58,7 @@ describe('a first process, beside a listed host without one,', () => {
     expect(world.now - since).toBeLessThan(500)
   })
 
-  it('names the sidecar if connections there are taken and closed', async () => {
+  it('warns about a mesh sidecar if that host accepts connections and closes them', async () => {
     const { world, join } = await start()
     const proxy = await world.join({ join: [] }, { host: '10.0.0.1' })
     const accepted = (socket) => socket.close()
@@ -69,7 +69,7 @@ describe('a first process, beside a listed host without one,', () => {
   })
 })
 
-describe('a publish of a process that has just started', () => {
+describe('publish() in a process that has just started', () => {
   async function start(count) {
     const { world, all } = await deploy(count)
     const heard = []
@@ -78,19 +78,24 @@ describe('a publish of a process that has just started', () => {
     return { world, all, heard }
   }
 
-  it.each([1, 2])('counts a blocked subscriber among %i, and says so', async (count) => {
-    const { world, all, heard } = await start(count)
-    all[0].block(12_000)
-    const { cluster, warnings } = await world.join()
-    const since = world.now
-    expect(await cluster.topic('doc').publish('who?')).toEqual({ receivers: 1 })
-    expect(world.now - since).toBeLessThan(1_100)
-    expect(warnings).toContainEqual(expect.stringContaining('may be too high'))
-    await world.advance(15_000)
-    expect(heard).toEqual(['who?'])
-    const counts = await Promise.all(['doc', 'other'].map((name) => cluster.topic(name).publish(1)))
-    expect(counts).toEqual([{ receivers: 1 }, { receivers: 0 }])
-  })
+  it.each([1, 2])(
+    'counts a blocked subscriber among %i peers as a receiver, and warns',
+    async (count) => {
+      const { world, all, heard } = await start(count)
+      all[0].block(12_000)
+      const { cluster, warnings } = await world.join()
+      const since = world.now
+      expect(await cluster.topic('doc').publish('who?')).toEqual({ receivers: 1 })
+      expect(world.now - since).toBeLessThan(1_100)
+      expect(warnings).toContainEqual(expect.stringContaining('may be too high'))
+      await world.advance(15_000)
+      expect(heard).toEqual(['who?'])
+      const counts = await Promise.all(
+        ['doc', 'other'].map((name) => cluster.topic(name).publish(1)),
+      )
+      expect(counts).toEqual([{ receivers: 1 }, { receivers: 0 }])
+    },
+  )
 
   it('does not count a process that refuses links', async () => {
     const { world, all } = await start(1)
@@ -101,7 +106,7 @@ describe('a publish of a process that has just started', () => {
   })
 })
 
-it('a request to any handler waits while the process is joining, and says so if that runs out', async () => {
+it('ask({ any: true }) waits while the process is joining, and its timeout error says so', async () => {
   const { world, all } = await deploy(1)
   all[0].cluster.handle('echo', (value) => value)
   all[0].block(9_000)

@@ -7,7 +7,10 @@ import { deploy } from '../leases/support.ts'
 
 const POLL = '/socket.io/?EIO=4&transport=polling&sid=a'
 
-/** A process in virtual time. `stop` resolves with the whole seconds until its hooks and its exit. */
+/**
+ * Starts a process in virtual time. `stop` resolves with the whole seconds from the signal to its
+ * hooks, and to its exit.
+ */
 async function serve() {
   const { world, all } = await deploy(1, { drainTimeoutMs: 25_000 })
   const [{ cluster, node, warnings }] = all
@@ -36,19 +39,19 @@ async function serve() {
   return { world, clock, warnings, request, stop }
 }
 
-describe('a handler whose client has gone', () => {
+describe('an HTTP handler whose client has disconnected', () => {
   it.each([
     [2_000, [5, 18]],
     [10_000, [5, 10]],
     [20_000, [0, 0]],
-  ])('%i ms before the signal holds the hooks and the exit for %j s', async (agoMs, seconds) => {
+  ])('%i ms before the signal delays the hooks and the exit by %j s', async (agoMs, seconds) => {
     const { world, request, stop } = await serve()
     request().cancel()
     await world.advance(agoMs)
     expect(await stop()).toEqual(seconds)
   })
 
-  it('after the signal gets its own 5 s, and is named when the last wait begins', async () => {
+  it('after the signal gets 5 s from then, and is named in a warning when the final wait begins', async () => {
     const { clock, warnings, request, stop } = await serve()
     clock.after(7_000, request().cancel)
     let logged: string[] = []
@@ -60,7 +63,7 @@ describe('a handler whose client has gone', () => {
   it.each([
     [3_000, [3, 3]],
     [9_000, [5, 9]],
-  ])('and that ends after %i ms holds the hooks and the exit for %j s', async (endMs, seconds) => {
+  ])('and that ends after %i ms delays the hooks and the exit by %j s', async (endMs, seconds) => {
     const { clock, request, stop } = await serve()
     const { response, cancel } = request()
     cancel()
@@ -71,7 +74,7 @@ describe('a handler whose client has gone', () => {
   it.each([
     ['adds nothing to a delay of 5 s', [{}, 5_000], [5, 20]],
     ['leaves the hooks half of the time that PM2 grants', [{ killTimeoutMs: 4_000 }], [2, 20]],
-    ['holds up Ctrl-C for a second', [{}, 0, true], [1, 1]],
+    ['delays Ctrl-C by one second', [{}, 0, true], [1, 1]],
   ])('%s', async (_, given, seconds) => {
     const { request, stop } = await serve()
     request().cancel()
@@ -82,12 +85,15 @@ describe('a handler whose client has gone', () => {
 it.each([
   ['an event', '420["buy"]', 5],
   ['a heartbeat', '3', 0],
-])('a poll of Socket.IO after %s (%s) holds the shutdown for %i s', async (_, body, seconds) => {
-  const { warnings, request, stop } = await serve()
-  request(POLL)
-  request(POLL, 'POST', { 'content-length': `${body.length}` }).response.emit('close')
-  expect([await stop(), warnings]).toEqual([[seconds, seconds], []])
-})
+])(
+  'a Socket.IO long poll that follows %s (%s) delays the shutdown by %i s',
+  async (_, body, seconds) => {
+    const { warnings, request, stop } = await serve()
+    request(POLL)
+    request(POLL, 'POST', { 'content-length': `${body.length}` }).response.emit('close')
+    expect([await stop(), warnings]).toEqual([[seconds, seconds], []])
+  },
+)
 
 it.each([
   ['a file watcher', 2, { isWatcher: true }],
@@ -107,8 +113,11 @@ it.each([
   ['SIGTERM', { pm_id: '0', PM2_KILL_SIGNAL: 'SIGTERM' }, 0],
   ['SIGTERM', { pm_id: '0' }, 5],
   ['SIGINT', {}, 5],
-])("after %s with PM2's variables %j, a delay of 5 s lasts %i s", async (signal, env, seconds) => {
-  const { warnings, stop } = await serve()
-  expect(await stop(senderOf(signal, env), 5_000)).toEqual([seconds, seconds])
-  expect(warnings).toEqual(seconds === 0 ? [expect.stringContaining('`kill_timeout`')] : [])
-})
+])(
+  'after %s with the PM2 variables %j, a configured delay of 5 s lasts %i s',
+  async (signal, env, seconds) => {
+    const { warnings, stop } = await serve()
+    expect(await stop(senderOf(signal, env), 5_000)).toEqual([seconds, seconds])
+    expect(warnings).toEqual(seconds === 0 ? [expect.stringContaining('`kill_timeout`')] : [])
+  },
+)

@@ -19,24 +19,27 @@ const calls: Record<string, (cluster: Cluster) => unknown> = {
   increment: (cluster) => new ExpressStore('api', { cluster }).increment('key'),
 }
 
-it.each([1, 2])('no call pretends to work after one of %i has left', async (size) => {
-  const { members, warnings } = await virtualCluster(size)
-  const [cluster] = members
-  await cluster.leave()
-  for (const [name, call] of Object.entries(calls)) {
-    await expect((async () => await call(cluster))(), name).rejects.toMatchObject({
-      code: 'ERR_CLOSED',
-    })
-  }
-  expect([...'abcdefgh'].filter((key) => cluster.owns(key))).toEqual([])
-  const channel = new Channel(cluster, 'c')
-  channel.hear(nothing)
-  void channel.send({})
-  void channel.send({})
-  expect(warnings).toEqual([expect.stringContaining('did not reach the other processes')])
-})
+it.each([1, 2])(
+  'every call rejects with ERR_CLOSED after the process has left a cluster of %i',
+  async (size) => {
+    const { members, warnings } = await virtualCluster(size)
+    const [cluster] = members
+    await cluster.leave()
+    for (const [name, call] of Object.entries(calls)) {
+      await expect((async () => await call(cluster))(), name).rejects.toMatchObject({
+        code: 'ERR_CLOSED',
+      })
+    }
+    expect([...'abcdefgh'].filter((key) => cluster.owns(key))).toEqual([])
+    const channel = new Channel(cluster, 'c')
+    channel.hear(nothing)
+    void channel.send({})
+    void channel.send({})
+    expect(warnings).toEqual([expect.stringContaining('did not reach the other processes')])
+  },
+)
 
-it('an adapter does not join again, but follows a new joinCluster', async () => {
+it('an adapter does not rejoin after leave(), but uses the cluster of a new joinCluster call', async () => {
   const options = { app: 'test', thread: false, logger: false, join: [] } as const
   const store = new ExpressStore('api')
   await (await joinCluster(options)).leave()
@@ -45,7 +48,7 @@ it('an adapter does not join again, but follows a new joinCluster', async () => 
   expect(await store.increment('key')).toMatchObject({ totalHits: 1 })
 })
 
-it('an adapter does not replace a join that failed by one without its options', async () => {
+it('an adapter retries a failed join with the original options, not with the defaults', async () => {
   await expect(joinCluster({ key: 'short' })).rejects.toMatchObject({ code: 'ERR_KEY' })
   await expect(new ExpressStore('api').increment('key')).rejects.toMatchObject({ code: 'ERR_KEY' })
 })

@@ -33,7 +33,7 @@ it('a process that is asked to end waits for its work, and not for its subscript
   expect(isKept()).toBe(false)
 })
 
-it('a process that looks for nobody waits for its subscriptions only once somebody came', () => {
+it('subscriptions keep a process without discovery alive only after a peer has appeared', () => {
   const { keepAlive, isKept } = open(true)
   keepAlive.hold()
   expect(isKept()).toBe(false)
@@ -41,7 +41,7 @@ it('a process that looks for nobody waits for its subscriptions only once somebo
   expect(isKept()).toBe(true)
 })
 
-it('a process is kept until the last thing that goes on is stopped', () => {
+it('a process is kept alive until its last subscription is released', () => {
   const { keepAlive, isKept } = open()
   keepAlive.hold()
   keepAlive.hold()

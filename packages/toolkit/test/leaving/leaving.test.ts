@@ -4,8 +4,11 @@ import { anHour, deploy } from '../leases/support.ts'
 
 const namesOf = (processes) => processes.map(({ name }) => name)
 
-describe('the wait of a leaving process', () => {
-  /** Gives the outcome and the seconds taken by work that progresses until `endMs`, or stalls there. */
+describe('a leaving process', () => {
+  /**
+   * Waits for work that progresses until `endMs` and then finishes or stalls. Returns the outcome
+   * and the seconds taken.
+   */
   async function wait({ endMs, finishes, patienceMs }) {
     const { world, all } = await deploy(1)
     const { clock, leaving } = all[0].node
@@ -17,15 +20,21 @@ describe('the wait of a leaving process', () => {
   }
 
   it.each([
-    ['outlasts its patience while there is progress', 5_000, true, 1_000, [true, 5]],
-    ['gives up when the progress stops', 5_000, false, 1_000, [false, 6]],
-    ['gives up at the deadline despite progress', 20_000, true, 1_000, [false, 10]],
-    ['lasts until the deadline if nothing can stall', 0, false, undefined, [false, 10]],
+    [
+      'keeps waiting beyond the stall timeout while there is progress',
+      5_000,
+      true,
+      1_000,
+      [true, 5],
+    ],
+    ['stops waiting when progress stalls', 5_000, false, 1_000, [false, 6]],
+    ['stops waiting at the deadline despite progress', 20_000, true, 1_000, [false, 10]],
+    ['waits until the deadline if there is no stall timeout', 0, false, undefined, [false, 10]],
   ])('%s', async (_, endMs, finishes, patienceMs, expected) => {
     expect(await wait({ endMs, finishes, patienceMs })).toEqual(expected)
   })
 
-  it('uses the gap between two locks', async () => {
+  it('finishes draining in the gap between two consecutive locks', async () => {
     const { world, all } = await deploy(1)
     const [{ cluster, node }] = all
     let isLooping = true
@@ -41,7 +50,7 @@ describe('the wait of a leaving process', () => {
     await world.during(looping)
   })
 
-  it('reports a loss once, although both SIGTERM and leave() run into it', async () => {
+  it('reports lost state once, although both SIGTERM and leave() run a handover', async () => {
     const { world, all } = await deploy(2)
     const limiter = all[0].cluster.limiter('logins', { limit: 1, windowMs: 3_600_000 })
     await Promise.all(Array.from({ length: 20 }, (_, user) => limiter.take(`${user}`)))
@@ -51,8 +60,8 @@ describe('the wait of a leaving process', () => {
   })
 })
 
-describe('the successors', () => {
-  it('are the processes that stay, by age, and then one that is still joining', {
+describe('the successors of a leaving process', () => {
+  it('are the staying processes in order of age, followed by processes that are still joining', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -70,7 +79,7 @@ describe('the successors', () => {
     expect(view.successors()).toEqual([youngest.name])
   })
 
-  it('are none when all leave at once, which is quick and no reason to warn', {
+  it('do not exist when all processes leave at once, which is quick and causes no warning', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -103,7 +112,7 @@ describe('the node', () => {
     return { world, process: all[0], calls }
   }
 
-  it('retires after the grace period and goes on, although hooks hang or throw', async () => {
+  it('gives up its keys after the grace period and finishes leaving, even if hooks hang or throw', async () => {
     const { world, process, calls } = await withFeature({
       drain: () => new Promise(() => undefined),
       handOver: () => Promise.reject(new Error('Broken.')),
@@ -121,7 +130,7 @@ describe('the node', () => {
     expect(process.warnings).toEqual([expect.stringContaining('Leaving failed')])
   })
 
-  it('names all that an exit loses in one warning', async () => {
+  it('lists all state that is lost at exit in one warning', async () => {
     const { process, calls } = await withFeature({ exit: () => '3 parcels' })
     await process.cluster.streams('answers').start('a', () => ['chunk'])
     process.node.stopNow(0)

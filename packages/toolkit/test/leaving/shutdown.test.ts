@@ -7,14 +7,14 @@ import { anHour, deploy, deployWithCoordinator } from '../leases/support.ts'
 
 const options = { drainTimeoutMs: 25_000 }
 
-/** What a signal does to a process that has called `shutDownOnSignal`, up to the exit. */
+/** Runs the shutdown that a signal causes after `shutDownOnSignal`, up to the exit. */
 function signal({ cluster, node }, plan = {}, isHurried = false) {
   cluster.shutDownOnSignal([], plan)
   node.use(Shutdown).signalled(isHurried, !isHurried)
   return node.use(Shutdown).run('planned')
 }
 
-it('runs each phase once, and the handover twice, whoever else asks to leave', async () => {
+it('a shutdown runs each phase once and the handover twice, even if its hooks call leave()', async () => {
   const { world, all } = await deploy(2, options)
   const [{ cluster, node }] = all
   const calls = []
@@ -28,7 +28,7 @@ it('runs each phase once, and the handover twice, whoever else asks to leave', a
   )
 })
 
-it('disconnects clients at leave() only after a lock that was taken since the signal', async () => {
+it('leave() disconnects clients only after a lock that was taken since the signal has finished', async () => {
   const { world, all } = await deploy(2, options)
   const [{ cluster, node }] = all
   const steps = []
@@ -40,7 +40,7 @@ it('disconnects clients at leave() only after a lock that was taken since the si
   expect(steps).toEqual(['finished', 'disconnect'])
 })
 
-describe('an event stream beside an endless reader', () => {
+describe('an SSE response that may be relaying an endless stream', () => {
   async function withReader() {
     const { world, all } = await deploy(1, options)
     const [{ node, warnings }] = all
@@ -53,7 +53,7 @@ describe('an event stream beside an endless reader', () => {
     return { world, shutdown, socket, warnings }
   }
 
-  it('is named when it is cut for a framework', async () => {
+  it('is named in a warning when it is cut off so that a framework can close', async () => {
     const { world, shutdown, socket, warnings } = await withReader()
     shutdown.keepCuttingSubscriptions()
     await world.advance(19_000)
@@ -71,7 +71,7 @@ describe('an event stream beside an endless reader', () => {
   })
 })
 
-describe('during the delay, objects', () => {
+describe('during the shutdown delay, objects', () => {
   async function withCounters(count) {
     const { world, all } = await deploy(count, options)
     const saved = new Map()
@@ -93,7 +93,7 @@ describe('during the delay, objects', () => {
     return { world, all, counters, opened, addToAll }
   }
 
-  it('move away with their state, and none opens there', async () => {
+  it('move to another process with their state, and none opens on the leaving process', async () => {
     const { world, all, counters, opened, addToAll } = await withCounters(2)
     expect(opened.splice(0)).toContain(all[0].name)
     void signal(all[0], { delayMs: 10_000 })
@@ -124,7 +124,7 @@ describe('during the delay, objects', () => {
     expect([steps, old.warnings]).toEqual([['finished', 'closed'], []])
   })
 
-  it('stay open in the only process', async () => {
+  it('stay open if there is no other process', async () => {
     const { world, all, opened, addToAll } = await withCounters(1)
     void signal(all[0], { delayMs: 10_000 })
     await world.advance(5_000)
@@ -148,7 +148,7 @@ describe('during the delay, objects', () => {
   )
 })
 
-describe('the last copy', () => {
+describe('the warning about losing the last copy of shared state', () => {
   async function warningsOf({ world, all }, stop) {
     await world.during(all[0].cluster.map('carts').set('ann', 1))
     await world.during(all[0].cluster.claim('report', anHour))
@@ -159,7 +159,7 @@ describe('the last copy', () => {
   const stopAll = (all) => Promise.all(all.map((each) => signal(each)))
 
   it.each([1, 3])(
-    'is named when all of %i processes get a signal',
+    'is logged when all %i processes get a signal',
     { tags: 'slow' },
     async (count) => {
       const warnings = await warningsOf(await deploy(count, options), stopAll)
@@ -168,7 +168,7 @@ describe('the last copy', () => {
     },
   )
 
-  it('has no claims if a coordinator keeps them', async () => {
+  it('does not mention claims if a coordinator stores them', async () => {
     const warnings = await warningsOf(await deployWithCoordinator(1, options), stopAll)
     expect(warnings).toEqual([expect.stringContaining('last copy of the maps "carts". ')])
   })
@@ -177,12 +177,12 @@ describe('the last copy', () => {
     ['another process stays', 2, (all) => signal(all[0])],
     ['a developer presses Ctrl-C', 1, (all) => signal(all[0], {}, true)],
     ['a script leaves', 1, (all) => all[0].cluster.leave()],
-  ])('is not mentioned if %s', { tags: 'slow' }, async (_, count, stop) => {
+  ])('is not logged if %s', { tags: 'slow' }, async (_, count, stop) => {
     expect(await warningsOf(await deploy(count, options), stop)).toEqual([])
   })
 })
 
-it('does not warn of a gap in a process that has left', async () => {
+it("a process that has left does not warn about a gap on an adapter's topic", async () => {
   const { world, all } = await deploy(1)
   const [{ cluster, node, warnings }] = all
   const topic = node.use(Topics).get('hearsay:adapter')

@@ -7,7 +7,7 @@ const KEYS = 200
 const mapOf = ({ cluster }) => cluster.map('m')
 const aboutMaps = ({ warnings }) => warnings.filter((text) => /\bmaps?\b/.test(text))
 
-/** Lets a process send one megabyte of its map a second. */
+/** Limits a process's map replication to one megabyte per second. */
 function throttle({ node }) {
   const send = node.requests.requestBytes.bind(node.requests)
   let freeAt = 0
@@ -18,7 +18,10 @@ function throttle({ node }) {
   }
 }
 
-/** Returns when `joinCluster` has resolved in a newcomer that has only a part of the map. */
+/**
+ * Starts old processes with a large map, and then a new process. Returns when `joinCluster` has
+ * resolved there, while it has only part of the map.
+ */
 async function surge(deployment, count, options = {}) {
   const old = []
   while (old.length < count) old.push(await deployment.join(options))
@@ -44,7 +47,7 @@ describe('In a surge deploy', () => {
     },
   )
 
-  test('a process does not wait for the newcomer if another one stays', async () => {
+  test('a leaving process does not wait for the new process if another old one stays', async () => {
     await using deployment = new Deployment(1)
     const { old, next } = await surge(deployment, 2)
     await old[0].stop()
@@ -69,8 +72,8 @@ describe('In a surge deploy', () => {
   })
 })
 
-describe('A write', () => {
-  test('with acks resolves when that many others have it, and rejects otherwise', async () => {
+describe('A write to a map', () => {
+  test('with acks resolves when that many other processes have it, and rejects otherwise', async () => {
     await using deployment = new Deployment(1)
     const [a, b, c] = [await deployment.join(), await deployment.join(), await deployment.join()]
     await mapOf(a).set('k', 1, { acks: 2 })
@@ -103,7 +106,7 @@ describe('A write', () => {
     },
   )
 
-  test('of a lone process warns only of ttlMs: 0, and checks its options', async () => {
+  test('in a lone process warns only about ttlMs: 0, and rejects invalid options', async () => {
     await using deployment = new Deployment(1)
     const a = await deployment.join()
     for (const value of [1, 2]) await mapOf(a).set('k', value, { ttlMs: 0 })

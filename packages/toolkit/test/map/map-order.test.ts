@@ -9,7 +9,10 @@ async function setUp() {
   return { world, writer, other, reader, map: writer.cluster.map('m') }
 }
 
-/** Each returns a function with which the writer has the reader call `read`. */
+/**
+ * The ways for the writer to notify the reader. Each returns a function that makes the reader call
+ * `read`.
+ */
 const channels = {
   message: (writer, reader, read) => {
     reader.topic('t').subscribe(read)
@@ -29,34 +32,43 @@ const channels = {
   },
 }
 
-describe.each(Object.entries(channels))('a write comes before a %s', (_name, connect) => {
-  it.each([
-    ['that was confirmed', {}, 0],
-    ['that does not wait', { acks: 0 }, 0],
-    ['of 64 KiB', {}, 65_536],
-  ])('%s, also at a busy reader', { tags: 'slow' }, async (_kind, options, length) => {
-    const { world, writer, reader, map } = await setUp()
-    const seen = []
-    const read = (round) => {
-      const copy = reader.cluster.map('m')
-      seen.push([copy.has(`a${round}`), copy.has(`b${round}`), copy.has(`c${round}`)])
-    }
-    const tell = connect(writer.cluster, reader.cluster, read)
-    for (let round = 0; round < 20; round++) await map.set(`c${round}`, 1, { acks: 2 })
-    await world.advance(100)
-    for (let round = 0; round < 20; round++) {
-      if (round % 5 === 0) reader.block(50)
-      await Promise.all(['a', 'b'].map((key) => map.set(key + round, 'x'.repeat(length), options)))
-      await map.delete(`c${round}`, options)
-      tell(round)
-      if (round % 2 === 0) await world.advance(1)
-    }
-    await world.advance(500)
-    expect(seen).toEqual(Array(20).fill([true, true, false]))
-  })
-})
+describe.each(Object.entries(channels))(
+  'a map write arrives before the next %s',
+  (_name, connect) => {
+    it.each([
+      ['that was confirmed', {}, 0],
+      ['that does not wait', { acks: 0 }, 0],
+      ['of 64 KiB', {}, 65_536],
+    ])(
+      'for a write %s, even if the reader is busy',
+      { tags: 'slow' },
+      async (_kind, options, length) => {
+        const { world, writer, reader, map } = await setUp()
+        const seen = []
+        const read = (round) => {
+          const copy = reader.cluster.map('m')
+          seen.push([copy.has(`a${round}`), copy.has(`b${round}`), copy.has(`c${round}`)])
+        }
+        const tell = connect(writer.cluster, reader.cluster, read)
+        for (let round = 0; round < 20; round++) await map.set(`c${round}`, 1, { acks: 2 })
+        await world.advance(100)
+        for (let round = 0; round < 20; round++) {
+          if (round % 5 === 0) reader.block(50)
+          await Promise.all(
+            ['a', 'b'].map((key) => map.set(key + round, 'x'.repeat(length), options)),
+          )
+          await map.delete(`c${round}`, options)
+          tell(round)
+          if (round % 2 === 0) await world.advance(1)
+        }
+        await world.advance(500)
+        expect(seen).toEqual(Array(20).fill([true, true, false]))
+      },
+    )
+  },
+)
 
-it('sends more writes than it would keep for a slow peer before the news of them', {
+it("a burst of map writes larger than a slow peer's queue arrives before the next message", {
   tags: 'slow',
 }, async () => {
   const { world, writer, reader, map } = await setUp()
@@ -69,7 +81,7 @@ it('sends more writes than it would keep for a slow peer before the news of them
   expect(await world.during(size)).toBe(25_000)
 })
 
-it('passes on the write of another process that has replaced its own', async () => {
+it("a writer forwards another process's overwrite of its key before its next request", async () => {
   const { world, writer, other, reader, map } = await setUp()
   const value = new Promise((resolve) => {
     const send = channels.request(writer.cluster, reader.cluster, () =>
@@ -87,7 +99,7 @@ it('passes on the write of another process that has replaced its own', async () 
   expect(await world.during(value)).toBe('overwritten')
 })
 
-it('lists keys and values in the order of the entries', async () => {
+it('keys() and values() of a map follow the order of its entries', async () => {
   const { map } = await setUp()
   expect([[...map.keys()], [...map.values()]]).toEqual([[], []])
   await Promise.all([map.set('a', 1), map.set('b', 2), map.set('c', 3)])

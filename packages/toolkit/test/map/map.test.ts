@@ -23,7 +23,7 @@ async function join(name: string): Promise<Cluster> {
   return cluster
 }
 
-/** Resolves when a map tells of that key; without one, of any. */
+/** Resolves at the map's next change of the key, or of any key if none is given. */
 function change<Value>(map: ReplicatedMap<Value>, key?: string): Promise<MapChange<Value>> {
   return new Promise((resolve) => {
     const stop = map.on('change', (told) => {
@@ -35,7 +35,7 @@ function change<Value>(map: ReplicatedMap<Value>, key?: string): Promise<MapChan
 }
 
 describe('a map', () => {
-  it('has what any process set, as it was, and tells of it', async () => {
+  it('replicates values and deletes unchanged, and emits `change` in every process', async () => {
     const [one, two] = [await join('one'), await join('two')]
     const [here, there] = [one.map('m'), two.map('m')]
     expect(one.map('m')).toBe(here)
@@ -57,7 +57,7 @@ describe('a map', () => {
     expect(await there.delete('k')).toBe(false)
   })
 
-  it('is there with all that it has when a process has joined, also if nobody else uses it', async () => {
+  it('is complete as soon as a new process has joined, even if no remaining process had opened it', async () => {
     const one = await join('one')
     await join('two')
     const sets = Array.from({ length: 2_000 }, (_, index) => one.map('m').set(`k${index}`, index))
@@ -69,7 +69,7 @@ describe('a map', () => {
     expect(three.map('m').get('k1999')).toBe(1_999)
   })
 
-  it('lets go everywhere what has a time to live', async () => {
+  it('expires a key with ttlMs in every process', async () => {
     const [one, two] = [await join('one'), await join('two')]
     const maps = [one.map('m'), two.map('m')]
     await maps[0].set('stays', 1)
@@ -80,7 +80,7 @@ describe('a map', () => {
     }
   })
 
-  it('keeps apart maps whose names and keys could be mixed up', async () => {
+  it('does not mix up its keys with those of a map whose name contains a slash', async () => {
     const one = await join('one')
     await one.map('a').set('b/c', 1)
     await one.map('a/b').set('c', 2)
@@ -90,7 +90,7 @@ describe('a map', () => {
     expect([...one.map('a%2Fb')]).toEqual([['c', 3]])
   })
 
-  it('refuses what it cannot hold, and changes nothing', async () => {
+  it('rejects invalid keys, values and options, and stays unchanged', async () => {
     const one = await join('one')
     const map = one.map<unknown>('m')
     await map.set('k', 1)
@@ -107,7 +107,7 @@ describe('a map', () => {
     expect(map.get('k')).toBe(1)
   })
 
-  it('takes as many writes at once as anybody makes', async () => {
+  it('accepts and replicates 17,000 concurrent writes', async () => {
     const [one, two] = [await join('one'), await join('two')]
     const sets = Array.from({ length: 17_000 }, (_, index) => one.map('m').set(`k${index}`, index))
     await Promise.all(sets)
@@ -116,7 +116,7 @@ describe('a map', () => {
   })
 })
 
-describe('the maps of processes', () => {
+describe('maps in real processes', () => {
   let machine: Machine
 
   beforeEach(() => {
@@ -125,7 +125,7 @@ describe('the maps of processes', () => {
 
   afterEach(() => machine.close())
 
-  it('outlive the one that wrote, however it ends, and a restart of all, one after the other', async () => {
+  it('survive a crash or exit of the writer, and a rolling restart', async () => {
     const shop = machine.checkout('shop')
     const expectAll = async (program: Program): Promise<void> => {
       await program.says('ready')

@@ -10,7 +10,7 @@ import {
   winners,
 } from '../leases/support.ts'
 
-/** A proxy for both TCP and UDP goes down. Returns a function that brings it back. */
+/** Simulates the failure of a proxy for both TCP and UDP. Returns a function that restores it. */
 function stopTunnel({ machine }: VirtualProcess) {
   machine.rejects = 'all'
   machine.resetConnections()
@@ -30,29 +30,32 @@ function eventsOf(all: readonly VirtualProcess[]) {
 }
 
 describe('when a process crashes', () => {
-  it.each([2, 3, 5])('among %i, all that does not need a lease follows at once', async (size) => {
-    const { world, all } = await deploy(size)
-    const [victim, ...others] = all
-    const [{ cluster }] = others
-    for (const each of all) each.cluster.handle('name', () => each.name)
-    victim.cluster.presence('room').track('ann', {})
-    const room = cluster.presence('room', { graceMs: 500 })
-    await world.advance(1_000)
-    const keys = Array.from({ length: 100 }, (_, index) => `${index}`)
-    const owner = keys.find((key) => cluster.owner(key)?.name === victim.name)
-    const events = eventsOf(others)
-    expect(room.list()).toHaveLength(1)
-    victim.crash()
-    await world.advance(250)
-    expect(events).toEqual(others.map(() => `fail ${victim.name}`))
-    const askedAt = world.now
-    expect(await cluster.ask({ owner }, 'name')).not.toBe(victim.name)
-    expect(world.now - askedAt).toBeLessThan(50)
-    await world.advance(700)
-    expect(room.list()).toEqual([])
-  })
+  it.each([2, 3, 5])(
+    'in a cluster of %i, membership, ownership and presence react at once',
+    async (size) => {
+      const { world, all } = await deploy(size)
+      const [victim, ...others] = all
+      const [{ cluster }] = others
+      for (const each of all) each.cluster.handle('name', () => each.name)
+      victim.cluster.presence('room').track('ann', {})
+      const room = cluster.presence('room', { graceMs: 500 })
+      await world.advance(1_000)
+      const keys = Array.from({ length: 100 }, (_, index) => `${index}`)
+      const owner = keys.find((key) => cluster.owner(key)?.name === victim.name)
+      const events = eventsOf(others)
+      expect(room.list()).toHaveLength(1)
+      victim.crash()
+      await world.advance(250)
+      expect(events).toEqual(others.map(() => `fail ${victim.name}`))
+      const askedAt = world.now
+      expect(await cluster.ask({ owner }, 'name')).not.toBe(victim.name)
+      expect(world.now - askedAt).toBeLessThan(50)
+      await world.advance(700)
+      expect(room.list()).toEqual([])
+    },
+  )
 
-  it('the vote waits as long as it does for a dead host', async () => {
+  it('a claim waits as long as it would for a dead host', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
     all[0].crash()
@@ -62,7 +65,7 @@ describe('when a process crashes', () => {
     expect(world.now - crashedAt).toBeLessThan(7_000)
   })
 
-  it('the vote does not wait once another process has its name', async () => {
+  it('a claim stops waiting once a new process has taken its name', async () => {
     const { world, all } = await deploy(2)
     const [{ name, machine }, survivor] = all
     await winners(all, 'first')
@@ -75,39 +78,43 @@ describe('when a process crashes', () => {
   })
 })
 
-describe('a false verdict', () => {
+describe('a false failure report', () => {
   it.each([
     [2, 0],
     [2, 1],
     [3, 0],
     [5, 0],
-  ])('among %i runs nothing twice if the tunnel of %i is down for 4.9 s', async (size, index) => {
-    const { world, all } = await deploy(size)
-    const runs = new Runs()
-    for (const each of all) runs.add(each)
-    await world.advance(1_000)
-    const events = eventsOf(all)
-    const restart = stopTunnel(all[index])
-    const jobs = []
-    for (let tick = 0; tick < 14; tick++) {
-      jobs.push(winners(all, `job ${tick}`))
-      await world.advance(350)
-    }
-    expect(events).toContain(`fail ${all[index].name}`)
-    restart()
-    await world.advance(1_000)
-    for (const { cluster } of all) {
-      expect(cluster.members.map(({ name }) => name)).toContain(all[index].name)
-    }
-    // It has suspected the others meanwhile, and may fail one just before the refutation arrives.
-    await world.advance(1_000)
-    for (const { cluster } of all) expect(cluster.members).toHaveLength(size)
-    await world.advance(14_000)
-    expect(await Promise.all(jobs)).toEqual(jobs.map(() => 1))
-    expect([runs.overlaps, runs.running.length, all.flatMap(recoveriesOf)]).toEqual([0, 1, []])
-  })
+  ])(
+    'in a cluster of %i makes nothing run twice if the tunnel of process %i is down for 4.9 s',
+    async (size, index) => {
+      const { world, all } = await deploy(size)
+      const runs = new Runs()
+      for (const each of all) runs.add(each)
+      await world.advance(1_000)
+      const events = eventsOf(all)
+      const restart = stopTunnel(all[index])
+      const jobs = []
+      for (let tick = 0; tick < 14; tick++) {
+        jobs.push(winners(all, `job ${tick}`))
+        await world.advance(350)
+      }
+      expect(events).toContain(`fail ${all[index].name}`)
+      restart()
+      await world.advance(1_000)
+      for (const { cluster } of all) {
+        expect(cluster.members.map(({ name }) => name)).toContain(all[index].name)
+      }
+      // The cut-off process has suspected its peers meanwhile, and may declare one failed just before
+      // the refutation arrives.
+      await world.advance(1_000)
+      for (const { cluster } of all) expect(cluster.members).toHaveLength(size)
+      await world.advance(14_000)
+      expect(await Promise.all(jobs)).toEqual(jobs.map(() => 1))
+      expect([runs.overlaps, runs.running.length, all.flatMap(recoveriesOf)]).toEqual([0, 1, []])
+    },
+  )
 
-  it('does not count the time in which the process that holds it was paused', async () => {
+  it('is not confirmed by time during which the observing process was paused', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
     const restart = stopTunnel(all[0])
@@ -118,7 +125,7 @@ describe('a false verdict', () => {
     restart()
   })
 
-  it('aborts no singleton under `minimum`', async () => {
+  it('does not abort a singleton, although the cluster seems to be below `minimum`', async () => {
     const { world, all } = await deploy(2, { minimum: 2 })
     const runs = new Runs()
     for (const each of all) runs.add(each)
@@ -130,7 +137,7 @@ describe('a false verdict', () => {
     expect([runs.started.length, runs.running.length]).toEqual([1, 1])
   })
 
-  it('does not let a write pass for confirmed, nor a lock go before its writes', async () => {
+  it('neither confirms a map write nor releases a lock before the peer has the writes', async () => {
     const { world, all } = await deploy(2)
     const [one, other] = all.map(({ cluster }) => cluster)
     const restart = stopTunnel(all[1])
@@ -149,7 +156,7 @@ describe('a false verdict', () => {
     expect(await other.lock('l', () => other.map('m').get('a'))).toBe(2)
   })
 
-  it('does not make a leaving process take itself for the last', async () => {
+  it('does not make a leaving process believe that it is the last one', async () => {
     const { world, all } = await deploy(2)
     world.after(1_000, stopTunnel(all[1]))
     await world.advance(300)
@@ -159,8 +166,11 @@ describe('a false verdict', () => {
   })
 })
 
-describe('a verdict on a process whose link is open', () => {
-  /** Resolves when gossip has given its verdict to `witness`. */
+describe('an early failure report about a process whose link is still open', () => {
+  /**
+   * Stops the gossip proxy of `accused`, and resolves when `witness` has received a provisional
+   * failure for it.
+   */
   async function accuse(world, accused: VirtualProcess, witness: VirtualProcess, forMs = 500) {
     const hear = vi.spyOn(witness.node.membership, 'hear')
     const restart = accused.stopGossipProxy()
@@ -171,33 +181,36 @@ describe('a verdict on a process whose link is open', () => {
     return restart
   }
 
-  it.each([2, 3])('is not followed among %i, so no update or limit is lost', async (size) => {
-    const { world, all } = await deployWithCoordinator(size)
-    const events = eventsOf(all)
-    const take = async ({ cluster }: VirtualProcess) => {
-      const limiter = cluster.limiter('logins', { limit: 1, windowMs: 600_000 })
-      const takes = await Promise.all(
-        Array.from({ length: 20 }, (_, key) => limiter.take(`${key}`)),
-      )
-      return takes.filter(({ allowed }) => allowed).length
-    }
-    const add = ({ cluster }: VirtualProcess) =>
-      cluster.lock('stock', async () => {
-        const count = (cluster.map<number>('m').get('n') ?? 0) + 1
-        await cluster.map('m').set('n', count, { acks: 0 })
-        return count
-      })
-    expect(await take(all[1])).toBe(20)
-    const restart = await accuse(world, all[0], all[1])
-    expect([await add(all[1]), await add(all[0]), await add(all[1])]).toEqual([1, 2, 3])
-    expect(await take(all[1])).toBe(0)
-    await world.advance(2_500)
-    restart()
-    await world.advance(10_000)
-    expect(events).toEqual([])
-  })
+  it.each([2, 3])(
+    'is ignored in a cluster of %i, so no map write or rate limit is lost',
+    async (size) => {
+      const { world, all } = await deployWithCoordinator(size)
+      const events = eventsOf(all)
+      const take = async ({ cluster }: VirtualProcess) => {
+        const limiter = cluster.limiter('logins', { limit: 1, windowMs: 600_000 })
+        const takes = await Promise.all(
+          Array.from({ length: 20 }, (_, key) => limiter.take(`${key}`)),
+        )
+        return takes.filter(({ allowed }) => allowed).length
+      }
+      const add = ({ cluster }: VirtualProcess) =>
+        cluster.lock('stock', async () => {
+          const count = (cluster.map<number>('m').get('n') ?? 0) + 1
+          await cluster.map('m').set('n', count, { acks: 0 })
+          return count
+        })
+      expect(await take(all[1])).toBe(20)
+      const restart = await accuse(world, all[0], all[1])
+      expect([await add(all[1]), await add(all[0]), await add(all[1])]).toEqual([1, 2, 3])
+      expect(await take(all[1])).toBe(0)
+      await world.advance(2_500)
+      restart()
+      await world.advance(10_000)
+      expect(events).toEqual([])
+    },
+  )
 
-  it('is not followed while that process is blocked', async () => {
+  it('is ignored while that process is blocked', async () => {
     const { world, all } = await deploy(3)
     const events = eventsOf(all)
     all[0].block(3_000)
@@ -206,7 +219,7 @@ describe('a verdict on a process whose link is open', () => {
     expect(events).toEqual([])
   })
 
-  it('is followed as soon as the link ends', async () => {
+  it('takes effect as soon as the link closes', async () => {
     const { world, all } = await deploy(3)
     const events = eventsOf(all.slice(1))
     await accuse(world, all[0], all[1])
@@ -216,12 +229,13 @@ describe('a verdict on a process whose link is open', () => {
     expect(all[1].node.view.provisional.names).toEqual([all[0].name])
   })
 
-  it('is followed once it is final, if the link only goes silent', async () => {
+  it('takes effect once it is confirmed, if the link just goes silent', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
     const events = eventsOf([all[1]])
     const accusedAt = world.now
-    // With more time it could refute the verdict, over a connection that it opens itself.
+    // Given more time, the accused process could refute the failure over a connection that it opens
+    // itself.
     await accuse(world, all[0], all[1], 160)
     all[0].powerOff()
     await world.advance(5_000)
@@ -236,7 +250,7 @@ describe('a verdict on a process whose link is open', () => {
   })
 })
 
-describe('there is no verdict', () => {
+describe('no failure is reported', () => {
   it.each<[string, (process: VirtualProcess) => unknown]>([
     ['behind a rejecting firewall', ({ machine }) => (machine.rejects = 'all')],
     [
@@ -254,7 +268,7 @@ describe('there is no verdict', () => {
         process.machine.resetConnections()
       },
     ],
-    ['on a process that leaves', (process) => process.stop()],
+    ['for a process that leaves gracefully', (process) => process.stop()],
   ])('%s', async (_name, trouble) => {
     const { world, all } = await deploy(3)
     const events = eventsOf(all)

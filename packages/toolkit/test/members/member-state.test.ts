@@ -11,16 +11,16 @@ const turn = (): Promise<void> =>
     })
   })
 
-/** Directories that reach each other, but for messages that a test loses. */
+/** Connects `MemberState` instances to each other. A test can drop or delay their messages. */
 class Wires {
   readonly directories = new Map<string, MemberState>()
   readonly told: string[] = []
-  /** Addresses that gossip has taken in place of the first ones. */
+  /** The new addresses that gossip reports for members, by name. */
   readonly gossip = new Map<string, string>()
   asked = 0
   instances = 0
   loses: (change: Change) => boolean = () => false
-  /** How long an answer is on its way. */
+  /** Delays the reply to a fetch until the returned promise resolves. */
   answering: () => Promise<void> = () => Promise.resolve()
 
   add(name: string, address = name): MemberState {
@@ -63,8 +63,8 @@ class Wires {
   }
 }
 
-describe('what a process says of itself', () => {
-  it('is known to those that are there, and to those that come later', async () => {
+describe('the member state of a process', () => {
+  it('reaches both current peers and peers that join later', async () => {
     const wires = new Wires()
     const a = wires.add('a')
     const b = wires.add('b')
@@ -78,7 +78,7 @@ describe('what a process says of itself', () => {
     ])
   })
 
-  it('ends when it takes it back, and with it', async () => {
+  it('loses an entry when it is removed, and all entries when the process is gone', async () => {
     const wires = new Wires()
     const a = wires.add('a')
     const b = wires.add('b')
@@ -96,7 +96,7 @@ describe('what a process says of itself', () => {
     ])
   })
 
-  it('is forgotten when another process has its name, however little that one has said', async () => {
+  it('is replaced when a new process takes its name, even at a lower version', async () => {
     const wires = new Wires()
     const a = wires.add('a')
     const before = wires.add('b')
@@ -113,7 +113,7 @@ describe('what a process says of itself', () => {
     expect(wires.told.slice(-3)).toEqual(['b restarted', 'b x 3>undefined', 'b y undefined>1'])
   })
 
-  it('goes out once for all that changed in one turn', async () => {
+  it('publishes only the last of several changes in one turn', async () => {
     const wires = new Wires()
     wires.add('a')
     const b = wires.add('b')
@@ -123,7 +123,7 @@ describe('what a process says of itself', () => {
     expect(wires.told).toEqual(['b x undefined>3'])
   })
 
-  it('is asked for again by who missed a change', async () => {
+  it('is fetched again by a peer that missed a change', async () => {
     const wires = new Wires()
     const a = wires.add('a')
     const b = wires.add('b')
@@ -145,7 +145,7 @@ describe('what a process says of itself', () => {
     expect(wires.asked).toBe(4)
   })
 
-  it('is asked for until it is told, or until the one that asks has left', async () => {
+  it('is requested every second until it arrives or the requesting process stops', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout'] })
     onTestFinished(() => {
       vi.useRealTimers()
@@ -160,7 +160,7 @@ describe('what a process says of itself', () => {
     expect([wires.asked, vi.getTimerCount()]).toEqual([3, 0])
   })
 
-  it('is known whole though it comes in parts, and changes in between', async () => {
+  it('arrives complete even if it changes between pages', async () => {
     const wires = new Wires()
     const a = wires.add('a')
     const ids = Array.from({ length: 2_500 }, (_, index) => `x${index}`)
@@ -181,7 +181,7 @@ describe('what a process says of itself', () => {
     expect(statements(b).sort()).toEqual(statements(a).sort())
   })
 
-  it('is asked for once, however often it changes while the answer is on its way', async () => {
+  it('is fetched only once, however often it changes while the reply is in flight', async () => {
     const wires = new Wires()
     const a = wires.add('a')
     const answers: (() => void)[] = []
@@ -197,7 +197,7 @@ describe('what a process says of itself', () => {
     expect([a.get('b', 'x'), wires.asked]).toEqual([3, 2])
   })
 
-  it('is known whole though it changed while an answer was on its way', async () => {
+  it('includes a change that was made while the reply was in flight', async () => {
     const wires = new Wires()
     wires.answering = turn
     const a = wires.add('a')
@@ -208,7 +208,7 @@ describe('what a process says of itself', () => {
   })
 })
 
-it('a process with a known name at another address counts as its restart once gossip has it there', async () => {
+it('a process with a known name at a new address counts as a restart only once gossip reports that address', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
   const wires = new Wires()

@@ -3,7 +3,7 @@ import { Membership } from '../../src/node/members/membership.ts'
 import type { FromMember } from '../../src/runtime/member/messages.ts'
 import { fakeClock } from '../support/fake-clock.ts'
 
-it('a process is told when the thread that keeps it in the cluster fails', async () => {
+it('a process logs a warning when its gossip thread fails', async () => {
   const warnings: string[] = []
   const logger = { info: () => undefined, warn: (text: string) => warnings.push(text) }
   let threadSays: (message: FromMember) => void = () => undefined

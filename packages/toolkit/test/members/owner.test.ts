@@ -5,14 +5,14 @@ const keys = Array.from({ length: 2_000 }, (_, index) => `document-${index}`)
 const members = Array.from({ length: 10 }, (_, index) => `web-${index}:7946`)
 
 describe('the owner of a key', () => {
-  it('is the same in whatever order the members are seen', () => {
+  it('does not depend on the order of the members', () => {
     const reversed = [...members].reverse()
     expect(keys.map((key) => ownerOf(key, reversed))).toEqual(
       keys.map((key) => ownerOf(key, members)),
     )
   })
 
-  it('changes only for the keys of a member that goes', () => {
+  it('changes only for the keys of a member that leaves', () => {
     const gone = members[3]
     const others = members.filter((member) => member !== gone)
     for (const key of keys) {
@@ -21,19 +21,19 @@ describe('the owner of a key', () => {
     }
   })
 
-  it('is each member for about as many keys', () => {
+  it('is spread evenly over the members', () => {
     const counts = members.map(
       (member) => keys.filter((key) => ownerOf(key, members) === member).length,
     )
-    // 200 on average; 55 is four times what chance varies.
+    // Each member owns 200 keys on average, and 55 is four standard deviations.
     for (const count of counts) expect(Math.abs(count - 200)).toBeLessThan(55)
   })
 
-  it('is nobody where nobody is', () => {
+  it('is undefined if there are no members', () => {
     expect(ownerOf('a', [])).toBeUndefined()
   })
 
-  it('leads a ranking in which the next ones move up when one goes', () => {
+  it('is first in a ranking whose later members move up when one leaves', () => {
     for (const key of keys.slice(0, 200)) {
       const three = ownersOf(key, members, 3)
       expect(three[0]).toBe(ownerOf(key, members))

@@ -19,8 +19,8 @@ beforeEach(async () => {
 
 const track = (key: string, meta: string) => other.presence('room').track(key, meta)
 
-describe('a key that another process tracks', () => {
-  it('comes at once, with others of the same turn, and goes after a grace', async () => {
+describe('a presence key that another process tracks', () => {
+  it('joins at once, in one event with other keys of that turn, and leaves after the grace period', async () => {
     const untrack = track('ann', 'home')
     track('bob', 'office')
     await network.advance(10)
@@ -33,7 +33,7 @@ describe('a key that another process tracks', () => {
     expect(room.list()).toEqual([{ key: 'bob', metas: ['office'] }])
   })
 
-  it('stays as long as one of those that track it', async () => {
+  it('stays online while at least one track() call is active', async () => {
     const untrack = track('ann', 'home')
     track('ann', 'phone')
     await network.advance(10)
@@ -44,7 +44,7 @@ describe('a key that another process tracks', () => {
     expect(changes).toHaveLength(1)
   })
 
-  it('makes no noise when it comes back within the grace, at any process', async () => {
+  it('causes no event if any process tracks it again within the grace period', async () => {
     const untrack = track('ann', 'home')
     await network.advance(10)
     untrack()
@@ -54,7 +54,9 @@ describe('a key that another process tracks', () => {
     expect(changes).toEqual([{ joined: ['ann'], left: [] }])
   })
 
-  it('is known to a newcomer, and goes when its process ends', { tags: 'slow' }, async () => {
+  it('is known to a new process, and goes offline when its process leaves', {
+    tags: 'slow',
+  }, async () => {
     track('ann', 'home')
     const later = (await network.join()).presence('room')
     expect(later.list()).toEqual([{ key: 'ann', metas: ['home'] }])
@@ -64,7 +66,7 @@ describe('a key that another process tracks', () => {
   })
 })
 
-describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
+describe.each([false, true])('presence metadata, with onDemand %s,', (onDemand) => {
   async function open() {
     const [writer, reader] = [other, await network.join()].map((cluster) =>
       cluster.presence('users', { onDemand }),
@@ -78,7 +80,7 @@ describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
     return { writer, reader, events, first }
   }
 
-  it('is updated with an event of its own, unless it stays the same', {
+  it('emits `update` when it changes, but not when it stays the same', {
     tags: 'slow',
   }, async () => {
     const { writer, events, first } = await open()
@@ -93,7 +95,7 @@ describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
     expect(later.list().map(({ metas }) => metas)).toEqual([['away'], ['busy']])
   })
 
-  it('follows a second tab, and is that of the last tab in the grace period', {
+  it("includes a second tab, and keeps the last tab's value during the grace period", {
     tags: 'slow',
   }, async () => {
     const { writer, reader, events, first } = await open()
@@ -109,7 +111,7 @@ describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
     expect(events.slice(2)).toEqual([[['ann'], ['away']]])
   })
 
-  it('is left alone by an update that is too large, or comes after the end', {
+  it('is not changed by an update that is too large, or that comes after tracking has ended', {
     tags: 'slow',
   }, async () => {
     const { reader, events, first } = await open()
@@ -144,7 +146,8 @@ describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
       for (const [index, step] of steps.entries()) {
         if (news === 'response') await cluster.ask(other.self.name, 'step', index).then(look)
         else {
-          // Only the first message of a turn leaves at once.
+          // Only the first message of a turn is sent immediately, so these put the next ones in a
+          // batch.
           for (const text of ['one', 'two']) void other.topic('unrelated').publish(text)
           step()
           if (news === 'message') void other.topic('news').publish(index)
@@ -157,11 +160,11 @@ describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
   )
 })
 
-describe('keys that are tracked on demand', () => {
+describe('presence keys that are tracked on demand', () => {
   const keysOf = (presence: Presence) => presence.list().map(({ key }) => key)
   const onDemand = { onDemand: true, graceMs: 0 }
 
-  it('go only to the processes that have opened the presence', { tags: 'slow' }, async () => {
+  it('are sent only to the processes that have opened the presence', { tags: 'slow' }, async () => {
     await using world = new Deployment(1)
     const all = []
     while (all.length < 6) all.push(await world.join())
@@ -182,7 +185,7 @@ describe('keys that are tracked on demand', () => {
     expect(keysOf(late.cluster.presence('lobby'))).toEqual(['ann', 'bob'])
   })
 
-  it('follow a presence that empties and fills again, and go with their process', async () => {
+  it('stay correct when a presence empties and refills, and go offline with their process', async () => {
     const lobby = other.presence('lobby', onDemand)
     const read = (await network.join()).presence('lobby', onDemand)
     const untrack = lobby.track('ann', 0)
@@ -196,7 +199,7 @@ describe('keys that are tracked on demand', () => {
     expect(keysOf(read)).toEqual([])
   })
 
-  it('arrive although the reader was blocked for longer than a request waits', {
+  it('arrive even if the reader was blocked for longer than the request timeout', {
     tags: 'slow',
   }, async () => {
     const lobby = other.presence('lobby', onDemand)
@@ -211,7 +214,7 @@ describe('keys that are tracked on demand', () => {
     expect(keysOf(read)).toEqual(['ann', 'bob'])
   })
 
-  it('can be awaited after the news of the first one', async () => {
+  it('are listed after ready(), when a message announces the first key', async () => {
     const reader = await network.join()
     const read = reader.presence('lobby', onDemand)
     const heard = new Promise((resolve) =>
@@ -223,7 +226,7 @@ describe('keys that are tracked on demand', () => {
     expect(await heard).toEqual(['ann'])
   })
 
-  it('need true or false', () => {
+  it('require `onDemand` to be a boolean', () => {
     expect(() => other.presence('lobby', { onDemand: 'yes' })).toThrow('true or false')
   })
 })

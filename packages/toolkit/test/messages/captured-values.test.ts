@@ -10,7 +10,7 @@ it.each([
   ['bytes', () => Uint8Array.of(1), (value) => value.fill(2)],
   ['nested bytes', () => ({ bytes: Uint8Array.of(1) }), (value) => value.bytes.fill(2)],
 ])(
-  '%s can be changed right after any call that takes it',
+  'changing %s right after publish, set, ask or track does not affect what is sent',
   { tags: 'slow' },
   async (_, make, change) => {
     const { network, members } = await virtualCluster(2)
@@ -38,7 +38,7 @@ it.each([
   },
 )
 
-it('the options of joinCluster are those at the call', async () => {
+it('joinCluster ignores changes to its options after the call', async () => {
   const meta = { zone: { name: 'a' } }
   const options = { app: 'test', name: 'one', thread: false, logger: false as const, meta }
   const joining = joinCluster(options)
@@ -60,12 +60,12 @@ it.each<[string, unknown]>([
   ['a WeakRef', new WeakRef({})],
   ['an AbortSignal', new AbortController().signal],
   ['a Map of another realm', runInNewContext('new Map([[1, 2]])')],
-])('%s is refused instead of arriving empty', (_, value) => {
+])('%s is rejected instead of being sent as an empty object', (_, value) => {
   expect(() => copyValue(value)).toThrow(expect.objectContaining({ code: 'ERR_DATA' }))
   expect(() => copyValue({ at: new Date(), total: value })).toThrow(/^`total/)
 })
 
-it('what is really empty, has public fields or has toJSON is still sent', () => {
+it('objects that are really empty, or have public fields or toJSON, are still sent', () => {
   class Filter {}
   class Point {
     x = 1

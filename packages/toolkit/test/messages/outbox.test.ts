@@ -5,7 +5,7 @@ import { decodeValues } from '../../src/codec/values.ts'
 import { KeepAlive } from '../../src/node/lifecycle/keep-alive.ts'
 import { Outbox } from '../../src/node/messages/outbox.ts'
 
-/** Two others and this process listen. */
+/** Creates an outbox for topics to which two peers and this process subscribe. */
 function open(heard: (value: unknown) => void = () => undefined) {
   const theirs: unknown[] = []
   const ours: unknown[] = []
@@ -39,7 +39,7 @@ function open(heard: (value: unknown) => void = () => undefined) {
   return { outbox, theirs, ours }
 }
 
-it('the first message of a turn goes to the others at once', () => {
+it('the outbox sends the first message of a turn to peers immediately', () => {
   const { outbox, theirs } = open()
   for (const value of [1, 2]) void outbox.add('t', value, true)
   expect(theirs).toEqual([1])
@@ -73,7 +73,7 @@ it('messages of any topic, form and size keep their order, and reach this proces
   )
 })
 
-it('what a listener publishes comes after the message that it heard', async () => {
+it('a message that a listener publishes is sent after the message that triggered it', async () => {
   const { outbox, theirs } = open((value) => {
     if (value === 1n) void outbox.add('t', 2n, true)
   })
@@ -81,7 +81,7 @@ it('what a listener publishes comes after the message that it heard', async () =
   expect(theirs).toEqual([1n, 2n])
 })
 
-it('what listeners publish while the process exits goes to the others', () => {
+it('messages that listeners publish while the process exits are still sent to peers', () => {
   const { outbox, theirs } = open((value) => {
     if (value === 0) for (const next of [1, 2, 3]) void outbox.add('t', next, true)
   })

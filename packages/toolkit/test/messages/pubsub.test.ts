@@ -6,7 +6,7 @@ import { nodeParts } from '../support/node-parts.ts'
 
 const range = (count) => Array.from({ length: count }, (_, index) => index)
 
-/** Each message on the topic "slow" takes 2 ms. */
+/** Creates a PubSub whose listeners take 2 ms for each message. */
 function open(heapBytes = undefined) {
   let now = 0
   const [deferred, heard, warnings] = [[], [], []]
@@ -42,7 +42,10 @@ function open(heapBytes = undefined) {
     pubsub.deliver(topic, from, { form: 0, count: values.length, data })
     data.fill(0)
   }
-  /** Returns how long the longest turn took. */
+  /**
+   * Runs the event loop until it is idle or the time is reached, and returns the duration of the
+   * longest turn.
+   */
   const finish = (until = Number.POSITIVE_INFINITY) => {
     let longest = 0
     runTicks()
@@ -60,7 +63,7 @@ function open(heapBytes = undefined) {
 }
 
 describe('a slow listener', () => {
-  it('gets 10 ms of each turn, everything in order, and one warning', () => {
+  it('gets 10 ms per turn, receives all messages in order, and causes one warning', () => {
     const { pubsub, heard, warnings, receive, finish } = open()
     receive(range(2_000))
     pubsub.gap('slow', 'a', 'silent')
@@ -71,7 +74,7 @@ describe('a slow listener', () => {
     expect(warnings).toEqual([expect.stringContaining('"slow"')])
   })
 
-  it("delays other topics and publishers, but not hearsay's own state", () => {
+  it("delays other topics and publishers, but not hearsay's internal topics", () => {
     const { heard, receive, finish } = open()
     receive(range(100))
     receive(['of b'], 'b')
@@ -96,7 +99,7 @@ describe('a slow listener', () => {
     expect(heard).toEqual([...range(2_000), 'own'])
   })
 
-  it('slows its publisher down, and beyond half of the share gets a gap for the oldest messages', () => {
+  it('slows its publisher down, and loses the oldest messages beyond half of the memory share', () => {
     const { pubsub, heard, backlog, receive, finish } = open(2 ** 28)
     const data = Buffer.alloc(2 ** 20)
     for (const number of range(25)) {
@@ -109,7 +112,7 @@ describe('a slow listener', () => {
     expect(backlog).toEqual({ a: false })
   })
 
-  it('costs only the largest backlog its messages, whichever topic overflows the queue', {
+  it('loses messages if its backlog is the largest, whichever topic overflows the queue', {
     tags: 'slow',
   }, () => {
     const { pubsub, heard, receive, finish } = open(2 ** 28)
@@ -128,7 +131,7 @@ describe('a slow listener', () => {
     expect([gaps, heard.slice(-100)]).toEqual([[], topics])
   })
 
-  it('leaves nothing to a later subscription', () => {
+  it('does not pass its backlog to a later subscription', () => {
     const { pubsub, subscription, heard, receive, finish } = open()
     receive(range(100))
     pubsub.unsubscribe('slow')
@@ -137,7 +140,7 @@ describe('a slow listener', () => {
     expect(heard).toEqual(range(5))
   })
 
-  it('does not keep a process busy that has left', () => {
+  it('gets no more queued messages after the process has left', () => {
     const { pubsub, heard, receive, finish } = open()
     receive(range(100))
     pubsub.close()
@@ -150,15 +153,18 @@ it.each([
   [2 ** 32, 2 ** 24],
   [2 ** 26, 2 ** 22],
   [2 ** 23, 2 ** 20],
-])('with a heap of %i bytes, a process sends and takes messages of %i', (heapBytes, limit) => {
-  const { pubsub, heard, finish } = open(heapBytes)
-  void pubsub.publish('nobody', new Uint8Array(limit), false)
-  expect(() => pubsub.publish('nobody', new Uint8Array(limit + 1), false)).toThrow(
-    expect.objectContaining({ code: 'ERR_TOO_LARGE' }),
-  )
-  for (const bytes of [limit, limit + 3]) {
-    pubsub.deliver('quiet', 'a', { form: 1, count: 1, data: new Uint8Array(bytes) })
-  }
-  finish()
-  expect(heard).toEqual([0, 'missed'])
-})
+])(
+  'with a heap of %i bytes, a process sends and accepts messages of up to %i bytes',
+  (heapBytes, limit) => {
+    const { pubsub, heard, finish } = open(heapBytes)
+    void pubsub.publish('nobody', new Uint8Array(limit), false)
+    expect(() => pubsub.publish('nobody', new Uint8Array(limit + 1), false)).toThrow(
+      expect.objectContaining({ code: 'ERR_TOO_LARGE' }),
+    )
+    for (const bytes of [limit, limit + 3]) {
+      pubsub.deliver('quiet', 'a', { form: 1, count: 1, data: new Uint8Array(bytes) })
+    }
+    finish()
+    expect(heard).toEqual([0, 'missed'])
+  },
+)

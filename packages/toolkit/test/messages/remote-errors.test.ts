@@ -32,11 +32,14 @@ const cases = {
   ],
   text: [() => 'no', { message: 'no', code: undefined }],
   undefined: [() => undefined, { message: 'undefined' }],
-  'what has no text': [() => Object.create(null), { message: expect.stringContaining('shown') }],
+  'an object without toString': [
+    () => Object.create(null),
+    { message: expect.stringContaining('shown') },
+  ],
 }
 
 describe.each(Object.entries(cases))('the cause of ERR_HANDLER for %s', (_, [make, expected]) => {
-  it('is the same directly, and through further requests and objects', {
+  it('is the same for a direct request and for a chain of requests and object calls', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(2)

@@ -14,7 +14,10 @@ const host = {
   owns: () => true,
 }
 
-/** Asks whoever comes next in the list. Each member has its answer. */
+/**
+ * Sends a request whose route picks the targets in order. Each target replies with its entry in
+ * `answers`.
+ */
 async function ask(targets: readonly string[], answers: Readonly<Record<string, RequestResult>>) {
   const asked: string[] = []
   const request = (name, outgoing) => {
@@ -30,7 +33,7 @@ async function ask(targets: readonly string[], answers: Readonly<Record<string, 
   return { asked, result }
 }
 
-it('the error of a request has the function that awaits it in its stack', async () => {
+it("the stack of a request's error includes the function that awaited it", async () => {
   const request = (_name, outgoing) => {
     setImmediate(() => outgoing.settle({ outcome: 'lost' }))
     return () => false
@@ -44,24 +47,24 @@ it('the error of a request has the function that awaits it in its stack', async 
   })
 })
 
-describe('a question to the owner of a key', () => {
-  it('goes to the next owner when the first one was gone before it was sent', async () => {
+describe('a request to the owner of a key', () => {
+  it('goes to the next owner if the first was gone before the request was sent', async () => {
     const { asked, result } = await ask(['a', 'b'], { a: { outcome: 'unsent' }, b: value })
     expect([asked, result]).toEqual([['a', 'b'], 'done'])
   })
 
-  it('is not asked again when it may have run', async () => {
+  it('is not retried if the handler may have run', async () => {
     const { asked, result } = await ask(['a', 'b'], { a: { outcome: 'lost' }, b: value })
     expect([asked, result]).toEqual([['a'], expect.stringContaining('It may have run')])
   })
 
-  it('says that nothing ran when nobody takes the place of the one that is gone', async () => {
+  it('reports that nothing ran if the owner is gone and has no replacement', async () => {
     const { asked, result } = await ask(['a'], { a: { outcome: 'unsent' } })
     expect([asked, result]).toEqual([['a'], 'HearsayError: "edit" at a is gone. Nothing ran.'])
   })
 })
 
-it('a process that ends does not wait for a handler that never answers once its caller gave up', async () => {
+it('a leaving process stops waiting for a hanging handler once its caller has given up', async () => {
   const requests = new Requests(host)
   requests.handle('stuck', anything, () => new Promise(() => undefined))
   const { form, data } = encodeOne(1)
@@ -82,27 +85,27 @@ it('a process that ends does not wait for a handler that never answers once its 
   await requests.untilIdle(LONGEST_TIMEOUT_MS)
 })
 
-describe('a question to this process', () => {
+describe('a request from a process to itself', () => {
   function askOurselves(handler: () => unknown, options = {}) {
     const requests = new Requests(host)
     requests.handle('h', anything, handler)
     return requests.request('self', 'h', 1, options)
   }
 
-  it('rejects when its handler throws something that has no text', async () => {
+  it('rejects with ERR_HANDLER if the handler throws a value that cannot be converted to a string', async () => {
     const asked = askOurselves(() => {
       throw Object.create(null)
     })
     await expect(asked).rejects.toMatchObject({ code: 'ERR_HANDLER' })
   })
 
-  it('may be given up by its own handler', async () => {
+  it('can be aborted by its own handler', async () => {
     const controller = new AbortController()
     const asked = askOurselves(() => controller.abort(), { signal: controller.signal })
     await expect(asked).rejects.toMatchObject({ code: 'ERR_ABORTED' })
   })
 
-  it('gets no answer when it is given up just as its time is over', () => {
+  it('is not settled if it is cancelled just as its timeout fires', () => {
     const clock = { after: vi.fn(() => () => undefined), defer: vi.fn() }
     const answered = vi.fn()
     const request = { ...value, handler: 'h', timeoutMs: 10 }
@@ -114,7 +117,7 @@ describe('a question to this process', () => {
   })
 })
 
-it('a key or a name that is too long for a frame stays off the link', async () => {
+it('a key or handler name that is too long for a frame is not sent on the link', async () => {
   const ask = vi.fn((_name, outgoing) => {
     outgoing.settle(value)
     return () => false

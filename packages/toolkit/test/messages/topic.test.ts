@@ -5,7 +5,7 @@ import { Topics } from '../../src/topics/topics.ts'
 import { fakeClock } from '../support/fake-clock.ts'
 import { nodeParts } from '../support/node-parts.ts'
 
-it('a loop over a topic that falls too far behind is told of each publisher whose messages it misses', async () => {
+it('a loop over a topic that falls too far behind gets a gap for each publisher whose messages it lost', async () => {
   const { slices, memory } = nodeParts(fakeClock)
   const warnings = []
   const topic = new Topic<number>('t', {
@@ -35,7 +35,7 @@ async function pair(world: Deployment, heapBytes = 2 ** 28) {
 
 const range = (count) => Array.from({ length: count }, (_, index) => index)
 
-it('a topic keeps nothing for listeners after a subscription has ended or was refused', async () => {
+it('a topic frees its emitter after the last subscription has ended or was refused', async () => {
   await using world = new Deployment(1)
   const { cluster, node } = await world.join({}, { heapBytes: 2 ** 28 })
   const topic = cluster.topic('t')
@@ -56,7 +56,7 @@ it('a topic keeps nothing for listeners after a subscription has ended or was re
   expect(heard).toEqual([1])
 })
 
-it('a message is counted once for all loops, and only the loop that is behind loses any', {
+it('a message uses memory once for all loops, and only a loop that falls behind loses messages', {
   tags: 'slow',
 }, async () => {
   await using world = new Deployment(1)
@@ -80,7 +80,7 @@ it('a message is counted once for all loops, and only the loop that is behind lo
   expect(used()).toBe(0)
 })
 
-it('a loop that blocks holds back the queue, as a listener does, and loses nothing', {
+it('a loop with slow synchronous work applies backpressure like a listener, and loses nothing', {
   tags: 'slow',
 }, async () => {
   await using world = new Deployment(1)
@@ -99,7 +99,7 @@ it('a loop that blocks holds back the queue, as a listener does, and loses nothi
   expect([count, rows.stats().gaps]).toEqual([15_000, 0])
 })
 
-it('ready resolves at once without a subscription, and after 2 s if a process does not answer', async () => {
+it('topic.ready() resolves at once without a subscription, and after 2 s if a peer does not answer', async () => {
   await using world = new Deployment(1)
   const [a, b] = await pair(world)
   const topic = b.cluster.topic('t')
@@ -112,7 +112,9 @@ it('ready resolves at once without a subscription, and after 2 s if a process do
   expect(world.now - since).toBeCloseTo(2_000, -1)
 })
 
-it('ready resolves when the process leaves meanwhile', { tags: 'slow' }, async () => {
+it('topic.ready() resolves even if the process leaves while it waits', {
+  tags: 'slow',
+}, async () => {
   await using world = new Deployment(1)
   const [a, b] = await pair(world)
   const topic = b.cluster.topic('t')
@@ -125,7 +127,7 @@ it('ready resolves when the process leaves meanwhile', { tags: 'slow' }, async (
   expect(isReady).toBe(true)
 })
 
-it("a gap on an adapter's topic that nobody listens for is counted, with one warning a minute", async () => {
+it("an unhandled gap on an adapter's topic is counted, with at most one warning a minute", async () => {
   await using world = new Deployment(1)
   const [, b] = await pair(world)
   const [heard, unheard] = ['hearsay:heard', 'hearsay:unheard'].map((name) =>
@@ -140,7 +142,7 @@ it("a gap on an adapter's topic that nobody listens for is counted, with one war
   expect(b.cluster.stats().messages.gaps).toBe(4)
 })
 
-it('a `self` that is not a boolean works as it always did, and causes one warning', async () => {
+it('publish() treats a non-boolean `self` as truthy or falsy, and warns once', async () => {
   await using world = new Deployment(1)
   const { cluster, warnings } = await world.join({})
   const topic = cluster.topic('t')

@@ -26,7 +26,7 @@ function record(name, start = (_context) => undefined) {
 const eventsOf = (seen) => seen.map(({ event }) => event).join(' ')
 
 describe('tracing channels', () => {
-  it('report each call with its names, and none of its data', async () => {
+  it("report each call with its member and name, but without the application's data", async () => {
     await using network = createTestNetwork()
     const [a, b] = [await network.join({ name: 'a' }), await network.join({ name: 'b' })]
     const names = ['publish', 'deliver', 'ask', 'handle', 'claim', 'lock']
@@ -64,7 +64,7 @@ describe('tracing channels', () => {
     expect(publishes.at(-1).error.code).toBe('ERR_DATA')
   })
 
-  it('run listeners, handlers and the work of a lock in a bound store', async () => {
+  it('run listeners, handlers and locked work inside a bound AsyncLocalStorage', async () => {
     await using network = createTestNetwork()
     const [a, b] = [await network.join(), await network.join()]
     const store = new AsyncLocalStorage()
@@ -88,7 +88,7 @@ describe('the error event', () => {
     throw new Error(text)
   }
 
-  it('receives what listeners throw, in place of the log', async () => {
+  it('receives errors thrown by listeners, which are then not logged', async () => {
     await using network = createTestNetwork()
     const warnings = []
     const a = await network.join({ logger: { info() {}, warn: (text) => warnings.push(text) } })
@@ -117,7 +117,7 @@ describe('the error event', () => {
     expect(warnings).toEqual([expect.stringContaining('the topic "t" failed: Error: topic')])
   })
 
-  it('logs what its own listener throws', async () => {
+  it('logs an error that its own listener throws', async () => {
     await using network = createTestNetwork()
     const warnings = []
     const a = await network.join({ logger: { info() {}, warn: (text) => warnings.push(text) } })
@@ -165,8 +165,8 @@ describe('mayHaveRun', () => {
   })
 })
 
-describe('headers', () => {
-  it('stay with their own message and request, also in one turn and at the sender', async () => {
+describe('trace headers', () => {
+  it('stay with their own message or request, even within one turn and for local delivery', async () => {
     await using network = createTestNetwork()
     const [a, b] = [await network.join({ name: 'a' }), await network.join({ name: 'b' })]
     let next = 0

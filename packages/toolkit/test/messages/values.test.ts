@@ -19,7 +19,7 @@ function collecting(sent: Messages[]): Outbox {
   )
 }
 
-/** Publishes the values in one turn, and gives what is read of each run. */
+/** Publishes the values in one turn, and returns the decoded values of each batch. */
 function travel(...values: readonly unknown[]): unknown[][] {
   const sent: Messages[] = []
   const outbox = collecting(sent)
@@ -44,8 +44,8 @@ const { value } = fc.letrec((tie) => ({
   ),
 }))
 
-describe('a value', () => {
-  it('arrives as it was, with its dates, bytes and bigints', () => {
+describe('a published value', () => {
+  it('arrives unchanged, including dates, bytes and bigints', () => {
     fc.assert(
       fc.property(fc.array(value, { minLength: 1, maxLength: 5 }), (values) => {
         expect(travel(...values).flat()).toEqual(values)
@@ -60,13 +60,13 @@ describe('a value', () => {
     ])
   })
 
-  it('that says how it is written as JSON arrives so', () => {
+  it("with a toJSON method arrives as that method's result", () => {
     expect(
       travel({ at: new URL('http://a.example/') }, { map: { toJSON: () => 1 }, n: 1n }),
     ).toEqual([[{ at: 'http://a.example/' }], [{ map: 1, n: 1n }]])
   })
 
-  it('that a toJSON returns arrives like any other', () => {
+  it('that toJSON returns keeps its dates, bytes and bigints', () => {
     fc.assert(
       fc.property(value, (inner) => {
         const document = { toJSON: () => inner }
@@ -75,7 +75,7 @@ describe('a value', () => {
     )
   })
 
-  it('has each toJSON called once with its key, and stays plain JSON where that is enough', () => {
+  it('has each toJSON called once with its key, and is encoded as plain JSON if possible', () => {
     const keys = []
     const document = {
       price: Number.NaN,
@@ -91,14 +91,14 @@ describe('a value', () => {
     expect(encoded).toEqual({ form: 0, text: JSON.stringify({ a: document, b: [document] }) })
   })
 
-  it('is refused if its toJSON throws, or never ends', () => {
+  it('is rejected if its toJSON throws or recurses endlessly', () => {
     const refusal = expect.objectContaining({ code: 'ERR_DATA' }) as Error
     const endless = { toJSON: () => [endless] }
     expect(() => travel(endless)).toThrow(refusal)
     expect(() => travel({ toJSON: () => JSON.parse('') })).toThrow(refusal)
   })
 
-  it('travels in one run with others of the same turn, but for the first', () => {
+  it("is batched with later values of the same turn and encoding, unless it is the turn's first", () => {
     expect(travel(0, 1, { two: 2 }, '3')).toEqual([[0], [1, { two: 2 }, '3']])
     expect(travel(1, 2n, 3)).toEqual([[1], [2n], [3]])
   })
@@ -110,8 +110,8 @@ describe('a value', () => {
     ['a number that JSON cannot hold', { price: Number.NaN }, '`price` is NaN'],
     ['a function', { run: () => 1 }, '`run` is of type Function'],
     ['a Map, which JSON would make empty', { a: [new Map()] }, '`a.0` is of type Map'],
-    ['one that holds itself', itself, 'holds itself'],
-  ])('is refused when it is %s, with nothing sent', (_what, wrong, text) => {
+    ['a circular object', itself, 'holds itself'],
+  ])('is rejected, and nothing is sent, if it is %s', (_what, wrong, text) => {
     const sent: Messages[] = []
     const outbox = collecting(sent)
     const message: unknown = expect.stringContaining(text)
@@ -125,13 +125,13 @@ describe('a value', () => {
   it.each([
     ['text', 'x'.repeat(1024 * 1024)],
     ['bytes', new Uint8Array(1024 * 1024 + 1)],
-  ])('beyond the limit is refused: %s', (_what, large) => {
+  ])('is rejected if it exceeds the size limit: %s', (_what, large) => {
     expect(() => travel(large)).toThrow(expect.objectContaining({ code: 'ERR_TOO_LARGE' }))
   })
 })
 
-describe('what is no value of ours', () => {
-  it('is refused, and never throws', () => {
+describe('decodeValues', () => {
+  it('returns undefined for malformed data, and never throws', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 4 }),
@@ -151,7 +151,7 @@ describe('what is no value of ours', () => {
   })
 })
 
-it('a shared value cannot be written to at any depth, and stays what it is', () => {
+it('frozen() makes a value read-only at every depth, without changing its content', () => {
   const value = { list: [{ a: 1 }], bytes: Uint8Array.of(1), at: new Date(0) }
   const shared = frozen(value) as typeof value
   expect(shared).toEqual({ list: [{ a: 1 }], bytes: Uint8Array.of(1), at: new Date(0) })

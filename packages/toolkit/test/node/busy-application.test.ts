@@ -6,7 +6,10 @@ import { keepBusy, watchStalls } from '../support/steps.ts'
 const range = (count) => Array.from({ length: count }, (_, index) => index)
 const never = () => new Promise(() => undefined)
 
-/** Publishes messages that take the subscriber 10 ms each, and `share` of its time in all. */
+/**
+ * Publishes messages that each take the subscriber 10 ms, at a rate that uses the fraction `share`
+ * of its time.
+ */
 async function feed(world, publisher, subscriber, share, durationMs) {
   const delaysMs = []
   subscriber.cluster.topic('t').subscribe((sentAt) => {
@@ -25,7 +28,7 @@ async function feed(world, publisher, subscriber, share, durationMs) {
 const hold = (world, { cluster }) =>
   world.during(new Promise((resolve) => void cluster.lock('job', (lease) => never(resolve(lease)))))
 
-describe('beside an application that works in steps', () => {
+describe('when the application blocks the event loop in steps', () => {
   it.each([30, 200, 1_000, 2_500])('of %i ms, listeners get half of the time', async (stepMs) => {
     const { world, all } = await deploy(2)
     keepBusy(all[1], () => stepMs)
@@ -35,7 +38,7 @@ describe('beside an application that works in steps', () => {
     expect(Math.max(...delaysMs)).toBeLessThan(4 * stepMs)
   })
 
-  it('cheap asynchronous listeners get a whole burst after one step', async () => {
+  it('fast async listeners receive a whole burst after one step', async () => {
     const { world, all } = await deploy(2)
     let heard = 0
     all[1].cluster.topic('t').subscribe(async () => heard++)
@@ -47,7 +50,7 @@ describe('beside an application that works in steps', () => {
     expect(heard).toBe(5_000)
   })
 
-  it('a flood leaves the application half of the time, and slices shrink when it rests', async () => {
+  it('a flood of messages leaves it half of the time, and time slices shrink when it goes idle', async () => {
     const { world, all } = await deploy(2)
     const application = keepBusy(all[1], () => 200)
     await feed(world, all[0], all[1], 3, 4_000)
@@ -60,7 +63,7 @@ describe('beside an application that works in steps', () => {
     expect(longestStallMs()).toBeLessThan(21)
   })
 
-  it('the warning names the steps, and not listeners that are fast', async () => {
+  it("the backlog warning blames the application's work, and not the fast listeners", async () => {
     const { world, all } = await deploy(2)
     keepBusy(all[1], () => 200)
     await feed(world, all[0], all[1], 1, 6_000)
@@ -68,7 +71,7 @@ describe('beside an application that works in steps', () => {
   })
 })
 
-it('one slow listener earns the next ones no longer slice', async () => {
+it('one slow listener call does not lengthen the time slice of later calls', async () => {
   const { world, all } = await deploy(2)
   const topic = all[1].cluster.topic('t')
   let longestStallMs = () => Number.NaN
@@ -84,53 +87,59 @@ it('one slow listener earns the next ones no longer slice', async () => {
   expect(longestStallMs()).toBeLessThan(21)
 })
 
-describe.each(['the peers', 'a coordinator'])('a flooded holder on %s', (store) => {
-  const start = async () => {
-    const { world } = await deploy(0)
-    const options = store === 'the peers' ? {} : { coordinator: world.coordinator(6_000) }
-    const all = []
-    while (all.length < 3) all.push(await world.join(options))
-    await world.advance(2_000)
-    return { world, all }
-  }
+describe.each(['the peers', 'a coordinator'])(
+  'a lock holder that is flooded with messages, with leases on %s,',
+  (store) => {
+    const start = async () => {
+      const { world } = await deploy(0)
+      const options = store === 'the peers' ? {} : { coordinator: world.coordinator(6_000) }
+      const all = []
+      while (all.length < 3) all.push(await world.join(options))
+      await world.advance(2_000)
+      return { world, all }
+    }
 
-  it.each([
-    [[2_500]],
-    [[1_200, 1_200, 1_200, 2_500, 2_500]],
-    [[700, 700, 2_500, 2_500, 100, 1_800]],
-  ])('keeps its lease through steps of %j ms', async (stepsMs) => {
-    const { world, all } = await start()
-    const lease = await hold(world, all[2])
-    keepBusy(all[2], (index) => stepsMs[index % stepsMs.length])
-    await feed(world, all[0], all[2], 0.8, 30_000)
-    expect(lease.signal.aborted).toBe(false)
-  })
+    it.each([
+      [[2_500]],
+      [[1_200, 1_200, 1_200, 2_500, 2_500]],
+      [[700, 700, 2_500, 2_500, 100, 1_800]],
+    ])('keeps its lease while it blocks in steps of %j ms', async (stepsMs) => {
+      const { world, all } = await start()
+      const lease = await hold(world, all[2])
+      keepBusy(all[2], (index) => stepsMs[index % stepsMs.length])
+      await feed(world, all[0], all[2], 0.8, 30_000)
+      expect(lease.signal.aborted).toBe(false)
+    })
 
-  it('gives its listeners half of the time beside steps of 600 ms', async () => {
-    const { world, all } = await start()
-    await hold(world, all[2])
-    keepBusy(all[2], () => 600)
-    const { sent, delaysMs } = await feed(world, all[0], all[2], 0.49, 15_000)
-    await world.advance(2_500)
-    expect(delaysMs.length).toBe(sent)
-  })
+    it('gives its listeners half of the time while it blocks in steps of 600 ms', async () => {
+      const { world, all } = await start()
+      await hold(world, all[2])
+      keepBusy(all[2], () => 600)
+      const { sent, delaysMs } = await feed(world, all[0], all[2], 0.49, 15_000)
+      await world.advance(2_500)
+      expect(delaysMs.length).toBe(sent)
+    })
 
-  it.each([1_500, 2_500])('got its lock under the flood, beside steps of %i ms', async (stepMs) => {
-    const { world, all } = await start()
-    keepBusy(all[2], () => stepMs)
-    const feeding = feed(world, all[0], all[2], 0.8, 40_000)
-    await world.advance(10_000)
-    const locking = all[2].cluster.lock('job', () => 'held', { timeoutMs: 25_000 })
-    expect((await Promise.all([locking, feeding]))[0]).toBe('held')
-  })
-})
+    it.each([1_500, 2_500])(
+      'acquires the lock during the flood while it blocks in steps of %i ms',
+      async (stepMs) => {
+        const { world, all } = await start()
+        keepBusy(all[2], () => stepMs)
+        const feeding = feed(world, all[0], all[2], 0.8, 40_000)
+        await world.advance(10_000)
+        const locking = all[2].cluster.lock('job', () => 'held', { timeoutMs: 25_000 })
+        expect((await Promise.all([locking, feeding]))[0]).toBe('held')
+      },
+    )
+  },
+)
 
 it.each([
   [0, 2_500],
   [1_500, 1_500],
   [2_000, 1_000],
 ])(
-  'a holder with steps of %i ms keeps its lease at flooded acceptors with steps of %i ms',
+  'a lock holder that blocks for %i ms at a time keeps its lease while flooded acceptors block for %i ms',
   async (ownMs, stepMs) => {
     const { world, all } = await deploy(4)
     const lease = await hold(world, all[2])

@@ -8,7 +8,7 @@ import { nodeParts } from '../support/node-parts.ts'
 const MIB = 2 ** 20
 const range = (count) => Array.from({ length: count }, (_, index) => index)
 
-/** Processes with these heap limits. */
+/** Starts one process for each heap limit, given in MiB. */
 async function withHeaps(...mebibytes) {
   const world = new Deployment()
   onTestFinished(() => world[Symbol.asyncDispose]())
@@ -19,14 +19,14 @@ async function withHeaps(...mebibytes) {
 }
 
 describe('the memory budget', () => {
-  it('gives all shares half of the heap, and the last one still gets a sixty-fourth', () => {
+  it('limits all shares together to half of the heap, and guarantees each a sixty-fourth', () => {
     const { memory } = nodeParts({ now: () => 0 }, 64 * MIB)
     for (const share of Object.values(memory.shares)) while (share.reserve(1_024));
     const { bytes, shares } = memory.stats()
     expect([bytes, shares.calls.bytes, shares.adapters.bytes]).toEqual([32 * MIB, 8 * MIB, MIB])
   })
 
-  it('says that one name can get half only of the shares that have this limit', () => {
+  it('mentions the per-name limit only for the shares that have one', () => {
     const { memory } = nodeParts({ now: () => 0 }, 64 * MIB)
     memory.shares.calls.admit(0, 8 * MIB)
     memory.shares.maps.reserve(16 * MIB)
@@ -61,7 +61,7 @@ describe('the memory budget', () => {
 })
 
 describe('a map in a small heap', () => {
-  it('takes expiring keys for ever, and stays healthy', { tags: 'slow' }, async () => {
+  it('accepts expiring keys indefinitely, and stays healthy', { tags: 'slow' }, async () => {
     const { world, all } = await withHeaps(8, 8)
     for (const round of range(40)) {
       const set = (key) =>
@@ -73,7 +73,7 @@ describe('a map in a small heap', () => {
     for (const { cluster } of all) expect(cluster.stats().maps.tombstones).toBeLessThan(1_500)
   })
 
-  it('and the records of hearsay do not take each other’s room', async () => {
+  it("has a memory budget that is separate from that of hearsay's internal maps", async () => {
     const { world, all } = await withHeaps(8, 8)
     const [{ cluster }, { cluster: other }] = all
     const [flags, jobs] = [cluster.map('flags'), internalsOf(cluster).map('jobs')]
@@ -113,7 +113,7 @@ describe('a map in a small heap', () => {
   })
 })
 
-it('a process leaves out the presence keys that do not fit, and fetches them when they do', {
+it("a process drops peers' presence keys that do not fit in memory, and fetches them once they do", {
   tags: 'slow',
 }, async () => {
   const { world, all } = await withHeaps(8, 4_096)
@@ -127,7 +127,7 @@ it('a process leaves out the presence keys that do not fit, and fetches them whe
   expect([small.list().length, codesOf(all[0])]).toEqual([100, []])
 })
 
-it('a limiter that is flooded with new keys leaves the counts of another alone', {
+it("a limiter that is flooded with new keys does not evict another limiter's counts", {
   tags: 'slow',
 }, async () => {
   const { world, all } = await withHeaps(8)
@@ -156,7 +156,7 @@ it('a request to the owner of a key waits while a killed process restarts in its
   expect(await world.during(Promise.all(asking))).toEqual(range(30))
 })
 
-it('a call that gives up does not pass its place in the queue to a much later one', {
+it('a lock call that times out does not pass its queue position to a much later call', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)
@@ -173,7 +173,7 @@ it('a call that gives up does not pass its place in the queue to a much later on
   expect(order).toEqual(['second', 'third'])
 })
 
-it('every listener ends with its signal', async () => {
+it('topic, map, presence and cluster listeners are removed when their signal aborts', async () => {
   const { world, all } = await deploy(1)
   const [{ cluster }] = all
   const [heard, ended] = [[], new AbortController()]

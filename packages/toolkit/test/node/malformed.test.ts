@@ -7,7 +7,10 @@ import { errorCodes } from '../../src/common/errors.ts'
 import { Inspector } from '../../src/diagnostics/inspector.ts'
 import { anHour, deploy, untilAborted } from '../leases/support.ts'
 
-/** These take no input. A new handler that accepts `anything` has to be named here. */
+/**
+ * The internal handlers that take no input. A new handler that accepts `anything` must be added
+ * here.
+ */
 const WITHOUT_INPUT = /:(stats|sees|topic-rates|settled|object-leaving|map-stays|map-catch-up)$/
 const WRONG_FOR_ALL = [null, 7, true, {}, [null], [7, 7], [[]], { key: {} }]
 const WRONG_FOR_SOME = [null, -1, 'x', {}, []]
@@ -41,7 +44,10 @@ async function exercise({ cluster, node, name }) {
   await inspector.maps.ask({ action: 'list', map: 'prices', key: '', limit: 5 }, 1_000)
 }
 
-/** Two processes that have used everything, and the last request that each handler has received. */
+/**
+ * Starts two processes, uses every feature, and records the last request that each handler
+ * received.
+ */
 async function setUp(store) {
   const { world } = await deploy(0)
   const options = store === 'the peers' ? {} : { coordinator: world.coordinator() }
@@ -57,7 +63,7 @@ async function setUp(store) {
     return byHandler
   })
   for (const each of [...all, ...all]) await world.during(exercise(each))
-  /** Resolves with what the handler threw, if anything. */
+  /** Sends a request, and resolves with the handler's error, if any. */
   const send = (to, handler, value) => {
     const from = all.find((each) => each !== to)
     const asking = from.node.requests.request(to.name, handler, value)
@@ -66,7 +72,7 @@ async function setUp(store) {
   return { world, all, samples, send }
 }
 
-/** The value with one of its parts, at any depth, replaced by something else. */
+/** Yields copies of the value in which one part, at any depth, is replaced or truncated. */
 function* damaged(value) {
   if (value instanceof Uint8Array) {
     for (let length = 0; length < Math.min(value.length, 40); length++) yield value.slice(0, length)
@@ -79,7 +85,7 @@ function* damaged(value) {
   }
 }
 
-describe.each(['the peers', 'a coordinator'])('with %s', (store) => {
+describe.each(['the peers', 'a coordinator'])('with leases on %s,', (store) => {
   it('every internal handler counts and refuses a request of the wrong type', {
     tags: 'slow',
   }, async () => {
@@ -102,7 +108,7 @@ describe.each(['the peers', 'a coordinator'])('with %s', (store) => {
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('no internal handler fails on a real request with one wrong part', {
+  it('no internal handler crashes on a real request with one corrupted field', {
     tags: 'slow',
   }, async () => {
     const { all, samples, send } = await setUp(store)
@@ -121,13 +127,13 @@ describe.each(['the peers', 'a coordinator'])('with %s', (store) => {
     )
   })
 
-  it('no watcher of the member state fails on a wrong value', { tags: 'slow' }, async () => {
+  it('no member state watcher crashes on an invalid value', { tags: 'slow' }, async () => {
     const { world, all } = await setUp(store)
     const [from, to] = all
     for (const { member, id, value } of from.node.state.list('')) {
       if (member !== from.name) continue
       for (const wrong of [...WRONG_FOR_SOME, ...damaged(value), value]) {
-        // Only the other process gets it, as it would from a faulty peer.
+        // Inject the change directly into the receiver, as if it came from a faulty peer.
         const entries = [{ id, value: wrong }]
         const { instanceId: life, version } = to.node.state.members.get(from.name)
         to.node.state.receive(from.name, { life, version: version + 1, entries })
@@ -141,7 +147,7 @@ describe.each(['the peers', 'a coordinator'])('with %s', (store) => {
   })
 })
 
-it("an adapter's channel counts and drops what is neither a message nor a part of one", async () => {
+it("an adapter's channel counts and drops malformed messages", async () => {
   const { world, all } = await deploy(2)
   const [from, to] = all.map(({ cluster }) => new Channel(cluster, 'cache'))
   const heard = []

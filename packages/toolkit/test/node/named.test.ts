@@ -10,7 +10,7 @@ const collect = runInNewContext('gc') as () => void
 
 const stoppedClock = { now: () => 0, after: () => () => undefined }
 
-it('of many things with a name, those that nobody uses are let go, but not from who holds one', () => {
+it('Named releases unused objects, but still returns one that the application references', () => {
   const named = new Named<{ isInUse: boolean }>(stoppedClock)
   const used = { isInUse: true }
   const held = { isInUse: false }
@@ -22,7 +22,7 @@ it('of many things with a name, those that nobody uses are let go, but not from 
   expect(named.get('held')).toBe(held)
 })
 
-it('no call checks more than a few things, and the unused ones stay bounded', () => {
+it('Named checks at most eight objects per call, and keeps the number of unused ones bounded', () => {
   const named = new Named(stoppedClock)
   const checks = new Uint32Array(50_000)
   let call = 0
@@ -37,7 +37,7 @@ it('no call checks more than a few things, and the unused ones stay bounded', ()
   expect([...named.values()].length).toBeLessThan(14_000)
 })
 
-it('the names of collected things are forgotten as others come', async () => {
+it('Named forgets the names of garbage-collected objects as new ones are added', async () => {
   const named = new Named(stoppedClock)
   for (let round = 0; round < 4; round++) {
     for (let user = 0; user < 12_000; user++) named.keep(`${round} ${user}`, { isInUse: false })
@@ -47,7 +47,7 @@ it('the names of collected things are forgotten as others come', async () => {
   expect(named.idle.size).toBeLessThan(25_000)
 })
 
-it('a presence is in use while somebody is online there or listens', async () => {
+it('a presence counts as in use while it has online keys or listeners', async () => {
   const { world, all } = await deploy(2)
   const [{ cluster }, other] = all
   const room = cluster.presence('room', { graceMs: 0 })
@@ -61,7 +61,7 @@ it('a presence is in use while somebody is online there or listens', async () =>
   expect(room.isInUse).toBe(true)
 })
 
-it('a presence has those who came before it was asked for, and have not gone', async () => {
+it('a newly opened presence lists the keys that came online earlier and are still online', async () => {
   const { world, all } = await deploy(2)
   const [{ cluster }, other] = all
   const untrack = other.cluster.presence('room').track('ann', 1)
@@ -80,7 +80,7 @@ it('a presence has those who came before it was asked for, and have not gone', a
   ])
 })
 
-it('maps and limiters that nobody uses any more are let go, but not a map that somebody listens to', async () => {
+it('unused maps and limiters are garbage collected, but a map with a listener is not', async () => {
   const { cluster } = (await deploy(1)).all[0]
   const limit = { limit: 1, windowMs: 1_000 }
   cluster.map('heard').on('change', () => undefined)
@@ -90,7 +90,7 @@ it('maps and limiters that nobody uses any more are let go, but not a map that s
     cluster.map(`user-${user}`)
     cluster.limiter(`user-${user}`, limit)
   }
-  // What a weak reference gave stays for the rest of the turn.
+  // Wait a turn, because a WeakRef keeps its target alive until the end of the current one.
   await new Promise((resolve) => setImmediate(resolve))
   collect()
   expect(unused.map((each) => each.deref())).toEqual([undefined, undefined])

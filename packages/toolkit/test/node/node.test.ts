@@ -4,7 +4,7 @@ import { codesOf, deploy, winners } from '../leases/support.ts'
 const keys = Array.from({ length: 50 }, (_, index) => `key ${index}`)
 
 describe('a process', () => {
-  it('is joining while DNS fails, and goes on alone with a warning after the timeout', {
+  it('keeps joining while DNS fails, and continues alone with a warning after the timeout', {
     tags: 'slow',
   }, async () => {
     const { world } = await deploy(0)
@@ -30,7 +30,7 @@ describe('a process', () => {
     expect([...new Set(statuses)].slice(-3)).toEqual(['degraded', 'healthy', 'leaving'])
   })
 
-  it('does not take another newcomer for the cluster while an address times out', {
+  it('does not become ready by meeting another new process while a listed address times out', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(1)
@@ -43,7 +43,7 @@ describe('a process', () => {
     expect(newcomers.map(({ cluster }) => cluster.health().status)).toEqual(['healthy', 'healthy'])
   })
 
-  it('is not held up in leaving by a peer that is blocked', async () => {
+  it('leaves promptly even if a peer is blocked', async () => {
     const { world, all } = await deploy(2)
     all[1].cluster.topic('news').subscribe(() => undefined)
     await world.advance(100)
@@ -54,7 +54,7 @@ describe('a process', () => {
     expect(world.now - since).toBeLessThan(3_000)
   })
 
-  it('owns nothing while it is stuck, or leaving beside others', async () => {
+  it('owns no keys while it is stuck, or while it is leaving and a peer stays', async () => {
     const { world, all } = await deploy(2)
     const owning = () => all.map(({ cluster }) => keys.some((key) => cluster.owns(key)))
     all[0].block(3_000)
@@ -81,14 +81,14 @@ it('rebalance fires when a new handler moves keys', async () => {
   expect(owners).toEqual([all[1].name])
 })
 
-it('owners checks its key, and ask names the minimum', async () => {
+it('owners() rejects an invalid key, and ask() names `minimum` when too few processes run', async () => {
   const { cluster } = (await deploy(1, { minimum: 2 })).all[0]
   cluster.handle('edit', () => 1)
   expect(() => cluster.owners(7 as never, 2)).toThrow('must be text')
   await expect(cluster.ask({ owner: 'key' }, 'edit', 1)).rejects.toThrow('`minimum`')
 })
 
-it('a request to any process avoids one that cannot be reached', { tags: 'slow' }, async () => {
+it('ask({ any: true }) avoids a process that cannot be reached', { tags: 'slow' }, async () => {
   const { world, all } = await deploy(3)
   for (const { cluster, name } of all.slice(1)) cluster.handle('who', () => name)
   await world.advance(100)

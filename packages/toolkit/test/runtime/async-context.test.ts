@@ -16,7 +16,7 @@ function recorder() {
   return { seen, note }
 }
 
-it('no listener or handler runs in the context of a request', async () => {
+it('no listener or handler runs in the async context of the request that triggered it', async () => {
   const { seen, note } = recorder()
   await request.run('first request', async () => {
     const { network, members } = await virtualCluster(2)
@@ -54,7 +54,7 @@ it('no listener or handler runs in the context of a request', async () => {
   )
 })
 
-it('what a listener enters does not reach the next message', async () => {
+it('an async context that a listener enters does not leak into the next message', async () => {
   const { members } = await virtualCluster(1)
   const topic = members[0].topic<string>('t')
   const seen = []
@@ -66,15 +66,15 @@ it('what a listener enters does not reach the next message', async () => {
   expect(seen).toEqual([undefined, undefined, undefined])
 })
 
-it('the work of a lock runs in the context of its caller', async () => {
+it("the callback of a lock runs in its caller's async context", async () => {
   const { members } = await virtualCluster(2)
   const locked = (tenant: string) =>
     request.run(tenant, () => members[1].lock('l', () => request.getStore()))
   expect(await Promise.all(tenants.map(locked))).toEqual(tenants)
 })
 
-it('a module that is loaded within a request does not keep its context', async () => {
-  // The query loads a copy, because test files share their modules.
+it('detached() drops the async context even if its module was loaded inside a request', async () => {
+  // The query string loads a fresh copy of the module, because test files share their modules.
   const load = () => import('../../../memberlist/src/context.ts?copy')
   const { attached, detached } = await request.run('first request', load)
   const read = () => request.getStore()

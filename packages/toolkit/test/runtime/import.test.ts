@@ -9,7 +9,10 @@ const folders: Readonly<Record<string, string>> = {
   '@hearsay/input': 'input',
 }
 
-/** All that is loaded with a file: the files, and packages that are not ours. */
+/**
+ * Returns everything that importing a file loads: our source files, and the names of third-party
+ * packages.
+ */
 function loadedWith(file: string, found = new Set<string>()): Set<string> {
   if (found.has(file)) return found
   found.add(file)
@@ -25,7 +28,7 @@ function loadedWith(file: string, found = new Set<string>()): Set<string> {
   return found
 }
 
-it('loads next to nothing when it is imported, and the member when it is first used', () => {
+it('importing the package loads only three small files', () => {
   const source = (name: string) => join(packages, 'toolkit/src', name)
   const loaded = loadedWith(source('index.ts'))
   expect([...loaded].sort()).toEqual(
@@ -33,7 +36,7 @@ it('loads next to nothing when it is imported, and the member when it is first u
   )
 })
 
-it('neither loads LevelDB nor has it installed', () => {
+it('the toolkit neither loads LevelDB nor depends on it', () => {
   const door = join(packages, 'kv/src/internal.ts')
   const loaded = loadedWith(join(packages, 'toolkit/src/start-on-nodejs.ts'), loadedWith(door))
   expect(loaded).toContain(join(packages, 'memberlist/src/index.ts'))

@@ -10,11 +10,11 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-it('a blocked thread is seen by whoever runs first after it, and until the next look', () => {
+it('Lag reports a block immediately afterwards, and until the next timely tick', () => {
   const lag = new Lag(fakeClock)
   vi.advanceTimersByTime(1_000)
   expect(lag.ms).toBe(0)
-  // Time goes on, and no timer runs.
+  // Advance the clock without running timers, as a blocked thread would.
   const now = performance.now()
   vi.spyOn(performance, 'now').mockReturnValue(now + 3_250)
   expect(lag.ms).toBe(3_000)

@@ -9,7 +9,7 @@ import { MemberHost } from '../../src/runtime/member/host.ts'
 import { deploy } from '../leases/support.ts'
 import { fakeClock } from '../support/fake-clock.ts'
 
-it('a stuck member that has begun to leave ignores a late answer of the application', async () => {
+it('a stuck member that has begun to leave ignores a late heartbeat from the main thread', async () => {
   const { world, all } = await deploy(1)
   const host = new MemberHost(() => undefined, true, undefined, all[0].runtime.hostEnvironment())
   const request = { name: 'late', hosts: ['0.0.0.0'], otherThan: [], label: 'other', keys: [] }
@@ -41,7 +41,7 @@ it.each([
   tcp.destroy()
 })
 
-it('names HEARSAY_BIND if it listens on all interfaces and the machine has only loopback', async () => {
+it('the start error suggests HEARSAY_BIND if the member binds all interfaces but only loopback exists', async () => {
   const interfaces = vi.spyOn(os, 'networkInterfaces')
   interfaces.mockReturnValue({ lo: [{ address: '127.0.0.1', internal: true }] })
   syncBuiltinESMExports()
@@ -62,7 +62,7 @@ it.each([
   ['a registry', 'is not', true],
   ['a join address', 'is', false],
 ])(
-  'the next process at a local port that %s listed %s joined',
+  'a new process on a local port that %s listed earlier %s joined',
   { tags: 'slow' },
   async (_by, _is, hasRegistry) => {
     const { world, all } = await deploy(1)

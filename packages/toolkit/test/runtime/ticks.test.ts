@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { every } from '../../src/common/timing.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 
-it('periodic tasks keep their intervals and share their wake-ups, whenever they began', async () => {
+it('periodic tasks keep their intervals and share wake-ups, regardless of when they started', async () => {
   await using world = new Deployment(1)
   const { clock } = (await world.join()).runtime
   const times = new Map([250, 500, 1_000].map((intervalMs) => [intervalMs, []]))

@@ -8,7 +8,7 @@ afterEach(() => {
 })
 
 it.each(['before', 'after'])(
-  'works with fake timers installed %s joining',
+  'a cluster works with fake timers that are installed %s joining',
   { tags: 'slow' },
   async (when) => {
     if (when === 'before') vi.useFakeTimers()

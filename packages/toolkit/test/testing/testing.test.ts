@@ -27,7 +27,7 @@ const sizes = (clusters) => clusters.map(({ members }) => members.length)
 
 describe('a test network', () => {
   it.each([1, 2, 3, 4, 5])(
-    'needs no advance for simple calls, with seed %i',
+    'completes simple calls without advance(), with seed %i',
     { tags: 'slow' },
     async (seed) => {
       await using network = createTestNetwork({ seed })
@@ -50,7 +50,7 @@ describe('a test network', () => {
     },
   )
 
-  it('moves time as far as a call needs, and not at all while the test does other things', async () => {
+  it('advances time as far as a call needs, and not at all between calls', async () => {
     await using network = createTestNetwork()
     const [a, b] = await three(network)
     b.handle('slow', () => new Promise(() => undefined))
@@ -62,7 +62,7 @@ describe('a test network', () => {
     expect(network.now).toBe(after)
   })
 
-  it('ends the singleton of a crashed process, which the others see fail', {
+  it('stops the singleton of a crashed process, and its peers see `fail`', {
     tags: 'slow',
   }, async () => {
     await using network = createTestNetwork()
@@ -82,7 +82,7 @@ describe('a test network', () => {
     expect(running.size).toBe(0)
   })
 
-  it('aborts the lock of a crashed process at once, and gives it to another', {
+  it('aborts the lock of a crashed process at once, and grants it to another process', {
     tags: 'slow',
   }, async () => {
     await using network = createTestNetwork()
@@ -99,7 +99,9 @@ describe('a test network', () => {
     expect(await b.lock('invoice', () => 'sent')).toBe('sent')
   })
 
-  it('splits and heals', { tags: 'slow' }, async () => {
+  it('splits the cluster on partition(), and merges it after heal()', {
+    tags: 'slow',
+  }, async () => {
     await using network = createTestNetwork()
     const [a, b, c] = await three(network)
     network.partition([a], [b, c])
@@ -122,7 +124,9 @@ describe('a test network', () => {
     expect(got).toEqual([1])
   })
 
-  it('delays every message by the latency, also behind another one', { tags: 'slow' }, async () => {
+  it('delays every message by latencyMs, even when another is already in flight', {
+    tags: 'slow',
+  }, async () => {
     await using network = createTestNetwork({ latencyMs: 100 })
     const [a, b] = await three(network)
     const delays = []
@@ -162,7 +166,7 @@ describe('a test network', () => {
     expect(sizes([a, b, c])).toEqual([3, 3, 3])
   })
 
-  it('lets code that blocks continue before the messages that have waited', {
+  it('resolves block() before the blocked process gets its waiting messages', {
     tags: 'slow',
   }, async () => {
     await using network = createTestNetwork()
@@ -177,7 +181,7 @@ describe('a test network', () => {
     expect(got).toEqual([1])
   })
 
-  it('has a coordinator that decides across a split, and that can be cut off', {
+  it('has a coordinator that keeps working across a partition, and that can be cut off', {
     tags: 'slow',
   }, async () => {
     await using network = createTestNetwork()
@@ -201,7 +205,7 @@ describe('a test network', () => {
     expect(running.size).toBe(0)
   })
 
-  it('counts what a process sends', async () => {
+  it('counts the bytes, frames and writes that a process sends', async () => {
     await using world = new Deployment(1)
     const [a, b] = [await world.join(), await world.join()]
     b.cluster.topic('t').subscribe(() => undefined)
@@ -215,7 +219,7 @@ describe('a test network', () => {
     expect(bytes - before.bytes).toBeGreaterThan(1_000)
   })
 
-  it('keeps apps apart', async () => {
+  it('puts processes with different `app` names in separate clusters', async () => {
     await using network = createTestNetwork()
     const shop = await three(network, { app: 'shop' })
     expect(sizes([...shop, await network.join({ app: 'blog' })])).toEqual([3, 3, 3, 1])
@@ -240,7 +244,7 @@ describe('a test network', () => {
     expect(vi.getTimerCount()).toBe(0)
   })
 
-  it('refuses what it cannot use', async () => {
+  it('rejects invalid options and arguments', async () => {
     expect(() => createTestNetwork({ seed: 'one' })).toThrow('a whole number')
     expect(() => createTestNetwork({ sead: 1 })).toThrow('no option "sead"')
     expect(() => createTestNetwork({ latencyMs: 1_001 })).toThrow('from 0 to 1,000')
