@@ -151,7 +151,9 @@ function CalmSince() {
 function linked(text: string, names: readonly string[]): ComponentChildren {
   const [name, ...others] = names
   const at = name === undefined ? -1 : text.indexOf(name)
-  if (name === undefined || at < 0) return others.length > 0 ? linked(text, others) : text
+  // A saved member that has not come back has no details to link to.
+  const isKnown = name !== undefined && matrix.value?.members.includes(name) === true
+  if (!isKnown || at < 0) return others.length > 0 ? linked(text, others) : text
   return (
     <>
       {text.slice(0, at)}
