@@ -10,7 +10,7 @@ import type { StoreLinks } from '../store.ts'
 
 /** The `form` that marks a request or response as bytes rather than JSON. */
 const BYTES = 1
-const TAKEN = { form: BYTES, data: new Uint8Array() }
+const EMPTY_REPLY = { form: BYTES, data: new Uint8Array() }
 
 /**
  * Connects a replica to a memberlist. Each message of the replica is sent as a request over the
@@ -38,19 +38,19 @@ export async function attach(
   }
   links.answer(MAP_QUESTION, ({ data }, from) => {
     driver.heard(from, data)
-    return TAKEN
+    return EMPTY_REPLY
   })
   driver.start(list.local.name, (member, data) =>
     links.ask(member, MAP_QUESTION, { form: BYTES, data }),
   )
   // Only members that announce a map become peers. Go programs, Serf and some agents have none.
-  const seen = ({ name, speaks, local }: Member): void => {
+  const updatePeer = ({ name, speaks, local }: Member): void => {
     if (local) return
     if (speaks?.map && speaks.links !== undefined) driver.present(name)
     else driver.absent(name)
   }
-  const happened = (event: MemberlistEvent): void => {
-    if (event.type === 'join' || event.type === 'update') seen(event.member)
+  const onEvent = (event: MemberlistEvent): void => {
+    if (event.type === 'join' || event.type === 'update') updatePeer(event.member)
     if (event.type === 'fail' || event.type === 'leave' || event.type === 'forget') {
       driver.absent(event.member.name)
     }
@@ -62,10 +62,10 @@ export async function attach(
       if (member) warnOfBlockedLink(`Keys are not replicated with ${member.name}. ${event.text}`)
     }
   }
-  for (const member of list.members) seen(member)
-  list.on('event', happened)
+  for (const member of list.members) updatePeer(member)
+  list.on('event', onEvent)
   return async () => {
-    list.off('event', happened)
+    list.off('event', onEvent)
     withdraw(list)
     await closeOwn()
   }

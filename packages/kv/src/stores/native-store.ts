@@ -152,14 +152,14 @@ export class NativeStore extends BaseStore implements KvStore {
     calls.guard('KvStore', NativeStore.prototype, (store) => store.listeners.mistakes)
   }
 
-  /** @param life a random id of this process, which is part of every watcher's cursor */
-  constructor(driver: ReplicaDriver, life: string) {
-    super(new Listeners(life), driver.saver)
+  /** @param instanceId a random id of this process, which is part of every watcher's cursor */
+  constructor(driver: ReplicaDriver, instanceId: string) {
+    super(new Listeners(instanceId), driver.saver)
     this.driver = driver
     this.replica = driver.replica
     this.ackWaiters = new AckWaiters(driver.runtime.clock)
     driver.listen({
-      happened: (event) => this.happened(event),
+      happened: (event) => this.onEvent(event),
       refusalChanged: (refusal) => this.listeners.refusalChanged(refusal),
     })
     driver.onSourceLost = (member) => {
@@ -346,7 +346,7 @@ export class NativeStore extends BaseStore implements KvStore {
     return this.replica.clock.time(this.driver.instant())
   }
 
-  private happened(event: ReplicaEvent): void {
+  private onEvent(event: ReplicaEvent): void {
     switch (event.type) {
       case 'put':
         this.listeners.changed(new WrittenPut(event.write))
