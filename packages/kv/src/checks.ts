@@ -92,7 +92,7 @@ export function checkCondition(
     ifAbsent === true ? version === undefined : ifVersion === undefined || ifVersion === version
   if (isMet) return
   const now = version === undefined ? 'is not there' : `has version ${version}`
-  throw new KvError('ERR_KV_CONDITION', `"${key}" ${now}. Read it again and decide anew.`, {
+  throw new KvError('ERR_KV_CONDITION', `"${key}" ${now}. Read the key again before you retry.`, {
     key,
     version,
     ifVersion: shownData(ifVersion),

@@ -385,7 +385,7 @@ export class NativeStore extends BaseStore implements KvStore {
     if (reason === 'clock') {
       this.listeners.warn(
         'clock',
-        `${member} sent a write that is stamped more than ten years ahead. It was not taken. ` +
+        `${member} sent a write that is stamped more than ten years ahead. The write was refused. ` +
           'Check the clocks of all members.',
       )
     }
@@ -393,7 +393,7 @@ export class NativeStore extends BaseStore implements KvStore {
       const from = member === '' ? 'A member' : member
       this.listeners.warn(
         'malformed',
-        `${from} sent what is not this version of the store's protocol.`,
+        `${from} sent a message that is malformed, or uses another version of the store's protocol.`,
       )
     }
   }
@@ -406,14 +406,15 @@ export class NativeStore extends BaseStore implements KvStore {
     this.listeners.warn(
       'full',
       `The store is full at ${maxBytes} bytes and refuses writes, its own and others'. ` +
-        'Delete large keys, or give it more.',
+        'Delete large keys, or raise its size limit.',
     )
   }
 }
 
 function abortedError(key: string, version: string | undefined): KvError {
-  const what = version === undefined ? 'Nothing was written.' : 'It is written and spreads.'
-  return new KvError('ERR_KV_ABORTED', `Writing "${key}" was given up by its caller. ${what}`, {
+  const what =
+    version === undefined ? 'Nothing was written.' : 'The key is written, and still replicates.'
+  return new KvError('ERR_KV_ABORTED', `Writing "${key}" was aborted by the caller. ${what}`, {
     key,
     ...(version !== undefined && { version }),
   })
