@@ -6,8 +6,13 @@ import { fieldsOf, type Schema } from './schema.ts'
 interface Body {
   readonly content?: Readonly<Record<string, { readonly schema?: Schema }>>
 }
+interface Parameter {
+  readonly name: string
+  readonly in: string
+  readonly 'x-also-in'?: string
+}
 interface Operation {
-  readonly parameters?: readonly { readonly name: string; readonly in: string }[]
+  readonly parameters?: readonly Parameter[]
   readonly requestBody?: Body
   readonly responses: Readonly<Record<string, Body>>
 }
@@ -53,7 +58,9 @@ function routesOf(api: OpenApi): string[] {
       const route = `route ${method.toUpperCase()} ${path}`
       return [
         route,
-        ...parameters.map((parameter) => `${route} ${parameter.in} ${parameter.name}`),
+        ...parameters.flatMap(({ name, in: place, 'x-also-in': otherPlace = place }) =>
+          [place, otherPlace].map((each) => `${route} ${each} ${name}`),
+        ),
         ...fields(`${route} request`, requestBody),
         ...fields(`${route} response`, responses['200']),
       ]

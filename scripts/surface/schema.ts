@@ -8,6 +8,7 @@ export interface Schema {
   readonly allOf?: readonly Schema[]
   readonly enum?: readonly unknown[]
   readonly const?: unknown
+  readonly 'x-const'?: boolean
 }
 
 /** The path of every field and fixed value in a schema. References lead into `document`. */
@@ -18,7 +19,8 @@ export function fieldsOf(schema: Schema, path: string, document: object = schema
     const target = steps.reduce((at, step) => Reflect.get(at, step) as object, document)
     return fieldsOf(target, path, document)
   }
-  const values = schema.enum ?? (schema.const === undefined ? [] : [schema.const])
+  const constant = schema.const ?? schema['x-const']
+  const values = schema.enum ?? (constant === undefined ? [] : [constant])
   return [
     ...values.map((value) => `${path} = ${JSON.stringify(value)}`),
     ...[...anyOf, ...oneOf, ...allOf].flatMap((each) => fieldsOf(each, path, document)),

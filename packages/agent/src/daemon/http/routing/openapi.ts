@@ -66,7 +66,10 @@ function adaptToGenerators(schema: Json): void {
   // A generated client would match the pattern against a date that it has parsed already.
   if (schema['format'] === 'date-time') delete schema['pattern']
   // OpenAPI Generator would compare the value with the text "true".
-  if (schema['type'] === 'boolean') delete schema['const']
+  if (schema['type'] === 'boolean' && 'const' in schema) {
+    schema['x-const'] = schema['const']
+    delete schema['const']
+  }
   if (schema['maximum'] !== Number.MAX_SAFE_INTEGER) return
   // Without this format, typed languages get 32 bits.
   schema['format'] = 'int64'
@@ -158,11 +161,19 @@ function pathNames(path: string): string[] {
   return Array.from(plainPath(path).matchAll(/\{([^}]+)\}/g), ([, name = '']) => name)
 }
 
-function pathParameters({ path }: Route): Json[] {
-  return pathNames(path).map((name) => ({ name, in: 'path', required: true, schema: textSchema }))
+/** `?key=` can replace `{key}`. An extension says so, since generators would rename two parameters of one name. */
+function pathParameters({ path, query }: Route): Json[] {
+  const inQuery =
+    query === undefined ? {} : (z.toJSONSchema(query, { io: 'input' }).properties ?? {})
+  return pathNames(path).map((name) => ({
+    name,
+    in: 'path',
+    required: true,
+    schema: textSchema,
+    ...(name in inQuery && { 'x-also-in': 'query' }),
+  }))
 }
 
-/** Leaves out `?key=`, the alternative to `{key}` in the path: generators would rename both. */
 function queryParameters({ path, query }: Route): Json[] {
   if (query === undefined) return []
   const { properties = {}, required = [] } = z.toJSONSchema(query, { io: 'input' })
