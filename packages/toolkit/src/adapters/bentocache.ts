@@ -14,15 +14,18 @@ type Bus = ReturnType<CreateBusDriverResult['factory']>
 type Message = Parameters<Bus['publish']>[1]
 
 interface Said {
-  /** The sending bus, which must not get it back. */
+  /** The id of the sending bus, which ignores its own messages. */
   readonly by: string
   readonly message: Message
 }
 
-/** The bus that first used a namespace, and the namespace itself if it does not fit into the key. */
+/**
+ * The id of the bus that first used a namespace. If the map's key is not the full namespace, the
+ * namespace is stored with the id.
+ */
 type FirstUse = string | readonly [by: string, namespace: string]
 
-/** Beyond this many namespaces, one stands for all that begin with the same word. */
+/** Beyond this many recorded namespaces, only the first segment of a new namespace is recorded. */
 const MAX_NAMESPACES = 1_000
 const RETRY_MS = 2_000
 
@@ -42,7 +45,10 @@ class HearsayBus implements Bus {
     return this
   }
 
-  /** @param retry publishes again what has failed, which happens only if the join has failed */
+  /**
+   * @param retry Republishes the messages that failed. A publish fails only if this process could
+   * not join the cluster.
+   */
   onReconnect(retry: () => void): void {
     this.retry = retry
   }
@@ -67,7 +73,8 @@ class HearsayBus implements Bus {
     const clear = (namespace: string): void => {
       hear({ type: 'clear', keys: [], namespace } as Message as Heard)
     }
-    // Clearing a namespace clears those inside it, so this also reaches those that are not recorded.
+    // Clearing a namespace also clears the namespaces nested in it, so clearing the outer ones
+    // covers those that were never recorded.
     const missed = (): void => {
       const names = Array.from(namespaces, ([key, use]) => withOuterNames(namespaceOf(key, use)))
       for (const name of new Set(names.flat())) clear(name)
@@ -79,7 +86,7 @@ class HearsayBus implements Bus {
         },
         { missed },
       ),
-      // Its first message may have been missed.
+      // When another bus records a new namespace, clear it: we may have missed its first message.
       namespaces.on('change', ({ key, value }) => {
         if ((typeof value === 'object' ? value[0] : value) !== this.id)
           clear(namespaceOf(key, value))
@@ -114,7 +121,7 @@ class HearsayBus implements Bus {
     if (namespace === undefined || namespaces.size >= 2 * MAX_NAMESPACES) return
     const key = fitName(namespaces.size < MAX_NAMESPACES ? namespace : withOuterNames(namespace)[0])
     if (namespaces.has(key)) return
-    // Without this, the message still arrives.
+    // A failure to record the namespace is ignored, because the message is delivered anyway.
     await namespaces
       .set(key, key === namespace ? this.id : [this.id, namespace])
       .catch(() => undefined)
@@ -125,7 +132,10 @@ function namespaceOf(key: string, use: FirstUse | undefined): string {
   return typeof use === 'object' ? use[1] : key
 }
 
-/** For `shop:users:7`, these are `shop`, `shop:users` and itself. */
+/**
+ * Returns a namespace and its parents. For `shop:users:7`, these are `shop`, `shop:users` and
+ * `shop:users:7`.
+ */
 function withOuterNames(namespace: string): string[] {
   return namespace.split(':').map((_, index, words) => words.slice(0, index + 1).join(':'))
 }
@@ -135,8 +145,8 @@ async function open(channel: string, options: AdapterOptions) {
   return {
     all: new Channel<Said>(cluster, channel),
     /**
-     * Those that messages were about. A cache that may have missed one has to clear them, and
-     * bentocache does not tell us which it has.
+     * The namespaces that have appeared in messages. A cache that may have missed a message has to
+     * clear them all, and bentocache does not tell us which namespaces a cache has.
      */
     namespaces: internalsOf(cluster).map<FirstUse>(fitName(channel)),
   }

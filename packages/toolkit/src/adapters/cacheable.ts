@@ -20,22 +20,25 @@ interface Said extends CacheableSyncItem {
 const DELETE = 'cache:delete'
 
 /**
- * What a cache of cacheable wants as its `sync`. It is no `CacheableSync`, since applications may load
- * that class twice: as a module and by `require`.
+ * The object that a `Cacheable` expects as its `sync`. It does not extend `CacheableSync`, because
+ * an application may load that class twice: with `import` and with `require`.
  */
 class CacheSync {
-  /** The cache disconnects it. */
+  /** The cache calls `qified.disconnect()` when it disconnects. */
   readonly qified = {
     disconnect: (): void => {
       this.relay.close()
     },
   }
-  /** The one of the storage counts. */
+  /** Unused: messages carry the namespace of the storage instead. */
   namespace: unknown
   private storage: Storage | undefined
   private cacheId = ''
   private readonly relay: Relay<Said>
-  /** The last write to each key that is under way. The storage takes longer for a set than for a delete. */
+  /**
+   * The latest pending write of each key. Writes are chained because a set takes the storage longer
+   * than a delete, so they could otherwise finish out of order.
+   */
   private readonly writing = new Map<string, Promise<unknown>>()
 
   constructor({ cluster }: AdapterOptions) {
@@ -43,7 +46,7 @@ class CacheSync {
       cluster,
       receive: (said, joined) => this.receive(said, joined),
       prepare: (said, joined) => this.stamp(said, joined),
-      // If the others cannot get the new value, they must at least forget the old one.
+      // If the new value cannot be sent, the other processes must at least delete the old value.
       fallback: (said) => ({ ...said, event: DELETE, value: undefined }),
       missed: () => void this.clear(),
     })
@@ -64,7 +67,8 @@ class CacheSync {
     const said = { ...given, stamp: stamps.next() }
     const key = this.cacheId + said.key
     stamps.judge(key, said)
-    // The cache has written before it called us, and another's change may have come in between.
+    // The cache stored the value before it called us, and a change from another process may have
+    // overwritten it since. So write it again.
     if (stamps.isShared(key)) this.write(said)
     return said
   }

@@ -5,7 +5,7 @@ import { checkHost } from './support/check-host.ts'
 checkHost('crossws')
 
 interface Said {
-  /** The instance that does not want it back. */
+  /** The id of the sending instance, which ignores its own messages. */
   readonly by: string
   readonly message: SyncMessage
 }

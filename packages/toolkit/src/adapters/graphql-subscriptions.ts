@@ -6,7 +6,7 @@ import { checkHost } from './support/check-host.ts'
 checkHost('graphql-subscriptions')
 
 interface Said {
-  /** The sender, which has told its own subscribers already. */
+  /** The id of the sending instance, which has already notified its own subscribers. */
   readonly by: string
   readonly trigger: string
   readonly payload: unknown
@@ -34,7 +34,7 @@ export class HearsayPubSub extends PubSub {
     await Promise.all([sent, tellOwn()])
   }
 
-  /** Resolves when whatever any server publishes from then on reaches the listener. */
+  /** Resolves once every later publish, on any server, will reach the listener. */
   override async subscribe(...given: Parameters<PubSub['subscribe']>): Promise<number> {
     const [id] = await Promise.all([super.subscribe(...given), this.relay.ready()])
     return id

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { Relay } from './channel/relay.ts'
 
 interface Said {
-  /** The sender, which has told its own subscribers already. */
+  /** The id of the sending instance, which has already notified its own subscribers. */
   readonly by: string
   readonly type: string
   readonly detail: unknown

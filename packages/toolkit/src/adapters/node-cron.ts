@@ -29,9 +29,15 @@ export interface RunCoordinator {
 }
 
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/
-/** The process of a background task skips the run if it has no answer after 5 s. */
+/**
+ * Time limit for answering a background task, whose process skips the run if it has no answer after
+ * 5 s.
+ */
 const BACKGROUND_ANSWER_MS = 4_500
-/** What a run that waits for its claim takes beside that claim: its watch, closures and promises. */
+/**
+ * The memory for a run that waits for its claim: its `RunWatch`, closures and promises. The claim
+ * is counted separately.
+ */
 const RUN_BYTES = 6_144
 
 /**
@@ -45,7 +51,7 @@ const RUN_BYTES = 6_144
 export function createCoordinator(options: CronOptions = {}): RunCoordinator {
   checkOptionsOf('createCoordinator', options, 'cluster', 'noOverlap')
   calls.check('createCoordinator', arguments)
-  /** Ends each run that was allowed. */
+  /** The cleanup function of each run in progress, by the run's key. */
   const ends = new Map<string, (isComplete: boolean) => void>()
   const endRun = (key: string, isComplete: boolean): void => {
     ends.get(key)?.(isComplete)
@@ -122,7 +128,10 @@ function skip(cluster: Cluster, job: string): false {
   return false
 }
 
-/** Resolves with the function that releases the job's lock, or with undefined if it is held. */
+/**
+ * Tries to take the job's lock. Resolves with a function that releases it, or with undefined if the
+ * lock is already held.
+ */
 function tryLock(
   cluster: Cluster,
   job: string,
@@ -140,7 +149,7 @@ function tryLock(
       signal.removeEventListener('abort', lost)
       return true
     }
-    // node-cron logs nothing of this for a background task.
+    // Log the failure ourselves, because node-cron does not log it for a background task.
     const fail = (error: Error): void => {
       if (!hasRun) warn(`is skipped. ${error.message}`)
       reject(error)

@@ -23,7 +23,7 @@ const HOST_OPTIONS = [
   'inMemoryBlockOnConsumed',
   'insuranceLimiter',
 ]
-/** What a duration of 0 means. */
+/** The window to use for a duration of 0, which means that the count never expires. */
 const FOREVER_MS = Number.MAX_SAFE_INTEGER
 
 /**
@@ -44,9 +44,9 @@ export class RateLimiterHearsay extends Store {
     this.exact = options.exact
   }
 
-  // The host calls the following methods, although its types do not declare them.
+  // rate-limiter-flexible calls the following methods, although its types do not declare them.
 
-  /** @param anew sets the points, and does not add them */
+  /** @param anew if true, replaces the consumed points instead of adding to them */
   protected _upsert(key: string, points: number, ms: number, anew: boolean): Promise<Counted> {
     return this.count(key, anew ? 'set' : 'adjust', points, ms)
   }
@@ -81,5 +81,5 @@ export class RateLimiterHearsay extends Store {
   }
 }
 
-// The declarations of a subclass name this type.
+// Exported because the generated declarations of a subclass refer to this type.
 export type { Counted }

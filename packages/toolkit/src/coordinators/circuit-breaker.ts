@@ -5,35 +5,50 @@ import { NoAnswerError } from './deadline.ts'
 import { SetupError } from './engine.ts'
 import { FailureLog } from './failure-log.ts'
 
-/** How long a call waits for its turn. Failing at once would only make its caller repeat it sooner. */
+/**
+ * How long a call waits during an outage before it fails. Failing at once would only make its
+ * caller retry sooner.
+ */
 const WAIT_MS = 250
 
-/** A lease can outlive a short outage, so the pause stays a small part of it. */
+/**
+ * The pause between attempts during an outage. It stays a small fraction of the outage, because a
+ * lease can survive a short one.
+ */
 const outagePauseMs = (lastedMs: number): number => Math.min(Math.max(50, lastedMs / 20), 2_000)
 
-/** The pause doubles, because MySQL bans a host after 100 broken logins in a row. */
+/**
+ * The pause between attempts after a refused login. It doubles, because MySQL bans a host after 100
+ * broken logins in a row.
+ */
 export const refusalPauseMs = (lastedMs: number): number =>
   Math.min(Math.max(500, lastedMs), 60_000)
 
 interface Parts {
   readonly clock: Clock
   explain(error: unknown): HearsayError
-  /** Whether the error concerns only its own call, so that others are worth making. */
+  /** Whether the error affects only the call that failed, so that other calls may still succeed. */
   isHarmless(error: unknown): boolean
-  /** The credentials are replaced while the process runs, so a refusal is treated as an outage. */
+  /**
+   * Whether credentials are replaced while the process runs. If so, a refused login is treated as
+   * an outage.
+   */
   readonly rotatesCredentials?: boolean
   warn(text: string): void
 }
 
 interface Outage {
   readonly error: HearsayError
-  /** The engine is there, and does not let us in. */
+  /** Whether the server is reachable but refuses our login or settings. */
   readonly isRefusal: boolean
   readonly since: number
   readonly retryAt: number
 }
 
-/** While an engine fails, one call after each pause tries it. The others get that call's error. */
+/**
+ * Limits calls to a failing coordinator. After each pause, one call is let through as a trial.
+ * Other calls wait briefly, and then fail with the last error.
+ */
 export class CircuitBreaker {
   private readonly parts: Parts
   private readonly log: FailureLog
@@ -47,8 +62,9 @@ export class CircuitBreaker {
   }
 
   /**
-   * Unless the call has to wait, it starts before this returns.
-   * @param isUrgent renewals are few, and need not wait for an engine that is merely away
+   * Runs a call. Unless it has to wait, the call starts before this method returns.
+   * @param isUrgent True for renewals. They are few, so they skip the pause unless the server
+   * refuses our login.
    */
   async run<Result>(
     call: () => Promise<Result>,
@@ -65,7 +81,8 @@ export class CircuitBreaker {
     } catch (error) {
       const explained = parts.explain(error)
       this.log.add(explained.message)
-      // A call without an answer has taken long enough, or its caller was in a hurry.
+      // A timeout starts no pause: the call has already waited long enough, or its caller gave it
+      // little time.
       if (!(error instanceof NoAnswerError) && !parts.isHarmless(error)) this.pause(explained)
       throw explained
     }

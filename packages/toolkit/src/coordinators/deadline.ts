@@ -1,7 +1,9 @@
 import { systemClock } from '@hearsay/memberlist/internal'
 
 const CALL_TIMEOUT_MS = 10_000
-/** However long the event loop is blocked, it uses up no more than this of a timeout. */
+/**
+ * Timeouts are counted in steps of this length, so a blocked event loop uses up at most one step.
+ */
 const TICK_MS = 250
 
 export class NoAnswerError extends Error {
@@ -11,8 +13,9 @@ export class NoAnswerError extends Error {
 }
 
 /**
- * Rejects as soon as the caller aborts or the time is up, and aborts the work's signal then. The work
- * starts before this returns. An answer that arrives while the event loop is blocked still counts.
+ * Runs work with a timeout. When the caller aborts or the time is up, it rejects and aborts the
+ * work's signal. The work starts before this function returns. An answer that arrives while the
+ * event loop is blocked still counts.
  */
 export function withDeadline<Result>(
   signal: AbortSignal,
@@ -35,7 +38,8 @@ export function withDeadline<Result>(
       controller.abort()
     }
     const wait = (leftMs: number): void => {
-      // Timers run before the sockets are read.
+      // Defer the abort, because Node runs timers before it reads sockets, and the answer may
+      // already have arrived.
       if (leftMs <= 0) systemClock.defer(abort)
       else {
         const tick = (): void => wait(leftMs - TICK_MS)

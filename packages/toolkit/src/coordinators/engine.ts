@@ -13,7 +13,7 @@ export class SetupError extends HearsayError {
   }
 }
 
-/** What differs between the built-in coordinators. */
+/** The operations that each built-in coordinator implements. */
 export interface Engine extends CoordinatorConnection {
   /** Checks the credentials and permissions. */
   verify(signal: AbortSignal): Promise<unknown>
@@ -21,7 +21,10 @@ export interface Engine extends CoordinatorConnection {
   sweep(signal: AbortSignal): Promise<void>
 }
 
-/** Reports a wrong setup if the engine answers in time, and sweeps until the connection closes. */
+/**
+ * Checks the setup, and throws if the server reports in time that it is wrong. Then deletes expired
+ * records periodically until the connection closes.
+ */
 export async function startEngine(
   engine: Engine,
   context: CoordinatorContext,
@@ -35,7 +38,7 @@ export async function startEngine(
   }
   const sweep = async (): Promise<void> => {
     await engine.sweep(closing.signal).catch((error: unknown) => {
-      // An outage is reported by the calls that need a decision.
+      // Warn only about a wrong setup. Claims and lease calls already report an outage.
       if (error instanceof SetupError) context.warn(error.message)
     })
     if (!closing.signal.aborted) sweepAfter(SWEEP_INTERVAL_MS)

@@ -1,8 +1,14 @@
 import type { Clock } from '../runtime/runtime.ts'
 
-/** A failure that one retry cures is not worth a line. */
+/**
+ * A failure is logged only once it has lasted this long, so that one which a retry fixes is not
+ * logged.
+ */
 const LASTING_MS = 1_000
-/** This is longer than any pause between retries. */
+/**
+ * A cause is forgotten after this long without a failure. That is longer than any pause between
+ * retries.
+ */
 const FORGET_MS = 90_000
 const MAX_CAUSES = 16
 
@@ -12,7 +18,10 @@ interface Cause {
   readonly isLogged: boolean
 }
 
-/** Logs each cause of failure once, when it has lasted. Other calls may succeed meanwhile. */
+/**
+ * Logs each cause of failure once, after it has persisted for a second, even if other calls succeed
+ * meanwhile.
+ */
 export class FailureLog {
   private readonly clock: Clock
   private readonly warn: (text: string) => void
@@ -27,7 +36,8 @@ export class FailureLog {
     const { causes } = this
     const now = this.clock.now()
     for (const [each, { at }] of causes) if (now > at + FORGET_MS) causes.delete(each)
-    // Drivers number their connections, so one cause can have many messages.
+    // Ignore digits: drivers number their connections, so one cause can produce many different
+    // messages.
     const cause = message.replace(/\d+/g, '')
     if (causes.size === MAX_CAUSES && !causes.has(cause)) return
     const { since, isLogged } = causes.get(cause) ?? { since: now, isLogged: false }

@@ -2,7 +2,8 @@ import { HearsayError } from '../common/errors.ts'
 import type { Coordinator } from '../leases/store/coordinator.ts'
 
 /**
- * The coordinator that HEARSAY_COORDINATOR, or text in the option `coordinator`, names. Only that one is loaded.
+ * Creates the coordinator named by HEARSAY_COORDINATOR, or by a string in the option `coordinator`.
+ * Only that coordinator's code is loaded.
  * @throws HearsayError ERR_CONFIG
  */
 export async function coordinatorFrom(text: string): Promise<Coordinator> {
@@ -23,7 +24,7 @@ export async function coordinatorFrom(text: string): Promise<Coordinator> {
     const { kubernetes } = await import('./kubernetes.ts')
     return kubernetes({ service: match[1] })
   }
-  // The text is not repeated, because it may hold a password.
+  // The message does not quote the text, because it may contain a password.
   throw new HearsayError(
     'ERR_CONFIG',
     'The coordinator (HEARSAY_COORDINATOR) must be a postgres://, mysql:// or mongodb:// URL, "kubernetes" or "kubernetes:SERVICE".',

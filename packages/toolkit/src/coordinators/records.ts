@@ -1,11 +1,14 @@
 import { HearsayError } from '../common/errors.ts'
 
-/** Longer claims are stored as a thousand years, which the date types of all engines can hold. */
+/**
+ * Longer claims are shortened to a thousand years, which the date types of all supported databases
+ * can hold.
+ */
 export const LONGEST_CLAIM_MS = 1_000 * 365 * 86_400_000
 
 /**
- * Escapes all but printable ASCII, and keeps different names different. Engines refuse or change
- * NUL, lone surrogates, and whatever the encoding of a database lacks.
+ * Escapes everything but printable ASCII, and keeps different names different. Databases reject or
+ * change NUL, lone surrogates, and characters that their encoding lacks.
  */
 export function storedName(name: string): string {
   return name.replace(/[^ -~]|\\/g, (unit) => {

@@ -5,18 +5,24 @@ import type { CancelTimer, Clock } from '../../runtime/runtime.ts'
 
 export interface Change {
   readonly cacheId: string
-  /** Releases up to 0.4 send none. */
+  /** The logical time of the change. Releases up to 0.4 do not send it. */
   readonly stamp?: number
 }
 
-/** `forget` deletes the key, because nobody can tell whether the change is the latest. */
+/**
+ * What a cache must do with a change. `forget` deletes the key, because it is unknown whether the
+ * change is the latest.
+ */
 export type Verdict = 'apply' | 'ignore' | 'forget'
 
 /** The latest change of a key. */
 interface Latest {
   readonly cacheId: string
   readonly stamp: number
-  /** Up to this stamp, a change may be older or newer than one that came without a stamp. */
+  /**
+   * Changes with a stamp up to this value cannot be ordered against an unstamped or forgotten
+   * change, so they delete the key.
+   */
   readonly unsureUpTo: number
   /** Whether several caches have changed the key. */
   readonly isShared: boolean
@@ -24,10 +30,10 @@ interface Latest {
 
 /** Stamps count microseconds, so that a burst does not run ahead of the clock. */
 const PER_MS = 1_000
-/** How far the clocks of other processes are taken to be ahead, at most. */
+/** We assume that the clocks of other processes are at most this far ahead of ours. */
 const SKEW_MS = 1_000
 const GENERATION_MS = 30_000
-/** A generation may take this part of the share. */
+/** One generation of records may use this fraction of the adapters' memory budget. */
 const GENERATION_PART = 1 / 8
 const RECORD_BYTES = 160
 
@@ -37,9 +43,10 @@ class Generation extends Map<string, Latest> {
 }
 
 /**
- * Orders the changes of caches by a hybrid logical clock: each stamp exceeds all that this process has
- * seen. Messages of different processes can overtake each other, so each key's latest stamp is kept
- * for a while. A change that is older than what has been forgotten deletes its key.
+ * Orders cache changes by stamps from a hybrid logical clock: each new stamp is higher than every
+ * stamp that this process has seen. Messages from different processes can overtake each other, so
+ * the latest stamp of each key is kept for a while. If a change is no newer than the stamps that
+ * have been discarded, its order is unknown, and its key is deleted.
  */
 export class Stamps {
   private readonly clock: Clock
@@ -65,7 +72,7 @@ export class Stamps {
     return this.latestOf(key)?.isShared === true
   }
 
-  /** Records a change, and says what the cache has to do with it. */
+  /** Records a change, and returns whether the cache must apply it, ignore it or delete the key. */
   judge(key: string, { cacheId, stamp: given }: Change): Verdict {
     const latest = this.latestOf(key)
     const isShared = latest !== undefined && (latest.isShared || latest.cacheId !== cacheId)

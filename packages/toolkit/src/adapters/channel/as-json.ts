@@ -1,4 +1,7 @@
-/** Converts a value as JSON would, but keeps bytes and dates. Host packages send whatever they are given. */
+/**
+ * Converts a value as JSON would, but keeps bytes and dates. The libraries that we adapt pass on
+ * any value that the application gives them.
+ */
 export function asJson(value: unknown): unknown {
   if (typeof value === 'function' || typeof value === 'symbol') return undefined
   if (typeof value === 'number') return Number.isFinite(value) ? value : null

@@ -1,10 +1,16 @@
 import { WaitBudget } from '../../node/load/wait-budget.ts'
 import type { ClusterNode } from '../../node/node.ts'
 
-/** What a host keeps for a call that waits, beside hearsay's own promises: its frames and the message. */
+/**
+ * The memory that the adapted library holds for each waiting call: its stack frames and the
+ * message. hearsay's own promises are counted separately.
+ */
 const HOST_BYTES = 2_048
 
-/** Lets the callers of hosts wait until their messages are sent, as many as fit into the budget. */
+/**
+ * Makes the callers of an adapted library wait until their messages are sent, as long as the memory
+ * budget has room for the waiting calls.
+ */
 export class BackPressure {
   private readonly waits: WaitBudget
 
@@ -12,7 +18,10 @@ export class BackPressure {
     this.waits = new WaitBudget(node)
   }
 
-  /** So many waiting calls mean that nobody awaits them. Then further ones do not wait. */
+  /**
+   * Waits until the message is sent. If the budget is full of waiting calls, the application is
+   * evidently not awaiting them, so this returns at once.
+   */
   async wait(sent: Promise<unknown> | false): Promise<void> {
     const wait = this.waits.begin('adapters', HOST_BYTES)
     if (wait === undefined) return

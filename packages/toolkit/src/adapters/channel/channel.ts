@@ -16,16 +16,24 @@ const isObject = fields({})
 export interface SendOptions {
   /** Whether this process gets the message, too. */
   readonly self?: boolean
-  /** Refuses a value that would arrive changed, such as a `Map`, and leaves the rest to the caller. */
+  /**
+   * If true, `send` returns false for a value that would arrive changed, such as a `Map`, instead
+   * of converting it.
+   */
   readonly exact?: boolean
 }
 
 export interface HearOptions {
   /** Called when a message may have been missed. */
   readonly missed?: (() => void) | undefined
-  /** Whether `missed` makes up for the loss. Otherwise the node warns of it. Default: true. */
+  /**
+   * Whether the `missed` callback repairs the loss. If not, the node logs a warning. Default: true.
+   */
   readonly isRepaired?: boolean
-  /** Whether nobody can have needed the messages of this gap, so that it is worth no warning. */
+  /**
+   * Returns true if the messages lost in this gap cannot have been needed, which suppresses the
+   * warning.
+   */
   readonly isHarmless?: (gap: Gap) => boolean
 }
 
@@ -33,7 +41,10 @@ const RETRY_MS = 1_000
 /** A server that shuts down may send a message for each of its clients, and one warning is enough. */
 const warnedOfLeaving = new WeakSet<Cluster>()
 
-/** A topic for host packages. It takes any name, and every value that their own transport takes. */
+/**
+ * A topic for adapters. It accepts any name, and any value that the adapted library's own transport
+ * accepts.
+ */
 export class Channel<Message extends object> {
   private readonly cluster: Cluster
   private readonly topic: Topic<Message | Part>
@@ -44,9 +55,10 @@ export class Channel<Message extends object> {
   }
 
   /**
-   * Never throws or rejects, because hosts call it where an exception would end the process.
-   * @returns what resolves when the connections have taken the message, or false if it is too large
-   * or cannot be encoded
+   * Sends a message. Never throws or rejects, because libraries call it in places where an
+   * exception would end the process.
+   * @returns a promise that resolves when the connections have accepted the message, or false if
+   * the message is too large or cannot be encoded
    */
   send(
     message: Message,
@@ -67,7 +79,7 @@ export class Channel<Message extends object> {
     }
   }
 
-  /** Turns the result of `send` into what a host's caller awaits. */
+  /** Turns the result of `send` into a promise that the application can await for back-pressure. */
   waitFor(sent: Promise<unknown> | false): Promise<void> {
     return internalsOf(this.cluster).node.use(BackPressure).wait(sent)
   }
@@ -79,7 +91,8 @@ export class Channel<Message extends object> {
   ): Stop {
     const { topic } = this
     const { node } = internalsOf(this.cluster)
-    // Nobody could catch an error here, and `send` warns that this process has left.
+    // This process has left. Do not throw, because no caller could catch the error. `send` already
+    // warns about it.
     if (node.isClosed) return stopOf(() => undefined)
     const parts = new Parts()
     const collect = (from: string, part: Part): void => {
@@ -89,7 +102,8 @@ export class Channel<Message extends object> {
     }
     const stops = [
       topic.subscribe((message, { from }) => {
-        // Hosts pass messages on through promises that we do not see, such as GraphQL's iterators.
+        // Libraries pass messages on through promises that we cannot see, such as GraphQL's
+        // iterators, so the delivery counts as asynchronous work.
         node.slices.countAsync()
         if (isObject(message) && isWhole(message)) listener(message as Message)
         else if (isPart(message)) collect(from, message)
@@ -103,14 +117,18 @@ export class Channel<Message extends object> {
     if (isHarmless !== undefined) {
       stops.push(topic.on('gap', (gap) => isHarmless(gap) || topic.warnOfGap(gap)))
     }
-    // This way, messages published before the others confirm the subscription cause no gap.
+    // Calling `ready` now prevents a gap for messages that are published before the other processes
+    // confirm the subscription.
     void this.ready()
     return stopOf(() => {
       for (const stop of stops) stop()
     })
   }
 
-  /** Like `hear`, but waits for room instead of throwing. Meanwhile it calls `missed` every second. */
+  /**
+   * Subscribes to the channel. If there is no room for the subscription, it retries every second
+   * instead of throwing, and calls `missed` each time.
+   */
   hearWhenPossible(listener: (message: Message) => void, options: HearOptions = {}): () => void {
     try {
       return this.hear(listener, options)
@@ -128,7 +146,7 @@ export class Channel<Message extends object> {
     }
   }
 
-  /** Resolves when the other processes know that this one hears the channel. */
+  /** Resolves when the other processes know that this process has subscribed to the channel. */
   ready(): Promise<void> {
     return this.topic.ready()
   }

@@ -1,25 +1,28 @@
 import { decodeOne } from '../../codec/values.ts'
 import { bytes, fields, integer } from '../../common/shapes.ts'
 
-/** Releases up to 0.4 send a message above 1 MiB in such parts. */
+/** One part of a split message. Releases up to 0.4 split every message above 1 MiB. */
 export interface Part {
   readonly form: number
   readonly bytes: Uint8Array
-  /** Parts that still follow. */
+  /** The number of parts that follow this one. */
   readonly left: number
 }
 
-/** They send no more than 16 MiB, in parts of 512 KiB. */
+/** Releases up to 0.4 send at most 16 MiB, in parts of 512 KiB. */
 const MAX_PARTS = 32
 
 export const isPart = fields<Part>({ form: integer, bytes, left: integer })
 
-/** mqemitter's users choose the fields of their messages, but each of those also has a `topic`. */
+/**
+ * Whether a message is complete rather than a part. An mqemitter message may have its own field
+ * `left`, but it always has a `topic` too.
+ */
 export function isWhole(message: object): boolean {
   return !('left' in message) || 'topic' in message
 }
 
-/** Puts the messages of each sender together again. */
+/** Reassembles the split messages of each sender. */
 export class Parts {
   private readonly bySender = new Map<string, Uint8Array[]>()
 

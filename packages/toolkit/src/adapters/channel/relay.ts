@@ -10,9 +10,12 @@ interface RelayOptions<Message>
   readonly receive: (message: Message, cluster: Cluster) => void
   /** Called once the process has joined. */
   readonly joined?: (cluster: Cluster) => void
-  /** Completes each message when it is sent, which may be only once the process has joined. */
+  /**
+   * Transforms each message just before it is sent. Messages are not sent until the process has
+   * joined.
+   */
   readonly prepare?: (message: Message, cluster: Cluster) => Message
-  /** Gives what is sent instead of a message that would not arrive, or not unchanged. */
+  /** Returns a replacement for a message that cannot be sent, or would arrive changed. */
   readonly fallback?: (message: Message) => Message
 }
 
@@ -34,12 +37,15 @@ export class Relay<Message extends object> {
     this.opened = this.open(name)
   }
 
-  /** For a host that cannot wait. */
+  /** Sends a message without waiting, for libraries whose API is synchronous. */
   send(message: Message): void {
     if (!this.isClosed) this.whenOpen(message, (copy) => void this.transmit(copy))
   }
 
-  /** Resolves when the connections have taken the message, or it cannot be sent. It never rejects. */
+  /**
+   * Resolves when the connections have accepted the message, or when sending has failed. Never
+   * rejects.
+   */
   sendAndWait(message: Message): Promise<void> {
     if (this.isClosed) return Promise.resolve()
     return new Promise((resolve) =>
@@ -55,7 +61,10 @@ export class Relay<Message extends object> {
     await Promise.all([this.sendAndWait(message), this.opened])
   }
 
-  /** Resolves when whatever the others send from now on arrives. Rejects if the process cannot join. */
+  /**
+   * Resolves once every later message from the other processes will be received. Rejects if this
+   * process cannot join.
+   */
   async ready(): Promise<void> {
     await this.opened
     await this.joined?.channel.ready()

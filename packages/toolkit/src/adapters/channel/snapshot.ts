@@ -2,7 +2,10 @@ import { decodeOne, encodeOne } from '../../codec/values.ts'
 import { attempt } from '../support/attempt.ts'
 import { asJson } from './as-json.ts'
 
-/** Returns a copy of the value as other processes would get it, or undefined if they would not. */
+/**
+ * Returns a copy of the value as other processes would receive it, or undefined if it cannot be
+ * encoded.
+ */
 export function snapshot<Value>(value: Value, exact: boolean = false): Value | undefined {
   const encoded =
     attempt(() => encodeOne(value)) ?? (exact ? undefined : attempt(() => encodeOne(asJson(value))))

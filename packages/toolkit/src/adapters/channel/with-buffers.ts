@@ -1,4 +1,7 @@
-/** In place: bytes arrive as `Uint8Array`, but host packages expect each as a `Buffer`. */
+/**
+ * Replaces every `Uint8Array` in the value with a `Buffer`, in place, because the adapted libraries
+ * expect Buffers.
+ */
 export function withBuffers<Value extends object>(value: Value): Value {
   for (const [key, each] of Object.entries(value) as [keyof Value, unknown][]) {
     if (each instanceof Uint8Array) {

@@ -1,11 +1,12 @@
-// What this adapter uses of Next.js, which is too large to install for its types.
+// Types for the parts of Next.js that the adapter uses. Next.js is too large to install only for
+// its types.
 
 declare module 'next/dist/server/lib/incremental-cache/file-system-cache.js' {
   export interface GetOptions {
     /** The tags that Next.js derives from the route. */
     readonly softTags?: readonly string[]
   }
-  /** Keeps pages and fetched data: in memory, and on disk from the build on. */
+  /** Caches pages and fetched data in memory and on disk. The build writes the first entries. */
   export default class FileSystemCache {
     constructor(context: { readonly serverDistDir?: string })
     get(key: string, options: GetOptions): Promise<unknown>
@@ -14,12 +15,12 @@ declare module 'next/dist/server/lib/incremental-cache/file-system-cache.js' {
 }
 
 declare module 'next/dist/server/lib/cache-handlers/default.js' {
-  /** Keeps what `'use cache'` gives, in so many bytes of memory. */
+  /** Creates the in-memory cache for `'use cache'`, which holds up to `maxBytes`. */
   export function createDefaultCacheHandler(maxBytes: number): unknown
 }
 
 declare module 'next/dist/server/lib/incremental-cache/tags-manifest.external.js' {
-  /** When each tag was revalidated. Next.js 14 does not have it. */
+  /** The time at which each tag was revalidated. Next.js 14 does not have this map. */
   export const tagsManifest: Map<string, unknown>
 }
 

@@ -1,4 +1,7 @@
 declare module 'rate-limiter-flexible/lib/RateLimiterStoreAbstract.js' {
-  /** Its types have it in the package itself, where it is not. */
+  /**
+   * The package's types declare this class in its main entry point, but at run time only this file
+   * exports it.
+   */
   export { RateLimiterStoreAbstract as default } from 'rate-limiter-flexible'
 }

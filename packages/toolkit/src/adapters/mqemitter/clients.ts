@@ -5,13 +5,14 @@ interface Notice {
   readonly payload?: unknown
 }
 
-/** aedes announces each client that comes or goes on its emitter. */
+/** aedes emits a message on one of these topics whenever a client connects or disconnects. */
 const ANNOUNCEMENT = /^\$SYS\/[^/]+\/(new|disconnect)\/clients$/
 
 /**
- * The clients of the aedes brokers on one emitter. aedes acknowledges a message before it emits it,
- * so a broker that has left the cluster must have no clients. The emitter cannot see the brokers, but
- * a broker closes a client when it hears that the client has connected to another.
+ * The clients of the aedes brokers that use one emitter. aedes acknowledges a message before it
+ * emits it, so a broker whose process has left the cluster must have no clients. The emitter has no
+ * access to the brokers. It disconnects a client by announcing that the client has connected to
+ * another broker.
  */
 export class BrokerClients {
   private readonly emitLocally: (notice: Notice) => unknown
@@ -22,7 +23,7 @@ export class BrokerClients {
     this.emitLocally = emitLocally
   }
 
-  /** Looks at each message that a local broker emits. */
+  /** Tracks connected clients. Called with each message that a local broker emits. */
   notice({ topic, payload }: Notice): void {
     const event = ANNOUNCEMENT.exec(topic)?.[1]
     if (event === undefined) return
@@ -31,7 +32,9 @@ export class BrokerClients {
     if (this.isRefusing && event === 'new') queueMicrotask(() => this.disconnect())
   }
 
-  /** Closes every client, now and from now on. Returns whether there were any. */
+  /**
+   * Disconnects all clients, including any that connect later. Returns whether any were connected.
+   */
   disconnect(): boolean {
     this.isRefusing = true
     const ids = [...this.ids]

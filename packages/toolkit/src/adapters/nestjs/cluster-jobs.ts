@@ -1,4 +1,7 @@
-/** Inject it to run a job once per cluster that you add with `SchedulerRegistry.addCronJob`. */
+/**
+ * Inject this class to make a job that you add with `SchedulerRegistry.addCronJob` run once per
+ * cluster.
+ */
 export abstract class ClusterJobs {
   /**
    * Returns an `onTick` that lets each scheduled run happen at one process. The name is the job's in

@@ -2,7 +2,10 @@ import { realTimers } from '@hearsay/memberlist/internal'
 import { CRON, prototypesOf, TYPE } from './declared-jobs.ts'
 import type { CronJob } from './due.ts'
 
-/** What is used of the `SchedulerRegistry`. Its package is optional, so it is found by its shape. */
+/**
+ * The part of Nest's `SchedulerRegistry` that we use. Its package is optional, so we recognize the
+ * registry by its methods.
+ */
 interface Registry {
   getCronJobs(): ReadonlyMap<string, CronJob>
 }
@@ -13,9 +16,9 @@ interface CronOptions {
   readonly context?: unknown
 }
 
-/** What Nest calls a `@Cron` without a name. */
+/** Nest gives a random UUID as the name to a `@Cron` job that has none. */
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
-/** A tick that is older was skipped, as `waitForCompletion` does. */
+/** A tick older than this is assumed to have been skipped, as happens with `waitForCompletion`. */
 const TICK_AGE_MS = 60_000
 
 /** The cron jobs in an application's `SchedulerRegistry`. */
@@ -24,7 +27,7 @@ export class CronJobs {
   private readonly declared: CronOptions[] = []
   private readonly usedTicks = new WeakSet<Date>()
 
-  /** Takes each provider and controller of the application. */
+  /** Looks for registries and `@Cron` methods in one provider or controller of the application. */
   add(instance: object): void {
     const prototypes = prototypesOf(instance)
     const own = prototypes.at(0) as Partial<Registry> | undefined
@@ -43,7 +46,9 @@ export class CronJobs {
     return this.registries.flatMap((registry) => registry.getCronJobs().get(name) ?? [])
   }
 
-  /** A class that is provided twice has two. */
+  /**
+   * Returns the cron jobs of one decorated method. There are two if its class is provided twice.
+   */
   withContext(context: object): CronJob[] {
     return this.entries.map(([, job]) => job).filter((job) => job.context === context)
   }
@@ -60,14 +65,15 @@ export class CronJobs {
   }
 
   /**
-   * The one of these jobs whose timer has just fired. A timer sets a new `lastDate` before each tick,
-   * and `fireOnTick()` by hand does not.
+   * Returns the job whose timer has just fired, if any. A timer sets a new `lastDate` before each
+   * tick, whereas a manual `fireOnTick()` does not.
    */
   takeTick(jobs: readonly CronJob[], now: number): CronJob | undefined {
     const fired = jobs.filter((job) => {
       const tick = job.lastDate()
       if (!tick || this.usedTicks.has(tick) || now - tick.getTime() > TICK_AGE_MS) return false
-      // A timer that has missed its next time fires twice in a row, with one date.
+      // A timer that has missed its next time fires twice in a row with the same date, so the date
+      // is marked as used only afterwards.
       realTimers.queueMicrotask(() => this.usedTicks.add(tick))
       return true
     })

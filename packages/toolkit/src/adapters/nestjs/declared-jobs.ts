@@ -17,16 +17,25 @@ export interface Job {
 /** The jobs that each class declares. */
 export const jobsByPrototype = new WeakMap<object, Job[]>()
 
-/** What a minifier makes of a class name, and what a bundler makes of the second one of that name. */
+/**
+ * Matches generated class names: short ones from a minifier, and those such as `Name$1` that a
+ * bundler gives to duplicates.
+ */
 const GENERATED_NAME = /^.{0,3}$|\$\d+$/
 
-/** Only these are read, since a provider may be a proxy that throws or answers anything. */
+/**
+ * Returns an object's prototype chain. We read only prototypes, because a provider may be a proxy
+ * that throws, or returns a value for any property.
+ */
 export function prototypesOf(instance: object): object[] {
   const prototype = Reflect.getPrototypeOf(instance)
   return prototype === null ? [] : [prototype, ...prototypesOf(prototype)]
 }
 
-/** A subclass that overrides a method drops its schedule, as it does in plain Nest. */
+/**
+ * Returns the jobs of an instance. As in plain Nest, a method that a subclass overrides loses its
+ * schedule.
+ */
 function jobsOf(instance: object): Job[] {
   const prototypes = prototypesOf(instance)
   const ownerOf = ({ key }: Job): object | undefined =>
@@ -37,9 +46,9 @@ function jobsOf(instance: object): Job[] {
 }
 
 /**
- * Gives each job of each instance the name by which all processes claim its runs. Jobs with one name
- * share their claims, which is reported as a clash.
- * @param instances each with the name of its module
+ * Gives each job of each instance the name under which all processes claim its runs. Two jobs with
+ * the same name would share their claims, which is reported as a clash.
+ * @param instances maps each instance to the name of its module
  * @throws HearsayError ERR_CONFIG
  */
 export function nameJobs(

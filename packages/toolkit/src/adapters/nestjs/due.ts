@@ -1,10 +1,10 @@
-/** What is used of Luxon's `DateTime`. */
+/** The part of Luxon's `DateTime` that we use. */
 interface DateTime {
   toMillis(): number
   plus(ms: number): DateTime
 }
 
-/** What is used of the `CronJob` of the package cron. */
+/** The part of the cron package's `CronJob` that we use. */
 export interface CronJob {
   readonly context: unknown
   readonly cronTime: {
@@ -16,34 +16,43 @@ export interface CronJob {
   lastDate(): Date | null
 }
 
-/** A scheduled run, on which all processes agree however late they woke up. */
+/**
+ * The scheduled times of a run and of the next one. All processes compute the same times, however
+ * late their timers fire.
+ */
 export interface Due {
   readonly at: number
   readonly nextAt: number
 }
 
-/** No timer is expected to be later than this. */
+/** We assume that no timer fires more than this late. */
 const LATEST_MS = 86_400_000
 
-/** Timers of intervals start with their process, so each is assigned to a period of the clock. */
+/**
+ * Assigns an interval's tick to a fixed period of the wall clock, because each process starts its
+ * interval timer at a different time.
+ */
 export function dueOfInterval(intervalMs: number, now: number): Due {
   const periodMs = intervalMs >= 1 ? intervalMs : 1
   const at = Math.floor(now / periodMs) * periodMs
   return { at, nextAt: at + periodMs }
 }
 
-/** The last time up to `now` that the schedule names. Undefined if there was none for a day. */
+/**
+ * Returns the job's most recent scheduled time up to `now`, or undefined if there was none in the
+ * last day.
+ */
 export function dueOfCron(job: CronJob, now: number): Due | undefined {
   const { cronTime } = job
   if (cronTime.realDate) {
     const at = (cronTime.source as DateTime).toMillis()
     return at <= now ? { at, nextAt: at + LATEST_MS } : undefined
   }
-  // It has the job's time zone or offset.
+  // This date carries the job's time zone or UTC offset.
   const zoned = job.nextDate()
   const after = (time: number): number =>
     cronTime.getNextDateFrom(zoned.plus(time - zoned.toMillis())).toMillis()
-  // The package can only search forwards.
+  // The cron package can only search forwards, so start further and further back.
   for (let backMs = 1_000; backMs < 2 * LATEST_MS; backMs *= 2) {
     let at = after(now - backMs)
     if (at > now) continue

@@ -23,13 +23,16 @@ export interface ThrottlerRecord {
 }
 
 export interface Recorded extends ThrottlerRecord {
-  /** How many of `totalHits` are the reserve. */
+  /** How many of `totalHits` were reserved for later requests. */
   reserved?: number
-  /** How long the block lasts, or else the oldest hit. Releases up to 0.5 do not say. */
+  /**
+   * The time until the block ends or, without a block, until the oldest hit expires. Releases up to
+   * 0.5 do not send it.
+   */
   lastsMs?: number
 }
 
-/** An entry as it travels between processes, with its times relative to now. */
+/** A key's entry as it is sent to another process, with times relative to now. */
 export interface Copy {
   readonly key: string
   readonly version: number
@@ -39,41 +42,45 @@ export interface Copy {
 }
 
 export interface Entry {
-  /** When each hit stops counting, the earliest first. */
+  /** The expiry time of each hit, earliest first. */
   hits: number[]
-  /** The time that the header `X-RateLimit-Reset` names. It has no effect on the count. */
+  /** The time reported in the header `X-RateLimit-Reset`. It has no effect on the count. */
   resetsAt: number
   blockedUntil: number | undefined
   endsAt: number
   /** Grows with each hit, so an entry always wins over an earlier copy of itself. */
   version: number
-  /** The limit of the last hit in this process. It is not handed over with the entry. */
+  /** The limit given with this process's last hit of the key. It is not sent to a new owner. */
   limit?: number
 }
 
 /** A key with a few hits takes about 500 bytes. */
 const KEY_BYTES = 500
 const FEW_HITS = 8
-/** With the room that an array keeps for growing. */
+/** The memory for each further hit, including the spare capacity of a growing array. */
 const HIT_BYTES = 12
 const HITS_PER_WEIGHT = 20
 const MAX_KEYS = 1_000_000
-/** Each restored hit is an entry of the log, and a peer can name any number. */
+/**
+ * The maximum number of hits to restore for a key. Each one takes memory, and a peer could send any
+ * count.
+ */
 const MAX_RESTORED = 50_000
-/** Each reserved hit is an entry of the log. */
+/** The maximum number of hits to reserve at once, since each one takes memory. */
 export const MAX_RESERVE = 1_000
 
 /**
- * For how long a reserve can be spent. Its hits count for that much longer than the ttl. It must not
- * outlast a block, whose end clears the count.
+ * How long reserved hits can be used. They count against the limit for this much longer than the
+ * ttl. A reserve must not outlast a block, because the end of a block clears the count.
  */
 export function reserveMs({ ttlMs, blockMs }: Hit): number {
   return Math.min(ttlMs / 10, blockMs > 0 ? blockMs : ttlMs)
 }
 
 /**
- * Counts as Nest's own storage does: each hit counts for `ttlMs`, one too many blocks the key, and the
- * end of a block clears the count. The fixed windows of `limiter` would let twice the limit through.
+ * Counts hits as Nest's own storage does: each hit counts for `ttlMs`, exceeding the limit blocks
+ * the key, and the end of a block clears the count. The fixed windows of `limiter` would let twice
+ * the limit through.
  */
 export class HitLog {
   /** Called for each key that gets an entry. */
@@ -136,7 +143,10 @@ export class HitLog {
     return { count, resetAfterMs: lastsUntil(entry) - now, isBlocked, isUsedUp }
   }
 
-  /** A tally has only the time of the oldest hit, so the hits that are missing here end with that. */
+  /**
+   * Restores a key from a summary of its count. The summary has only the expiry of the oldest hit,
+   * so all added hits expire at that time.
+   */
   restore({ key, count, resetAfterMs, isBlocked, isUsedUp }: Tally): void {
     const now = this.clock.now()
     const entry = this.current(now, key)
@@ -145,7 +155,8 @@ export class HitLog {
     if (entry.blockedUntil !== undefined || (missing <= 0 && !isBlocked)) return
     if (isBlocked) entry.blockedUntil = now + resetAfterMs
     else insert(entry.hits, now + resetAfterMs, missing)
-    // The former owner's own copy has the real times, so it has to win if it still arrives.
+    // The previous owner's copy has the real expiry times, so keep the version low enough for that
+    // copy to win if it still arrives.
     if (!isBlocked) entry.version = Math.max(entry.version, entry.hits.length - 1)
     this.keep(now, key, entry)
   }
@@ -157,7 +168,7 @@ export class HitLog {
     this.onNews?.(key)
   }
 
-  /** Undefined if the key has no hits here. */
+  /** Returns the state of a key, or undefined if this process has no entry for it. */
   stateOf(key: string): LimitState | undefined {
     const now = this.clock.now()
     if (this.entries.get(now, key) === undefined) return undefined
@@ -182,7 +193,7 @@ export class HitLog {
     return { key, version, resetsMs: resetsAt - now, blockedMs: blockedUntil - now, hitsMs }
   }
 
-  /** Keeps the newer hits, and the longer block. */
+  /** Merges a copy from another process, keeping the newer list of hits and the longer block. */
   merge({ key, version, resetsMs, blockedMs, hitsMs }: Copy): void {
     const now = this.clock.now()
     const entry = this.current(now, key)
@@ -233,7 +244,10 @@ function insert(hits: number[], endsAt: number, count: number): void {
   hits.splice(hits.findLastIndex((each) => each <= endsAt) + 1, 0, ...added)
 }
 
-/** The clock has fractions, whose rounding errors must not add a second. */
+/**
+ * Rounds up to seconds. It rounds to milliseconds first, so that a floating-point error cannot add
+ * a second.
+ */
 export function seconds(ms: number): number {
   return Math.ceil(Math.round(ms) / 1_000)
 }

@@ -6,10 +6,10 @@ import type { createAdapter } from '../socket.io.ts'
 import { attempt } from '../support/attempt.ts'
 import { CLUSTER_TOKEN } from './cluster-token.ts'
 
-/** Socket.IO's `Server`, as loosely typed as Nest has it. */
+/** Socket.IO's `Server`, with the loose type that Nest gives it. */
 type Server = ReturnType<WebSocketAdapter['create']>
 
-/** What subclasses use of Nest's `IoAdapter`. */
+/** The members of Nest's `IoAdapter` that subclasses use. */
 declare class IoAdapter implements WebSocketAdapter {
   constructor(appOrHttpServer?: object, options?: object)
   create(port: number, options?: object): Server
@@ -19,7 +19,10 @@ declare class IoAdapter implements WebSocketAdapter {
   close(server: Server): Promise<void>
 }
 
-/** Becomes Nest's class at its first use, so that applications without gateways need not install it. */
+/**
+ * A base class that loads Nest's `IoAdapter` on first use, so that applications without gateways
+ * need not install its package.
+ */
 function LazyIoAdapter(...given: unknown[]): object {
   const nest = load<{ IoAdapter: typeof IoAdapter }>('@nestjs/platform-socket.io')
   Object.setPrototypeOf(LazyIoAdapter.prototype, nest.IoAdapter.prototype)
@@ -39,7 +42,8 @@ export class HearsayIoAdapter extends Base {
 
   /** @throws HearsayError ERR_CONFIG */
   constructor(app: INestApplicationContext, options?: object) {
-    // Beside a bundle, the base class comes from another copy of Nest, which does not know this app.
+    // Pass the HTTP server instead of the app. In a bundled application, the base class comes from
+    // another copy of Nest, which would not recognize the app.
     super((app as Partial<INestApplication>).getHttpServer?.() as object | undefined, options)
     const cluster = app.get<Cluster>(CLUSTER_TOKEN, { strict: false })
     const socketIo = load<{ createAdapter: typeof createAdapter }>('hearsay/socket.io')
@@ -51,7 +55,10 @@ export class HearsayIoAdapter extends Base {
   }
 }
 
-/** Bundlers do not follow this, so they do not miss packages that are not installed. */
+/**
+ * Loads a package in a way that bundlers cannot follow, so that they do not fail if it is not
+ * installed.
+ */
 function load<Exports>(name: string): Exports {
   // A CommonJS bundle has an empty `import.meta`.
   const own = import.meta.url as string | undefined
@@ -65,7 +72,10 @@ function load<Exports>(name: string): Exports {
   throw new HearsayError('ERR_CONFIG', `HearsayIoAdapter needs ${name} in node_modules.`)
 }
 
-/** Jest keeps modules in a registry of its own, which only this function reads. */
+/**
+ * Returns this module's own `require`, if any. Under Jest, only that function reads Jest's module
+ * registry.
+ */
 function requireOfModule(): ((path: string) => unknown) | undefined {
   const own = typeof module === 'object' ? (module as Partial<NodeJS.Module>) : undefined
   return own?.require?.bind(own)

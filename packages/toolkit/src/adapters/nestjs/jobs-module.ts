@@ -6,8 +6,9 @@ import { CLUSTER_TOKEN } from './cluster-token.ts'
 import { Jobs } from './jobs.ts'
 
 /**
- * Nest destroys modules by their distance from the root, and has no hook for the start of a shutdown.
- * This one goes before the root, so that jobs stop and finish while every provider still works.
+ * A module that Nest destroys first, so that jobs stop and finish while every provider still works.
+ * Nest has no hook for the start of a shutdown, but destroys modules in order of their distance
+ * from the root. This module gets the distance -1.
  */
 export class JobsModule {}
 

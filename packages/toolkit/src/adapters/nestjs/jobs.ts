@@ -16,15 +16,17 @@ import { CronJobs } from './cron-jobs.ts'
 import { checkJobName, type Job, nameJobs } from './declared-jobs.ts'
 import { type CronJob, type Due, dueOfCron, dueOfInterval } from './due.ts'
 
-/** The application to which each provider and controller belongs. */
+/** Maps each provider and controller to the `Jobs` of its application. */
 export const jobsByInstance = new WeakMap<object, Jobs>()
 
-/** A claim outlasts its period by this, for processes whose clocks are behind. */
+/**
+ * A claim lasts this much longer than the job's period, to cover processes whose clocks are behind.
+ */
 const CLOCK_SKEW_MS = 60_000
 const SHUTDOWN_WAIT_MS = 10_000
 const WATCH_INTERVAL_MS = 5_000
 
-/** Tells `health()` of each open application that has two jobs of one name. */
+/** Reports to `health()` each running application that has two jobs with the same name. */
 class NameClashes implements Feature {
   readonly byApplication = new Map<Jobs, string>()
 
@@ -42,7 +44,10 @@ export class Jobs implements ClusterJobs {
   private readonly modules: ModulesContainer
   private readonly cronJobs = new CronJobs()
   private names = new Map<object, Map<Job, string>>()
-  /** The names given to `oncePerCluster`, for as long as we watch for jobs that lack it. */
+  /**
+   * The job names passed to `oncePerCluster`. Undefined once we stop looking for jobs that do not
+   * use it.
+   */
   private guarded: Set<string> | undefined = new Set()
   private stopWatching: CancelTimer | undefined
   private readonly running = new Map<Promise<void>, { name: string; tracked: TrackedRun }>()
@@ -73,7 +78,9 @@ export class Jobs implements ClusterJobs {
     else this.stopWatching = every(internals.node.clock, WATCH_INTERVAL_MS, () => this.watch())
   }
 
-  /** The others have skipped the runs that began here, so these get time to finish. */
+  /**
+   * Gives running jobs time to finish, because the other processes have already skipped those runs.
+   */
   async onModuleDestroy(): Promise<void> {
     this.isClosing = true
     this.stopWatching?.()
@@ -82,13 +89,13 @@ export class Jobs implements ClusterJobs {
     if (this.running.size === 0) return
     await within(internals.node.clock, SHUTDOWN_WAIT_MS, Promise.allSettled(this.running.keys()))
     for (const { name, tracked } of this.running.values()) {
-      // Its providers are destroyed next, so `leave()` need not wait for it again.
+      // The job's providers are destroyed next, so `leave()` need not wait for the job again.
       tracked.end()
       internals.warn(`The job ${name} is still running at shutdown, and no process will repeat it.`)
     }
   }
 
-  /** Takes a tick of a method with `@OncePerCluster`. */
+  /** Handles one scheduled call of a method with `@OncePerCluster`. */
   async run(job: Job, instance: object, work: () => unknown): Promise<void> {
     const name = this.names.get(instance)?.get(job)
     // A subclass has overridden the method, which drops its schedule.
@@ -110,7 +117,10 @@ export class Jobs implements ClusterJobs {
     return () => this.runIfOurs(name, work, claim)
   }
 
-  /** `claim` resolves with the time at which the run was due, or with undefined if it is not ours. */
+  /**
+   * Runs the work if this process wins the run. `claim` resolves with the run's scheduled time, or
+   * with undefined if the claim was lost.
+   */
   private async runIfOurs(
     name: string,
     work: () => unknown,
@@ -145,7 +155,7 @@ export class Jobs implements ClusterJobs {
     }
     const fired = this.cronJobs.takeTick(found, now)
     const due = fired && dueOfCron(fired, now)
-    // If no run is due, somebody has fired the job by hand.
+    // If no run is due, the application has fired the job manually, so it runs without a claim.
     return due === undefined ? now : this.claim(name, due)
   }
 
@@ -159,7 +169,10 @@ export class Jobs implements ClusterJobs {
     return (await jobs.claim({ job: name, scheduledAt: at }, key, claim)) ? at : undefined
   }
 
-  /** A job that calls a decorated method calls it by hand. We cannot see that, so we warn once. */
+  /**
+   * Warns once about a job that was added with `addCronJob` but not wrapped in `oncePerCluster`.
+   * Such a job runs in every process, even if it calls a decorated method.
+   */
   private watch(): void {
     const added = this.cronJobs.addedNames()
     const unguarded = added.find((name) => this.guarded?.has(name) === false)
@@ -173,7 +186,10 @@ export class Jobs implements ClusterJobs {
   }
 }
 
-/** With the names of their modules. Nest schedules nothing for a provider that is created for each request. */
+/**
+ * Maps each provider and controller to the name of its module. Request-scoped providers are left
+ * out, because Nest schedules no jobs for them.
+ */
 function instancesOf(modules: ModulesContainer): Map<object, string> {
   const instances = new Map<object, string>()
   for (const { name, providers, controllers } of modules.values()) {

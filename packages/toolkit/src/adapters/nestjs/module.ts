@@ -59,7 +59,8 @@ export class HearsayModule
     this.users = (usersByCluster.get(cluster) ?? new Set()).add(this)
     usersByCluster.set(cluster, this.users)
     if (modules !== undefined) modulesByCluster.set(cluster, modules)
-    // Nest shuts the farthest module down last, and puts all global ones at the same finite distance.
+    // Make this module shut down last. Nest shuts modules down in order of their distance from the
+    // root, and gives all global modules the same finite distance.
     for (const each of modules?.values() ?? []) {
       if (each.metatype === HearsayModule) each.distance = Number.POSITIVE_INFINITY
     }
@@ -78,7 +79,7 @@ export class HearsayModule
     checkFunction(useFactory, 'The `useFactory` of forRootAsync')
     const join = async (...injected: unknown[]): Promise<Cluster> => {
       const given = await useFactory.apply(options, injected)
-      // Own fields stay, so that joinCluster refuses a misspelt one.
+      // Keep all own properties, so that joinCluster can reject a misspelt option.
       const all = { ...given, ...calls.copy('joinCluster', given) }
       return await joinCluster({ ...all, logger: given.logger ?? nestLogger() })
     }
@@ -91,25 +92,35 @@ export class HearsayModule
     }
   }
 
-  /** Without `enableShutdownHooks`, hearsay ends the process at a signal, and closes this first. */
+  /**
+   * Registers the HTTP server. Without `enableShutdownHooks`, hearsay ends the process on a signal,
+   * and closes this server first.
+   */
   onModuleInit(): void {
-    // An application without HTTP has no adapter, although Nest's types say so.
+    // An application without HTTP has no adapter, although Nest's types say that it always has one.
     const adapter = this.http?.httpAdapter as { getHttpServer(): unknown } | null | undefined
     const server = adapter?.getHttpServer()
     if (isServer(server)) internalsOf(this.cluster).shutdown.servers.add(server)
   }
 
-  /** Nest closes its server next. Without a signal, the process and its other applications go on. */
+  /**
+   * Disconnects clients just before Nest closes its server. Without a signal it does nothing,
+   * because the process and its other applications keep running.
+   */
   async beforeApplicationShutdown(signal?: string): Promise<void> {
     if (signal === undefined) return
     const { node, shutdown } = internalsOf(this.cluster)
     shutdown.servers.connections.endKeepAlive()
-    // A client that polls may be waiting for an acknowledgement, so the adapters go first.
+    // Let the adapters disconnect their clients first, because a long-polling client may be waiting
+    // for an acknowledgement.
     await node.disconnectClients('all')
     this.stopCutting ??= shutdown.keepCuttingSubscriptions()
   }
 
-  /** This is the last hook of all, so every other provider can still use the cluster in its own. */
+  /**
+   * Leaves the cluster if no other application uses it. Nest calls this hook last, so other
+   * providers can use the cluster in their shutdown hooks.
+   */
   async onApplicationShutdown(): Promise<void> {
     this.stopCutting?.()
     this.users.delete(this)

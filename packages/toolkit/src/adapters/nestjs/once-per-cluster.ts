@@ -30,7 +30,8 @@ export function OncePerCluster(options: OncePerClusterOptions = {}): MethodDecor
   const { name } = options
   if (name !== undefined && typeof name !== 'function') checkJobName(name)
   calls.check('OncePerCluster', arguments)
-  // By then the method's other decorators have run, in whichever order, and Nest has not yet started.
+  // Wait for a microtask. By then all other decorators of the method have run, whatever their
+  // order, and Nest has not started yet.
   return (prototype, key) => queueMicrotask(() => reschedule(prototype as Methods, key, name))
 }
 
@@ -53,11 +54,12 @@ function reschedule(prototype: Methods, key: string | symbol, name: Job['name'])
     await jobs.run(job, this, () => this[key](...given))
   }
   for (const each of Reflect.getMetadataKeys(method) as unknown[]) {
-    // Others, such as a route or an event, must stay with the first method alone.
+    // Copy only the schedule's metadata. Other metadata, such as a route or an event, must stay on
+    // the original method only.
     if (typeof each !== 'string' || !each.startsWith('SCHEDULE')) continue
     Reflect.defineMetadata(each, Reflect.getMetadata(each, method), scheduled)
   }
-  // The CronJob keeps `context`, by which `Jobs` finds it even if it has no name.
+  // The CronJob keeps `context`, which lets `Jobs` find it even if it has no name.
   if (cron !== undefined) Reflect.defineMetadata(CRON, { ...cron, context: job }, scheduled)
   Reflect.defineMetadata(TYPE, undefined, method)
   Object.defineProperty(prototype, `${String(key)} (once per cluster)`, {

@@ -3,17 +3,20 @@ import { type LimitAccess, strictest, windowState } from '../../diagnostics/limi
 import { fitName } from '../support/names.ts'
 import type { HitLog } from './hit-log.ts'
 
-/** What is used of Nest's `ModulesContainer`. */
+/** The part of Nest's `ModulesContainer` that we use. */
 export interface Modules {
   values(): Iterable<{ readonly controllers: ReadonlyMap<unknown, { readonly metatype: unknown }> }>
 }
 
-/** The application of each cluster that `HearsayModule` provides. */
+/** The Nest modules of the application that uses each cluster. */
 export const modulesByCluster = new WeakMap<object, Modules>()
 
 const MAX_KEY_BYTES = 128
 
-/** The key under which hits are counted. It is part of the wire. */
+/**
+ * The key under which hits are counted. It is sent to other processes, so its format must not
+ * change.
+ */
 export function hitKey(throttler: string, key: string): string {
   return fitName(`${throttler}\n${key}`, MAX_KEY_BYTES)
 }
@@ -25,14 +28,17 @@ export class ThrottlerAccess {
   private readonly logs: readonly HitLog[]
   private readonly forget: (key: string) => void
 
-  /** @param forget drops what this process knows of a key beside the logs */
+  /** @param forget drops the state that this process keeps for a key outside the hit logs */
   constructor(limits: LimitAccess, logs: readonly HitLog[], forget: (key: string) => void) {
     this.forget = forget
     this.limits = limits
     this.logs = logs
   }
 
-  /** A process may count for a throttler before it has served a request itself. */
+  /**
+   * Registers the throttler named in a key. This process may own keys of a throttler before it has
+   * served any request itself.
+   */
   addOf(key: string): void {
     const end = key.indexOf('\n')
     if (end >= 0) this.add(key.slice(0, end))
@@ -58,7 +64,10 @@ export class ThrottlerAccess {
     })
   }
 
-  /** The client may be a tracker such as an IP address, the text that Nest hashes, or a finished key. */
+  /**
+   * Returns all keys under which a client may be counted. `client` may be a tracker such as an IP
+   * address, the text that Nest hashes, or the hash itself.
+   */
   private keysOf(name: string, client: string): string[] {
     const texts = [client, ...this.routes().map((route) => `${route}-${name}-${client}`)]
     const hashes = texts.map((text) => createHash('sha256').update(text).digest('hex'))

@@ -28,7 +28,10 @@ export class HearsayThrottlerStorage {
     this.options = options
   }
 
-  /** Nest calls this once `HearsayModule` has joined. From then on this process counts for others. */
+  /**
+   * Nest calls this once `HearsayModule` has joined. From then on, this process also counts hits
+   * for other processes.
+   */
   async onModuleInit(): Promise<void> {
     await this.open()
   }
@@ -61,7 +64,10 @@ export class HearsayThrottlerStorage {
   }
 }
 
-/** Applications pass text from the environment as a limit, or Infinity, and Nest's storage takes both. */
+/**
+ * Converts an option to a finite number. Like Nest's own storage, it accepts numeric strings, such
+ * as environment variables, and Infinity.
+ */
 function finite(option: string, given: number): number {
   const number = Math.min(Math.max(0, Number(given)), Number.MAX_SAFE_INTEGER)
   if (!Number.isNaN(number)) return number

@@ -1,7 +1,7 @@
 import type { Codec } from '../../limiter/owned/wire.ts'
 import type { Copy, Hit, Recorded } from './hit-log.ts'
 
-/** An item travels as a text and finite numbers. */
+/** The wire format of every throttler record: one string followed by finite numbers. */
 export type Row = readonly [text: string, ...numbers: number[]]
 
 function rows<Item>(least: number, of: (item: Item) => Row, from: (row: Row) => Item): Codec<Item> {

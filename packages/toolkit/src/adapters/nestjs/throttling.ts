@@ -18,7 +18,10 @@ import { legacyHits } from './legacy/hits.ts'
 import { ThrottlerAccess } from './throttler-access.ts'
 import { copies, results, takes } from './throttler-wire.ts'
 
-/** The processes that have the throttler announce this. It is part of the wire. */
+/**
+ * Processes that use the throttler announce this handler name to their peers, so it must not
+ * change.
+ */
 const HANDLER = 'hearsay:throttler:hit'
 
 const byCluster = new WeakMap<Internals, Throttling>()
@@ -30,12 +33,18 @@ export function throttlingOf(internals: Internals): Throttling {
   return throttling
 }
 
-/** The hits of Nest's throttler. Only the processes that use it own its keys. */
+/**
+ * Counts the hits of Nest's throttler. Each key is owned by one of the processes that use the
+ * throttler.
+ */
 export class Throttling extends OwnedState<Hit, Recorded, Copy> {
   readonly access: ThrottlerAccess
   protected readonly legacy
   protected readonly caches
-  /** This process's share of the limit, for hits that their owner did not answer. It slides, too. */
+  /**
+   * Counts hits locally, against this process's share of the limit, when a key's owner does not
+   * reply. It uses a sliding window too.
+   */
   private readonly fallback: HitLog
   private readonly reserves: Reserves
 
@@ -54,7 +63,7 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
       this.seen.delete(key)
     })
     table.onKey = (key) => this.access.addOf(key)
-    // The node has started its features already.
+    // Start explicitly, because the node started its features before this one was added.
     this.start()
     node.state.set(HANDLES + HANDLER, true)
   }
@@ -69,7 +78,8 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
       return { totalHits: spent.count, timeToExpire, isBlocked: false, timeToBlockExpire: 0 }
     }
     const reserves = !isExact && ttlMs > 0 && this.peers.otherOwner(key) !== undefined
-    // Unspent hits count for the whole ttl, in which a process can let several reserves expire.
+    // Unused reserved hits count for the whole ttl, during which each process can let several
+    // reserves expire.
     const holders = this.peers.owners.length * (ttlMs / wanted.windowMs + 2)
     const refill = reserves ? this.reserves.refill(wanted, holders, MAX_RESERVE) : undefined
     const recorded = await new Promise<Recorded>((resolve) => {
@@ -103,7 +113,7 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
 }
 
 function asWindowTake({ key, limit, ttlMs }: Hit): Take {
-  // A take needs a limit and a window above 0.
+  // The limiter requires a limit and a window greater than 0.
   const [most, windowMs] = [Math.max(Number.MIN_VALUE, limit), Math.max(1, ttlMs)]
   return { key, operation: 'add', cost: 1, limit: most, windowMs }
 }

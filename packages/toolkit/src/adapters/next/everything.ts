@@ -1,2 +1,2 @@
-/** Next.js gives this tag to all pages and data. It is what `revalidatePath('/', 'layout')` revalidates. */
+/** Next.js gives this tag to all pages and data. `revalidatePath('/', 'layout')` revalidates it. */
 export const EVERYTHING = '_N_T_/layout'

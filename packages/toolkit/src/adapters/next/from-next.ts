@@ -2,8 +2,8 @@ import { attempt } from '../support/attempt.ts'
 import { describeSupport, isSupported } from '../support/supported-hosts.ts'
 
 /**
- * Gives a part of Next.js that has no public name. A release may move it: then Next.js prints this
- * error with its stack, so the stack says no more than the message.
+ * Loads an internal part of Next.js, which a new release may move. Next.js prints the resulting
+ * error with its stack, so the stack is reduced to the message.
  */
 export function fromNext<Part>(find: () => Part | undefined): Part {
   const version = attempt(() => (require('next/package.json') as { version: string }).version)

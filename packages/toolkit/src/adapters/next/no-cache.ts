@@ -1,8 +1,8 @@
 const nothing = (): Promise<undefined> => Promise.resolve(undefined)
 
 /**
- * The handler inside the Edge runtime, for both `cacheHandler` and `cacheHandlers`. It keeps
- * nothing, like Next.js without a handler there: the server around it does the caching.
+ * The handler for both `cacheHandler` and `cacheHandlers` in the Edge runtime. It caches nothing,
+ * like Next.js's own default there, because the surrounding server does the caching.
  */
 export class NoCache {
   get(): Promise<undefined> {

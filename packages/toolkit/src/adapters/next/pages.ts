@@ -27,7 +27,10 @@ let context: Context = {}
 let list: Map<string, unknown> | null | undefined
 let shared: Promise<Revalidations> | undefined
 
-/** Next.js has one list of tags in each process: for pages, fetched data and `'use cache'`. */
+/**
+ * Returns the process's single `Revalidations`. Next.js shares one list of tags between pages,
+ * fetched data and `'use cache'`.
+ */
 export async function revalidations(): Promise<Revalidations | undefined> {
   if (process.env.NEXT_RUNTIME !== 'edge') {
     shared ??= import('./revalidations.ts').then(
@@ -37,7 +40,7 @@ export async function revalidations(): Promise<Revalidations | undefined> {
   return await shared
 }
 
-/** Resolves when this process knows what the others revalidated. */
+/** Resolves when this process has applied the revalidations of the other processes. */
 export async function refreshTags(): Promise<void> {
   await (await revalidations())?.known()
 }
@@ -50,12 +53,18 @@ async function apply(tags: string[], durations: Durations | undefined): Promise<
   for (const batch of batches) await cache.revalidateTag(batch, durations)
 }
 
-/** Next.js 15 lists only the time, and here the first one stays. Others list more, and replace it. */
+/**
+ * Deletes a tag's earlier revalidation time. Next.js 15 stores only a number and would never
+ * overwrite it. Other versions store an object, and replace it themselves.
+ */
 function forgetTime(tag: string): void {
   if (typeof tagList()?.get(tag) === 'number') list?.delete(tag)
 }
 
-/** Next.js 14 hides its list, and early releases of 15 have one of another kind. */
+/**
+ * Returns Next.js's map of revalidated tags. Next.js 14 does not export it, and early releases of
+ * 15 use another structure.
+ */
 function tagList(): Map<string, unknown> | undefined {
   if (process.env.NEXT_RUNTIME !== 'edge' && list === undefined) {
     const found: unknown = attempt(
@@ -68,18 +77,23 @@ function tagList(): Map<string, unknown> | undefined {
   return list ?? undefined
 }
 
-/** For `cacheHandler`: pages and fetched data, kept as Next.js does. It makes one for each request. */
+/**
+ * The class for `cacheHandler`, which caches pages and fetched data as Next.js does. Next.js
+ * creates an instance for each request.
+ */
 export class Pages extends FileSystemCache {
   constructor(given: Context) {
     super(given)
     context = given
-    // A process may show nothing but what `'use cache'` keeps, and this is not asked for that.
+    // Start syncing tags now. If a process serves only `'use cache'` content, Next.js never calls
+    // `get` on this class.
     void refreshTags()
   }
 
   override async get(key: string, options: Host.GetOptions = {}): Promise<unknown> {
     await refreshTags()
-    // Data that `unstable_cache` keeps for the Pages Router has only the application's tags.
+    // Add the tag that covers everything, because data that `unstable_cache` stores for the Pages
+    // Router has only the application's tags.
     const { softTags = [] } = options
     if (softTags.includes(EVERYTHING)) return await super.get(key, options)
     return await super.get(key, { ...options, softTags: [...softTags, EVERYTHING] })

@@ -3,12 +3,12 @@ import { internalsOf } from '../support/internals.ts'
 import { EVERYTHING } from './everything.ts'
 import { type Apply, type Durations, TagLog } from './tag-log.ts'
 
-/** What a tag takes in the list of Next.js. */
+/** The memory for one entry in Next.js's list of revalidated tags. */
 const TAG_BYTES = 200
-/** That list may take this part of the share `adapters`. */
+/** Next.js's list of revalidated tags may use this fraction of the adapters' memory budget. */
 const LIST_PART = 1 / 4
 
-/** Connects the tags of Next.js in this process with those of the others. */
+/** Shares the revalidated Next.js tags of this process with the other processes. */
 export class Revalidations {
   private readonly apply: Apply
   private readonly list: Map<string, unknown>
@@ -16,8 +16,8 @@ export class Revalidations {
   private joined: Promise<TagLog> | undefined
 
   /**
-   * @param apply told what others revalidate
-   * @param list the revalidated tags, which Next.js itself never forgets
+   * @param apply called with the tags that other processes revalidate
+   * @param list Next.js's list of revalidated tags, which Next.js itself never trims
    */
   constructor(apply: Apply, list: Map<string, unknown> = new Map()) {
     this.apply = apply
@@ -25,15 +25,18 @@ export class Revalidations {
   }
 
   /**
-   * Resolves when this process knows what the others revalidated. Never rejects: without the others,
-   * Next.js works as it does alone.
+   * Resolves when this process has applied the revalidations of the other processes. Never rejects:
+   * if joining fails, Next.js works as in a single process.
    */
   async known(): Promise<void> {
     if (process.env['NEXT_PHASE'] === 'phase-production-build') return
     await this.join().catch(() => undefined)
   }
 
-  /** Tells the others. @throws HearsayError if this process cannot join, or has left */
+  /**
+   * Sends a revalidation to the other processes.
+   * @throws HearsayError if this process cannot join, or has left
+   */
   async tell(tags: string | string[], durations: Durations | undefined): Promise<void> {
     const log = await this.join()
     await Promise.all([log.add([tags].flat(), durations), this.trimList()])
@@ -59,7 +62,10 @@ export class Revalidations {
     return log
   }
 
-  /** One tag replaces all others in the same turn, so no request finds the list empty. */
+  /**
+   * Replaces an overlong list of tags with the one tag that covers everything. Both steps happen in
+   * one turn of the event loop, so no request sees an empty list.
+   */
   private async trimList(): Promise<void> {
     if (this.list.size <= this.maxListed) return
     this.list.clear()

@@ -6,23 +6,29 @@ import type { ClusterNode } from '../../node/node.ts'
 import { internalsOf } from '../support/internals.ts'
 import { EVERYTHING } from './everything.ts'
 
-/** With them, what has the tag is old from now on, and may be shown for `expire` more seconds. */
+/**
+ * Options of a revalidation: content with the tag becomes stale now, but may be served for `expire`
+ * more seconds.
+ */
 export interface Durations {
   readonly expire?: number
 }
 
 export type Apply = (tags: string[], durations: Durations | undefined) => Promise<void>
 
-/** A value of the map. Releases up to 0.4 have one key for each tag, and neither of the numbers. */
+/**
+ * One revalidation, as stored in the replicated map. Releases up to 0.4 use one key per tag, and
+ * write neither `writes` nor `since`.
+ */
 interface Revalidation {
   readonly tag: string
   readonly durations?: Durations
   readonly at: number
-  /** The process that did; it knows already. */
+  /** The id of the process that revalidated the tag. That process ignores the record. */
   readonly by: string
   /** How often this key has been written. 0 marks a record for processes that start later. */
   readonly writes?: number
-  /** The write with which this tag got the key. */
+  /** The value of `writes` when the key was assigned to this tag. */
   readonly since?: number
 }
 
@@ -34,10 +40,16 @@ interface Slot {
 }
 
 const MAX_RECORDS = 10_000
-/** A record takes a tenth of this, so the tags leave most of their share to other records. */
+/**
+ * The memory budget needed for each record. A record uses about a tenth of it, which leaves most of
+ * the budget for other kinds of records.
+ */
 const SHARE_BYTES_PER_RECORD = 8_192
 
-/** The keys of one process. Nobody else writes them, so concurrent revalidations never replace each other. */
+/**
+ * The ring of map keys that one process writes. No other process writes them, so concurrent
+ * revalidations never overwrite each other.
+ */
 class TagRing {
   readonly by = randomUUID()
   readonly everything: Slot = { key: `${this.by}:all`, tag: EVERYTHING, writes: 0, since: 0 }
@@ -46,7 +58,10 @@ class TagRing {
   private readonly byTag = new Map<string, Slot>()
   private oldest = 0
 
-  /** Returns the slot that the tag has, a new one, or that of the oldest tag. */
+  /**
+   * Returns the tag's slot. A new tag gets a new slot or, if the ring is full, the slot of the
+   * oldest tag.
+   */
   slotOf(tag: string, size: number): Slot {
     const known = this.byTag.get(tag)
     if (known !== undefined) return known
@@ -62,20 +77,21 @@ class TagRing {
 }
 
 /**
- * The latest revalidated tags of all processes, in a map of bounded size. Each process reuses its keys
- * and numbers the writes to each. Whoever finds that it has missed a tag revalidates everything.
+ * The recently revalidated tags of all processes, in a replicated map of bounded size. Each process
+ * reuses its own keys, and numbers the writes to each key. If the numbers show that a process has
+ * missed a tag, that process revalidates everything.
  */
 export class TagLog {
   private readonly node: ClusterNode
   private readonly map: ReplicatedMap<Revalidation>
   private readonly apply: Apply
   private readonly maxRecords: number
-  /** The last write that this process has seen of each key. */
+  /** The highest write number that this process has seen for each key. */
   private readonly seen = new Map<string, number>()
   private ring = new TagRing()
   private hasWarned = false
 
-  /** @param apply told what others revalidate */
+  /** @param apply called with the tags that other processes revalidate */
   constructor(cluster: Cluster, apply: Apply) {
     const internals = internalsOf(cluster)
     this.node = internals.node
@@ -86,12 +102,12 @@ export class TagLog {
   }
 
   /**
-   * Applies all records, because nothing says how old the content of this build is: copying changes
-   * the times of its files, and a new build may reuse fetched data.
+   * Applies all existing records, because the age of this build's cached content is unknown:
+   * copying a build changes its file times, and a new build may reuse fetched data.
    */
   async start(): Promise<void> {
     this.map.on('change', (change) => this.changed(change))
-    // A full store has not copied all records.
+    // If the maps are full, some records may not have been copied to this process.
     let isIncomplete = this.node.health().reasons.some(({ code }) => code === 'maps-full')
     const all: Revalidation[] = []
     for (const [key, record] of this.map) {
@@ -101,19 +117,24 @@ export class TagLog {
     if (isIncomplete) return await this.apply([EVERYTHING], undefined)
     const timed = all.filter(({ durations }) => durations !== undefined)
     await Promise.all(timed.map((each) => this.apply([each.tag], this.left(each))))
-    // These go together, because Next.js 14 writes its whole list to disk at each call.
+    // Apply these tags in one call, because Next.js 14 writes its whole list to disk at each call.
     const others = all.flatMap(({ tag, durations }) => (durations === undefined ? tag : []))
     await this.apply([...new Set(others)], undefined)
   }
 
-  /** Tells the others. @throws HearsayError ERR_CLOSED */
+  /**
+   * Sends a revalidation to the other processes.
+   * @throws HearsayError ERR_CLOSED
+   */
   async add(tags: readonly string[], durations: Durations | undefined): Promise<void> {
     const { ring, map, maxRecords } = this
-    // The other half of the records is for processes that have gone.
+    // Running processes share half of the records. The other half is for processes that have
+    // exited.
     const size = Math.ceil(maxRecords / 2 / (this.node.membership.peers.length + 1))
     if (tags.length > size) return await this.revalidateEverything()
     const writes = tags.map((tag) => this.write(ring.slotOf(tag, size), durations))
-    // Releases up to 0.4 cannot tell at their start that keys have been reused.
+    // A starting process of release 0.4 or earlier cannot detect reused keys, so leave a record
+    // that makes it revalidate everything.
     if (ring.hasWrapped && !map.has(ring.everything.key)) {
       writes.push(this.write(ring.everything, undefined, 0))
     }
@@ -125,7 +146,8 @@ export class TagLog {
     if (value === undefined) {
       this.seen.delete(key)
       if (!key.startsWith(this.ring.by)) return
-      // Another process has folded our records, and its delete may have won over a newer write.
+      // Another process has deleted our records to make room, and its delete may have overridden a
+      // newer write of ours.
       this.ring = new TagRing()
       await this.revalidateEverything()
     } else if (value.by !== this.ring.by && value.writes !== 0) {
@@ -142,7 +164,10 @@ export class TagLog {
     return since > before + 1 ? 'after a gap' : 'in order'
   }
 
-  /** Replaces the records of the processes that have been quiet the longest with one for everything. */
+  /**
+   * Makes room: deletes the records of the processes that have been inactive longest, and writes
+   * one record that revalidates everything.
+   */
   private async fold(): Promise<void> {
     const { map } = this
     const writers = new Map<string, { keys: string[]; at: number }>()
@@ -161,7 +186,10 @@ export class TagLog {
     await Promise.all([...deletes, this.revalidateEverything()])
   }
 
-  /** This process does so too, since a fold may delete records that have not reached it yet. */
+  /**
+   * Revalidates everything in all processes. That includes this one, because `fold` may delete
+   * records that have not arrived here yet.
+   */
   private async revalidateEverything(): Promise<void> {
     const writing = this.write(this.ring.everything, undefined)
     const [isStored] = await Promise.all([writing, this.apply([EVERYTHING], undefined)])
@@ -172,7 +200,7 @@ export class TagLog {
     )
   }
 
-  /** Resolves with false if there is no room for it. */
+  /** Writes a slot to the map. Resolves with false if the map has no room for it. */
   private async write(slot: Slot, durations: Durations | undefined, step = 1): Promise<boolean> {
     slot.writes += step
     const { key, ...numbered } = slot
@@ -190,7 +218,7 @@ export class TagLog {
     }
   }
 
-  /** What is left of the time in which old pages may be shown. */
+  /** Returns the remaining time for which stale pages may be served. */
   private left({ durations, at }: Revalidation): Durations | undefined {
     if (durations?.expire === undefined) return durations
     return { expire: Math.max(0, durations.expire - (this.node.clock.wallNow() - at) / 1_000) }

@@ -4,7 +4,10 @@ import { NoCache } from './no-cache.ts'
 import { refreshTags, revalidations } from './pages.ts'
 import type { Durations } from './tag-log.ts'
 
-/** Declared here, since not every release of Next.js has this type. */
+/**
+ * Next.js's interface for `cacheHandlers`. It is declared here because not every release of Next.js
+ * has it.
+ */
 export interface CacheHandler {
   // biome-ignore lint/suspicious/noExplicitAny: a wrapper returns this as Next.js's own entry type
   get(key: string, softTags: string[]): Promise<any> // eslint-disable-line @typescript-eslint/no-explicit-any
@@ -14,12 +17,14 @@ export interface CacheHandler {
   updateTags(tags: string[], durations?: Durations): Promise<void>
 }
 
-/** As much as Next.js takes by default. */
+/** The size of the in-memory cache, the same as Next.js's default. */
 const MAX_BYTES = 50 * 1_024 * 1_024
 
 let memory: CacheHandler | undefined
 
-/** Kept as Next.js does. Loaded when it is needed, since only Next.js 16 has it. */
+/**
+ * Returns Next.js's own in-memory cache. It is loaded on first use, because only Next.js 16 has it.
+ */
 function kept(): CacheHandler {
   memory ??=
     process.env.NEXT_RUNTIME === 'edge'
@@ -32,7 +37,7 @@ function kept(): CacheHandler {
   return memory
 }
 
-/** For `cacheHandlers`: what `'use cache'` gives. */
+/** The handler for `cacheHandlers`, which stores the results of `'use cache'`. */
 export const useCache: CacheHandler = {
   get: async (...given): Promise<unknown> => await kept().get(...given),
   set: async (...given) => {

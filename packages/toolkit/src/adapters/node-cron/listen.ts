@@ -1,6 +1,6 @@
 import type { TaskEvent } from './tasks.ts'
 
-/** Listeners of a process ignore the argument. */
+/** A listener for a task's event. Listeners for a child process's events ignore the argument. */
 type Listener = (event: TaskEvent) => void
 
 interface Source {
@@ -16,8 +16,8 @@ interface Shared {
 const bySource = new WeakMap<Source, Map<string, Shared>>()
 
 /**
- * Listens to a task or its process, and returns the function that stops. All runs share one listener
- * there, because Node warns of a leak as soon as eleven of them overlap.
+ * Listens to a task or its child process, and returns a function that stops listening. All runs
+ * share one underlying listener, because Node warns of a leak at eleven listeners.
  */
 export function listen(source: Source, event: string, listener: Listener): () => void {
   const events = bySource.get(source) ?? new Map<string, Shared>()

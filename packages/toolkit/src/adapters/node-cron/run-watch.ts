@@ -5,7 +5,8 @@ import type { Task, TaskEvent } from './tasks.ts'
 const STOPS = ['task:stopped', 'task:destroyed']
 
 /**
- * Learns from a task's events how a run ended, and notices that it is over although node-cron 4.6 never calls `onComplete` for it:
+ * Watches a task's events to learn how a run ended. It also detects the cases in which a run is
+ * over, but node-cron 4.6 never calls `onComplete`:
  * - The process of a background task exits. It crashed, ended itself, or was killed by `stop`,
  *   `destroy` or `maxExecutions` before its last message.
  * - That process has stopped waiting for the answer of `shouldRun`.
@@ -17,11 +18,14 @@ export class RunWatch {
   outcome: 'done' | 'failed' | undefined
   private readonly dueAt: number
   private readonly over: () => void
-  /** Tasks may share a name, and we are not told which of them has asked. */
+  /**
+   * The tasks that this run may belong to. Tasks can share a name, and node-cron gives us only the
+   * name.
+   */
   private readonly candidates: Set<Task>
   private readonly stops: (() => void)[] = []
 
-  /** @param graceMs how long to wait if it cannot be told whether the run goes on */
+  /** @param graceMs how long to wait before ending a run whose state is unknown */
   constructor(tasks: readonly Task[], dueAt: number, graceMs: number, over: () => void) {
     this.dueAt = dueAt
     this.over = over
@@ -40,7 +44,8 @@ export class RunWatch {
   }
 
   private watchInline(task: Task): void {
-    // The event comes before the delay, and its execution gets `startedAt` after it.
+    // `execution:started` fires before the random delay, and `startedAt` is set only after the
+    // delay.
     this.onRun(task, 'execution:started', ({ execution }) =>
       this.on(task, STOPS, () =>
         systemClock.defer(() => execution?.startedAt === undefined && this.end(task)),
@@ -58,7 +63,8 @@ export class RunWatch {
     this.onRun(task, 'execution:skipped', end)
     this.onRun(task, 'execution:started', () => {
       const delayEndsAt = systemClock.now() + (options?.maxRandomDelay ?? 0)
-      // The process does not report the end of the delay, so the job may have begun.
+      // The child process does not report the end of the random delay, so the job may already be
+      // running when the task stops.
       this.on(task, STOPS, () => {
         if (systemClock.now() < delayEndsAt) this.stops.push(systemClock.after(graceMs, end))
       })

@@ -6,13 +6,13 @@ export interface TaskEvent {
   readonly execution?: { readonly startedAt?: Date }
 }
 
-/** What we read of a node-cron task. The last three are not in its types. */
+/** The fields of a node-cron task that we read. The last three are not in node-cron's types. */
 export interface Task {
   readonly name?: string
   getStatus(): string
   on(event: string, listener: (event: TaskEvent) => void): void
   off(event: string, listener: (event: TaskEvent) => void): void
-  /** Only a background task has it. */
+  /** The file of a background task. Undefined for other tasks. */
   readonly taskPath?: string
   readonly forkProcess?: ChildProcess
   readonly options?: { readonly maxRandomDelay?: number }
@@ -24,7 +24,10 @@ interface Registry {
 
 let imported: Promise<unknown> | undefined
 
-/** node-cron tells a coordinator only the name. Its module and CommonJS builds have a list each. */
+/**
+ * Finds the tasks with this name, since node-cron gives a coordinator only the name. Its ESM and
+ * CommonJS builds each keep their own list of tasks.
+ */
 export async function tasksNamed(name: string): Promise<Task[]> {
   imported ??= import('node-cron').catch(() => undefined)
   // webpack removes a call of an imported `createRequire` whose argument it does not know.

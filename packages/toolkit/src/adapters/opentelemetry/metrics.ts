@@ -117,7 +117,10 @@ const gauges: readonly Metric[] = [
   ['memory.limit', 'By', 'The memory budget', ({ memory }) => memory.maxBytes],
 ]
 
-/** Reads `stats()` once for each collection. Returns a function that ends this. */
+/**
+ * Reports `stats()` as metrics, reading it once per collection. Returns a function that stops
+ * reporting.
+ */
 export function observeStats(meter: Meter, cluster: Cluster): () => void {
   const create = (
     metrics: readonly Metric[],

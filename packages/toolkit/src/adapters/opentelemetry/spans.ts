@@ -22,12 +22,12 @@ import {
 import { attempt } from '../support/attempt.ts'
 import type { TemplateOf } from './templates.ts'
 
-/** How the calls on one channel become spans. */
+/** Describes how to turn the calls on one diagnostics channel into spans. */
 interface Description<Call> {
   readonly kind: SpanKind
   name(call: Call): string
   attributes(call: Call): Attributes
-  /** Default: the active context. */
+  /** Returns the span's parent context. Default: the active context. */
   parent?(call: Call): Context
   /** The headers that carry the span to another process. */
   carrier?(call: Call): TraceHeaders
@@ -37,7 +37,7 @@ interface Description<Call> {
 const rpc = (method: string): Attributes => ({ 'rpc.system.name': 'hearsay', 'rpc.method': method })
 const sender = ({ headers }: ReceiveContext): Context => propagation.extract(ROOT_CONTEXT, headers)
 
-/** Records the calls of one member. Returns a function that ends this. */
+/** Records spans for the calls of one member. Returns a function that stops recording. */
 export function recordSpans(tracer: Tracer, member: string, templateOf: TemplateOf): () => void {
   const messaging = (topic: string, name: string, type: string): Attributes => {
     const template = templateOf(topic)
@@ -82,7 +82,8 @@ export function recordSpans(tracer: Tracer, member: string, templateOf: Template
       attributes: ({ name, from }) => ({ ...rpc(name), 'hearsay.peer': from }),
       parent: sender,
     }),
-    // Keys have ids and times in them, which would give every span a name of its own.
+    // Keep the key out of the span's name. Keys contain ids and times, so every span would get a
+    // different name.
     record(channels.claim, {
       kind: SpanKind.INTERNAL,
       name: () => 'claim',
@@ -108,7 +109,8 @@ function subscribe<Call extends TraceContext>(
 ): () => void {
   const spans = new WeakMap<Call, Span>()
   const start = (call: Call): void => {
-    // A call with a wrong name is refused next. Another copy of this module may have the span already.
+    // Skip the calls of other members, calls with an invalid name (which are about to fail), and
+    // calls that another copy of this module already traces.
     if (call.member !== member || typeof call.name !== 'string' || call.around !== undefined) return
     const parent = description.parent?.(call) ?? contexts.active()
     const attributes = { ...description.attributes(call), 'hearsay.member': member }
@@ -137,7 +139,10 @@ function subscribe<Call extends TraceContext>(
   }
 }
 
-/** Sentry injects only the active context, which it derives from the one that is entered. */
+/**
+ * Writes the trace context into the headers. It activates the context first, because Sentry's
+ * propagator injects only the active context.
+ */
 function inject(context: Context, carrier: TraceHeaders): void {
   contexts.with(context, () => {
     const active = contexts.active()
@@ -146,7 +151,10 @@ function inject(context: Context, carrier: TraceHeaders): void {
   })
 }
 
-/** What a subscriber of a channel throws ends the process, and samplers and processors may throw. */
+/**
+ * Catches a subscriber's errors. Samplers and span processors may throw, and an exception in a
+ * diagnostics channel's subscriber ends the process.
+ */
 function guarded(subscriber: (call: never) => void): (call: unknown) => void {
   return (call) => {
     try {

@@ -1,11 +1,14 @@
 import { HearsayError } from '../../common/errors.ts'
 
-/** Gives the template of a topic's name, if it has one. */
+/** Returns the template that matches a topic's name, if any. */
 export type TemplateOf = (topic: string) => string | undefined
 
 const PLACEHOLDER = /\{[^{}]+\}/
 
-/** The first template that fits the whole name counts. @throws HearsayError ERR_CONFIG */
+/**
+ * Parses the option `topicTemplates`. The first template that matches a whole name is used.
+ * @throws HearsayError ERR_CONFIG
+ */
 export function readTemplates(given: unknown = []): TemplateOf {
   if (!Array.isArray(given) || !given.every(isTemplate)) {
     const text =

@@ -7,7 +7,10 @@ import { internalsOf } from '../support/internals.ts'
 import { fitName } from '../support/names.ts'
 import { type AdapterOptions, clusterOf } from '../support/options.ts'
 
-/** A name travels with each of the takes that share a request. */
+/**
+ * Longer limiter names are hashed, because the name is repeated for every call in a batched
+ * request.
+ */
 const MAX_NAME_BYTES = 1_024
 
 export interface RateLimitOptions extends AdapterOptions {
@@ -18,29 +21,33 @@ export interface RateLimitOptions extends AdapterOptions {
   readonly exact?: boolean | undefined
 }
 
-/** What is counted over all processes. */
+/** Identifies the counter to update, which all processes share. */
 export interface What extends RateLimitOptions {
   readonly name: string
   readonly key: string
   readonly windowMs: number
   readonly rule: Rule
-  /** The limit for this request, if the host tells it. Default: that of the rule. */
+  /** The limit for this request, if the library passes it. Default: the rule's limit. */
   readonly limit?: unknown
 }
 
-/** What `hearsay limit` has to know of a host's limiter. */
+/** The details of a library's limiter that the command `hearsay limit` needs. */
 export interface Rule {
-  /** The name that the application gave it. */
+  /** The name that the application gave the limiter. */
   readonly name: string
-  /** It is no number if the host computes it for each request. */
+  /** The limit. It is not a number if the library computes it for each request. */
   readonly limit: unknown
-  /** What the host puts before each key. */
+  /** The prefix that the library adds to each key. */
   readonly keyPrefix?: string
 }
 
-/** The host package decides what is too much, so refused requests count, too. */
+/**
+ * Updates a counter. The library compares the count with its limit, so refused requests are counted
+ * too.
+ */
 export async function count(what: What, operation: Operation, cost: number): Promise<Counted> {
-  // Hosts pass on what the application gave them. Redis takes the key 42 and the cost '2', so we do.
+  // Libraries pass on the application's values unchecked. Their Redis stores accept the key 42 and
+  // the cost '2', so we accept them too.
   const key = String(what.key)
   const amount = Number(cost)
   if (!Number.isFinite(amount)) {

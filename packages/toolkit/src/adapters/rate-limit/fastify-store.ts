@@ -11,7 +11,7 @@ export interface FastifyStoreOptions extends RateLimitOptions {
   readonly name?: string | undefined
 }
 
-/** What the plugin passes to a store. Its types do not say so. */
+/** The settings that @fastify/rate-limit passes to a store. Its types do not declare them. */
 interface Settings {
   readonly max?: unknown
   readonly timeWindow?: unknown
@@ -27,10 +27,16 @@ interface Hits {
 
 type Callback = (error: Error | null, hits?: Hits) => void
 
-/** The constructor is public, so a child finds its registration here, by the options that it gets. */
+/**
+ * Lets a child store share its parent's `Serving` without another parameter in the public
+ * constructor. The key is the child's options.
+ */
 const servingByOptions = new WeakMap<FastifyStoreOptions, Serving>()
 
-/** The rule of the first registration in this process, which keeps the name it had in release 0.1. */
+/**
+ * The limit and window of the plugin's first registration in this process. That registration keeps
+ * the counter name that it had in release 0.1.
+ */
 let firstRule: string | undefined
 
 /**
@@ -45,11 +51,14 @@ export class FastifyStore {
   private readonly cluster: RateLimitOptions['cluster']
   private readonly exact: boolean | undefined
   private readonly name: string
-  /** The name for `hearsay limit`: as `name`, without the quotes around one that was given. */
+  /**
+   * The name that `hearsay limit` uses: `name`, without the quotes around the part that the
+   * application chose.
+   */
   private readonly label: string
-  /** How many children have each name. */
+  /** The number of child stores created so far for each route or rule. */
   private readonly children = new Map<string, number>()
-  /** One for a registration and all its children. */
+  /** Tracks whether requests have begun. A registration shares it with all its child stores. */
   private readonly serving: Serving
 
   /** Returns a store class with these options, since the plugin calls the constructor itself. */
@@ -101,10 +110,10 @@ export class FastifyStore {
   }
 
   /**
-   * Each child counts by itself, under a name that every replica derives alike: from its route, or
-   * for `app.rateLimit()` from its rule. Children that are equal in that are numbered in the order
-   * of their creation. Replicas agree on that order only while they start, so equal children that are
-   * created later share one count.
+   * Creates a store with its own counters. Every process derives the same name for it: from its
+   * route, or for `app.rateLimit()` from its limit and window. Children that would get the same
+   * name are numbered in order of creation. Processes agree on that order only during startup, so
+   * identical children that are created later share their counters.
    */
   child(settings: object): FastifyStore {
     const { method, url } = (settings as Settings).routeInfo ?? {}

@@ -3,10 +3,12 @@ import type { ServerResponse } from 'node:http'
 
 const REQUEST_START = 'http.server.request.start'
 
-/** The registrations that have not counted yet. One listener serves them all. */
+/**
+ * The number of plugin registrations that have not counted a request yet. They share one listener.
+ */
 let watching = 0
 let requestsStarted = 0
-/** The numbers of the HTTP requests that are under way. */
+/** The serial numbers of the HTTP requests in progress. */
 const underWay = new Set<number>()
 
 function onRequest(message: unknown): void {
@@ -17,9 +19,10 @@ function onRequest(message: unknown): void {
 }
 
 /**
- * Tells whether a registration of the plugin has begun to serve requests. A store cannot ask its
- * application, so it goes by its first count, and until then by the HTTP requests of the process. Only
- * one that is under way counts, because another server may answer health checks during the start.
+ * Detects whether a registration of @fastify/rate-limit has begun to serve requests. A store has no
+ * access to its application. So serving has begun once the store has counted a request, or while
+ * the process is handling an HTTP request. Finished requests are ignored, because another server
+ * may answer health checks during startup.
  */
 export class Serving {
   private readonly requestsBefore = requestsStarted

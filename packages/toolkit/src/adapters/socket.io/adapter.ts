@@ -39,7 +39,7 @@ import type { SocketState } from './sessions.ts'
 
 checkHost('socket.io-adapter')
 
-/** What the adapter uses of Socket.IO's `Namespace`. */
+/** The part of Socket.IO's `Namespace` that the adapter uses. */
 interface Namespace {
   readonly name: string
   readonly sockets?: ReadonlyMap<SocketId, ClientSocket>
@@ -52,21 +52,27 @@ interface Namespace {
   eventNames(): (string | symbol)[]
 }
 
-/** Clients can open dynamic namespaces, and each takes two of a process's 65,536 subscriptions. */
+/**
+ * The maximum number of shared namespaces. Clients can open dynamic namespaces, and each uses two
+ * of a process's 65,536 subscriptions.
+ */
 const MAX_NAMESPACES = 30_000
 /** How many namespaces are shared through each cluster. */
 const namespaceCounts = new WeakMap<Cluster, number>()
 const warnings = new WeakMap<Cluster, WarningInterval>()
-/** The calls that act on this server's sockets only. */
+/** The built-in adapter's methods, which act only on this server's sockets. */
 const local = Adapter.prototype
 const DONE = Promise.resolve()
 /** The cluster knows which processes have the namespace, so no heartbeats are needed. */
 const NEVER = { heartbeatInterval: 2 ** 31 - 1, heartbeatTimeout: Number.POSITIVE_INFINITY }
-/** Socket.IO's own limit is 5 s, which is too short to notice that a server has crashed. */
+/**
+ * The timeout for replies from other servers. Socket.IO's default of 5 s is too short to detect
+ * that a server has crashed.
+ */
 const ANSWER_MS = 15_000
-/** The time in which a new server has its links to all the others. */
+/** A new server is expected to have links to all other servers within this time. */
 const NEW_SERVER_MS = 10_000
-/** What a namespace emits by itself. */
+/** The events that a namespace emits itself, as opposed to those from `serverSideEmit`. */
 const OWN_EVENTS = new Set<string | symbol>(['connect', 'connection', 'new_namespace'])
 const heartbeats: ReadonlySet<MessageType> = new Set([
   MessageType.INITIAL_HEARTBEAT,
@@ -74,16 +80,19 @@ const heartbeats: ReadonlySet<MessageType> = new Set([
   MessageType.ADAPTER_CLOSE,
 ])
 const SWEEP_MS = 10_000
-/** Asks for one stand-in socket that is in all rooms. Earlier releases answer with their sockets. */
+/**
+ * Flags that ask each server for one dummy socket that is in all of its rooms. Earlier releases
+ * reply with their real sockets.
+ */
 const ROOMS_ONLY = { timeout: ANSWER_MS, roomsOnly: true }
 
-/** What `io.of(name).adapter` is. */
+/** The type of `io.of(name).adapter`. */
 export interface HearsayAdapter extends ClusterAdapter {
   /** The rooms of this namespace at all servers, including the room of each socket's own id. */
   allRooms(): Promise<Set<Room>>
 }
 
-/** For a namespace that cannot be shared. */
+/** The adapter for a namespace that cannot be shared with other servers. */
 class LocalAdapter extends Adapter {
   allRooms(): Promise<Set<Room>> {
     return Promise.resolve(new Set(this.rooms.keys()))
@@ -106,7 +115,10 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
   private readonly recovery: Recovery | undefined
   /** The number of this server's last recoverable broadcast. */
   private sequence = 0
-  /** Whether it hears the other servers. It does not while there is no room for that. */
+  /**
+   * Whether the adapter has subscribed to the other servers' messages. False while the process has
+   * no room for the subscriptions.
+   */
   private isConnected = false
 
   constructor(namespace: Namespace, cluster: Cluster) {
@@ -151,7 +163,10 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     super.close()
   }
 
-  /** Every socket joins the room of its own id when it connects. */
+  /**
+   * Adds a socket to rooms. Every socket joins the room of its own id when it connects, which is
+   * how we notice new sockets.
+   */
   override addAll(id: SocketId, rooms: Set<Room>): void {
     const socket = rooms.has(id) ? this.namespace.sockets?.get(id) : undefined
     if (socket !== undefined) this.clients.watch(socket)
@@ -192,7 +207,8 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
   override restoreSession(pid: PrivateSessionId, offset: string): Promise<Session> {
     const session = this.isConnected ? this.recovery?.restore(pid, offset) : undefined
     const { encoder } = this.namespace.server
-    // A packet that made `emit` throw would now throw where nobody can catch it.
+    // Drop packets that cannot be encoded. They made `emit` throw earlier, and would now throw
+    // where the application cannot catch the error.
     const missedPackets = session?.missedPackets.filter(
       (data) => attempt(() => encoder.encode({ type: EVENT, data })) !== undefined,
     )
@@ -214,9 +230,9 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     return all
   }
 
-  /** The clients of this server do not wait for the other servers. */
+  /** Resolves at once, so that this server's clients do not wait for the other servers. */
   protected override doPublish(message: ClusterMessage): Promise<string> {
-    // This process may have more servers.
+    // Send to this process too, because it may run several Socket.IO servers.
     if (!heartbeats.has(message.type)) void this.all.send(message, { self: true })
     return Promise.resolve('')
   }
@@ -241,13 +257,17 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     return this.sids.size > 0 || this.namespace.eventNames().some(isCustom)
   }
 
-  /** Never throws, because a client can cause it by opening a namespace. */
+  /**
+   * Subscribes to the other servers' messages. Never throws, because any client can trigger this
+   * call by opening a namespace.
+   */
   private connect(name: string): void {
     const { cluster, recovery } = this
     const { clock } = internalsOf(cluster).node
     const newUntil = clock.now() + NEW_SERVER_MS
     const stops: (() => void)[] = []
-    // Connected clients cannot be told of a gap, so it is worth a warning even with recovery.
+    // Log a warning for lost broadcasts even with recovery, because connected clients cannot be
+    // told about them.
     const gaps: HearOptions = {
       missed: () => recovery?.log.markGap(),
       isRepaired: false,
@@ -275,7 +295,7 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     }
   }
 
-  /** Has the other servers do the same, unless the call is marked as local. */
+  /** Asks the other servers to perform the same operation, unless it has the `local` flag. */
   private forward(type: Message['type'], options: BroadcastOptions, data: object): void {
     if (options.flags?.local !== true) this.send(type, { ...data, opts: toTarget(options) })
   }
@@ -318,7 +338,8 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
       this.publishResponse(message.uid, { type: MessageType.FETCH_SOCKETS_RESPONSE, data })
     } else {
       this.onMessage(withBuffers(message))
-      // Socket.IO counts every sender as a server from then on, but this one may just have ended.
+      // Socket.IO treats the sender of any message as a live server, but this sender may have just
+      // exited.
       if (!this.others.has(message.uid)) this.went(message.uid)
     }
   }
@@ -344,7 +365,10 @@ function countNamespaces(cluster: Cluster, change: number): void {
   )
 }
 
-/** Clients can open any number of namespaces, so this warns once a minute at most. */
+/**
+ * Warns that a namespace could not subscribe. It warns at most once a minute, because clients can
+ * open any number of namespaces.
+ */
 function warnOfNoRoom(cluster: Cluster, name: string, error: unknown): void {
   const { clock, logger } = internalsOf(cluster).node
   const interval = warnings.get(cluster) ?? new WarningInterval()
@@ -372,7 +396,7 @@ export function createAdapter(
     throw new HearsayError('ERR_CONFIG', text)
   }
   calls.check('createAdapter', arguments)
-  // Socket.IO calls it with `new`, which an arrow function does not take.
+  // Socket.IO calls this function with `new`, so it cannot be an arrow function.
   function adapterOf(namespace: { readonly name: string }): HearsayAdapter {
     // A client can cause this call, so it must not throw.
     const isFull = (namespaceCounts.get(cluster) ?? 0) >= MAX_NAMESPACES

@@ -15,14 +15,17 @@ interface Entry extends LoggedBroadcast {
   readonly at: number
   readonly offset: string
   readonly bytes: number
-  /** For each of its rooms, the index of the broadcast before it there. */
+  /** For each room of this broadcast, the index of the previous broadcast to that room. */
   readonly previous: readonly (number | undefined)[]
 }
 
 const MAX_BROADCASTS = 100_000
-/** About what an entry takes in memory beside its data and its rooms. */
+/** The approximate memory of an entry, excluding its data and rooms. */
 const ENTRY_BYTES = 1_024
-/** What each of its rooms takes beside the name: a place in a set, in `previous` and in `lastByRoom`. */
+/**
+ * The memory for each room of an entry, excluding its name: one slot each in a set, in `previous`
+ * and in `lastByRoom`.
+ */
 const ROOM_BYTES = 48
 /** A broadcast reaches every server within this time, or that server is told of a gap. */
 export const MAX_DELAY_MS = 30_000
@@ -69,12 +72,12 @@ export class BroadcastLog {
     return entry.offset
   }
 
-  /** Broadcasts up to now may be missing. */
+  /** Records that broadcasts up to now may be missing from the log. */
   markGap(): void {
     this.completeFrom = this.now() + 1
   }
 
-  /** The position of a client that has everything. */
+  /** Returns the position of a client that has received every broadcast so far. */
   position(): Position {
     const at = this.now()
     const seen = new Map<string, number>()
@@ -90,7 +93,7 @@ export class BroadcastLog {
     let last: Entry | undefined
     for (const room of [EVERYONE, ...rooms]) {
       let entry = this.lastByRoom.get(room)
-      // `socket.to(room).emit()` leaves out the socket that spoke.
+      // Skip broadcasts that excluded this client, as `socket.to(room).emit()` excludes its sender.
       while (entry !== undefined && !reaches(entry.options, rooms)) {
         entry = this.entries.get(entry.previous[roomsOf(entry).indexOf(room)] ?? -1)
       }
@@ -122,7 +125,8 @@ export class BroadcastLog {
     for (;;) {
       const oldest = this.entries.get(this.firstIndex)
       if (oldest === undefined) return
-      // A busy log is always full, so it leaves room for other namespaces and for the sessions.
+      // Use at most three quarters of the available memory. A busy log is always full, and must
+      // leave room for other namespaces and for sessions.
       if (oldest.at >= now - this.keepMs && this.entries.size <= MAX_BROADCASTS) {
         if (this.bytes <= 3 * this.share.room) return
         this.share.refuse()

@@ -4,7 +4,7 @@ import type { ClusterNode } from '../../node/node.ts'
 /** Engine.IO's socket, which carries all namespaces of one client. */
 interface Connection {
   readonly transport: { readonly name: string }
-  /** Sends what is buffered first, unless it is told to discard that. */
+  /** Closes the connection. It sends buffered packets first, unless `discard` is true. */
   close(discard?: boolean): void
 }
 
@@ -19,7 +19,7 @@ export interface EngineOwner {
   readonly engine?: { readonly clients: Readonly<Record<string, Connection>> }
 }
 
-/** How long a client stays connected for the acknowledgements that it waits for. */
+/** How long a shutdown keeps a client connected while it waits for acknowledgements. */
 const ACKNOWLEDGE_MS = 1_500
 
 /**
@@ -32,7 +32,7 @@ export class SocketClients implements Feature {
   private readonly servers = new Map<object, EngineOwner>()
   private readonly unanswered = new WeakMap<Connection, number>()
   private readonly watched = new WeakSet<ClientSocket>()
-  /** The connections that are to close as soon as they have their acknowledgements. */
+  /** The connections to close as soon as all their events have been acknowledged. */
   private readonly due = new WeakSet<Connection>()
 
   constructor(node: ClusterNode) {
@@ -84,7 +84,10 @@ export class SocketClients implements Feature {
     return true
   }
 
-  /** If the server still listens, some clients have come back during the handover. */
+  /**
+   * Disconnects clients once more. If the server is still listening, some may have reconnected
+   * during the handover.
+   */
   completeWork(): Promise<unknown> {
     return this.disconnect('all')
   }

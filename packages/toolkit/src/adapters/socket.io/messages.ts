@@ -3,9 +3,12 @@ import { snapshot } from '../channel/snapshot.ts'
 import { attempt } from '../support/attempt.ts'
 import type { SavedSession } from './sessions.ts'
 
-/** The type of a packet that `emit` makes. */
+/** Socket.IO's packet type for an event from `emit`. */
 export const EVENT = 2
-/** Our own type of message. Socket.IO, and so our earlier releases, ignore unknown types. */
+/**
+ * Our own message type for sharing a session. Socket.IO ignores unknown types, and so do our
+ * earlier releases.
+ */
 export const SESSION = 'session'
 
 export interface Packet {
@@ -14,7 +17,7 @@ export interface Packet {
   readonly id?: number
 }
 
-/** `BroadcastOptions` as they travel. */
+/** `BroadcastOptions` as they are sent to other servers, with arrays instead of sets. */
 interface Target {
   readonly rooms: readonly Room[]
   readonly except: readonly Room[]
@@ -47,7 +50,7 @@ export function isRecoverable(packet: Packet, { flags }: BroadcastOptions): bool
 
 /**
  * Returns `socket.data` or a handshake without the properties that cannot be sent, such as a timer.
- * One such socket must not hide all the others.
+ * Otherwise one such socket would make a whole `fetchSockets` reply fail.
  */
 export function sendable(value: unknown): unknown {
   const whole = copyOf(value)
@@ -56,7 +59,10 @@ export function sendable(value: unknown): unknown {
   return Object.fromEntries(entries.map(([key, each]) => [key, copyOf(each)]))
 }
 
-/** Nests the value as deeply as a response does, so that the limit of depth is the same. */
+/**
+ * Copies a value, or returns undefined if it cannot be sent. The value is nested as deeply as in a
+ * real reply, so that the same depth limit applies.
+ */
 function copyOf(value: unknown): unknown {
   return snapshot({ data: { sockets: [{ data: { value } }] } })?.data.sockets[0].data.value
 }

@@ -21,7 +21,10 @@ export function formatOffset({ at, since, seen }: Position): string {
   return offset
 }
 
-/** Clients send the offset back, so it can be any text. */
+/**
+ * Parses an offset, or returns undefined if it is invalid. It comes from a client, so it can be any
+ * text.
+ */
 export function parseOffset(offset: string): Position | undefined {
   if (!GRAMMAR.test(offset)) return undefined
   const fields = offset.split('.')

@@ -7,7 +7,10 @@ import { BroadcastLog, MAX_DELAY_MS, reaches } from './broadcast-log.ts'
 import { formatOffset, type Position, parseOffset } from './offset.ts'
 import { MAX_SESSIONS, type SavedSession, Sessions, type SocketState } from './sessions.ts'
 
-/** Recovered clients that have broadcasts of one sender which are still on their way here. */
+/**
+ * The recovered clients that have already received broadcasts from one sender which this server has
+ * not received yet.
+ */
 interface Ahead {
   readonly sequences: Map<SocketId, number>
   readonly endsAt: number
@@ -54,8 +57,8 @@ export class Recovery {
   }
 
   /**
-   * Logs a broadcast that is about to be delivered. Returns its offset, and the rooms to leave out.
-   * @param sequence undefined for a local broadcast, and for one of release 0.1
+   * Logs a broadcast that is about to be delivered. Returns its offset, and the rooms to exclude.
+   * @param sequence undefined for a local broadcast, and for a broadcast from release 0.1
    */
   record(
     given: readonly unknown[],
@@ -63,11 +66,12 @@ export class Recovery {
     uid: string,
     sequence: number | undefined,
   ): { readonly offset: string; readonly except: Set<Room> } {
-    // The application may change its objects before a client gets them again.
+    // Copy the data, because the application may change its objects before they are replayed.
     const data = uid === this.uid ? (snapshot(given) ?? []) : given
     const except = new Set(options.except)
     if (sequence === undefined) {
-      // Without a number, no other server can tell whether a client has it.
+      // Without a sequence number, no other server can tell whether a client has received this
+      // broadcast.
       if (options.flags?.local !== true) this.log.markGap()
       const origin = { sender: this.localSender, sequence: ++this.localSequence }
       return { offset: this.log.append({ ...origin, data, options }), except }
@@ -82,14 +86,15 @@ export class Recovery {
   }
 
   /**
-   * Keeps the session of a client of this server, and returns it for the others to adopt.
-   * @param copy as much of its data as can be sent
+   * Saves the session of a client of this server, and returns the version to send to the other
+   * servers.
+   * @param copy the part of the session's data that can be sent
    */
   persist(state: SocketState, copy: unknown = state.data): SavedSession {
     const lastOffset = this.log.lastOffset(state.rooms)
     const session = { ...state, lastOffset, endOffset: formatOffset(this.log.position()) }
     const shared = { ...session, data: copy }
-    // The data itself may refer to the whole application, so its copy is measured.
+    // Measure the copy, because the original data may hold references to the whole application.
     this.sessions.add(this.now(), { session, isOwn: true }, sizeOf(shared))
     return shared
   }
@@ -102,8 +107,9 @@ export class Recovery {
     const kept = this.sessions.get(this.now(), pid)
     if (kept === undefined) return undefined
     const { sid, rooms, data, lastOffset, endOffset } = kept.session
-    // A client with the last broadcast missed nothing before it disconnected. That lets it recover
-    // at a server that is younger than its offset, as in a deploy.
+    // If the client received the last broadcast to its rooms, it missed nothing before it
+    // disconnected, so replay from the time of the disconnect. That lets it recover on a server
+    // that started after that broadcast, as in a deploy.
     const position = parseOffset(offset === lastOffset ? endOffset : offset)
     const broadcasts = position && this.log.after(position)
     if (position === undefined || broadcasts === undefined) return undefined
@@ -129,7 +135,10 @@ export class Recovery {
   }
 }
 
-/** Every packet carries these names, and 32 random bits are enough to tell servers apart. */
+/**
+ * Shortens a server id for use in offsets, which every packet carries. 32 random bits are enough to
+ * tell servers apart.
+ */
 function shortened(uid: string): string {
   return uid.slice(0, 8)
 }

@@ -4,11 +4,11 @@ import type { Share } from '../../node/load/memory.ts'
 
 export type SocketState = Omit<Session, 'missedPackets'>
 
-/** What a server tells the others when it loses a client. */
+/** The session that a server sends to the other servers when a client disconnects. */
 export interface SavedSession extends SocketState {
   /** The offset of the last broadcast to the client's rooms. */
   readonly lastOffset: string | undefined
-  /** The server's own offset when it lost the client. */
+  /** The server's own offset when the client disconnected. */
   readonly endOffset: string
 }
 
@@ -21,10 +21,13 @@ interface Kept {
 type Entry = Kept & { readonly endsAt: number; readonly bytes: number }
 
 export const MAX_SESSIONS = 100_000
-/** What an entry takes beside its session. */
+/** The memory of an entry, excluding its session. */
 const ENTRY_BYTES = 256
 
-/** The sessions of one namespace's lost clients. The oldest go first when there is no room. */
+/**
+ * The sessions of one namespace's disconnected clients. When memory runs out, the oldest are
+ * dropped first.
+ */
 export class Sessions {
   private readonly durationMs: number
   private readonly share: Share
@@ -56,7 +59,8 @@ export class Sessions {
     const { queue, share } = this
     for (let oldest = queue.first; oldest !== undefined; oldest = queue.first) {
       if (oldest.endsAt > now && queue.size <= MAX_SESSIONS) {
-        // As much as the log of broadcasts, so that neither can push the other out.
+        // Sessions have the same memory limit as the broadcast log, so that neither can crowd out
+        // the other.
         if (this.bytes <= 3 * share.room) return
         share.refuse()
       }

@@ -6,9 +6,9 @@ import { attempt } from './attempt.ts'
 import { describeSupport, type Host, isSupported } from './supported-hosts.ts'
 
 /**
- * Refuses a release of a host whose calls the adapter might misread. A monorepo can have several
- * copies, and we cannot tell which one the application imports, so one supported copy is enough. A
- * bundled application has no copy to check.
+ * Throws if the installed version of a host, the library that an adapter plugs into, is not
+ * supported. A monorepo can have several copies, and we cannot tell which one the application
+ * imports, so one supported copy is enough. A bundled application has no copy to check.
  * @param importers the files from which the host may have been imported
  * @throws HearsayError ERR_CONFIG
  */
@@ -28,7 +28,7 @@ function likelyImporters(): string[] {
   return [resolve(process.argv.at(1) ?? inWorkingDirectory), inWorkingDirectory].concat(own ?? [])
 }
 
-/** Reads the file itself, because many packages do not export their package.json. */
+/** Reads the version from package.json on disk, because many packages do not export that file. */
 function installedVersion(host: Host, importer: string): string | undefined {
   const folders = attempt(() => createRequire(importer).resolve.paths(host)) ?? []
   for (const folder of folders) {

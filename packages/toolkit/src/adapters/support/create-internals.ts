@@ -14,7 +14,10 @@ import { Presences } from '../../presence/presences.ts'
 import type { Topic } from '../../topics/topic.ts'
 import { Topics } from '../../topics/topics.ts'
 
-/** The node, and the features under reserved names, which cannot collide with an application's. */
+/**
+ * Gives adapters access to the node and its features. Their topics, maps and other names get a
+ * reserved prefix, so they cannot collide with the application's.
+ */
 export interface Internals {
   readonly node: ClusterNode
   readonly shutdown: Shutdown

@@ -3,14 +3,14 @@ import { linkLimits } from '@hearsay/memberlist/links'
 import { RESERVED } from '../../common/checks.ts'
 
 /**
- * Turns a host's name of any length into one that peers accept. A name that fits stays as it is, so
- * that earlier releases use the same one.
+ * Hashes a name from an adapted library if peers would reject it as too long or malformed. Any
+ * other name stays unchanged, so that it matches the name that earlier releases use.
  */
 export function fitName(
   name: string,
   maxBytes: number = linkLimits.nameBytes - RESERVED.length,
 ): string {
   if (name.isWellFormed() && Buffer.byteLength(name) <= maxBytes) return name
-  // UTF-8 would give all unpaired surrogates the same bytes.
+  // Hash the UTF-16 form, because UTF-8 would give all unpaired surrogates the same bytes.
   return `#${createHash('sha256').update(name, 'utf16le').digest('base64url')}`
 }

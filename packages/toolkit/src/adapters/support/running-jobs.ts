@@ -1,17 +1,23 @@
 import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
 
-/** How much later than the others a process that is about to leave asks for a run. */
+/**
+ * A process that is about to leave delays its claim of a run by this long, so that the other
+ * processes win it.
+ */
 const HEAD_START_MS = 1_000
 
 /** One run of a scheduled job, from its claim to its end. */
 export interface TrackedRun {
-  /** Says that the claim is won. No other process will run the job now. */
+  /** Records that this process has won the claim, so no other process will perform this run. */
   begin(): void
   end(): void
 }
 
-/** Lets a leaving process finish the runs of the adapters' jobs, and names those that it cuts off. */
+/**
+ * Lets a leaving process finish its running scheduled jobs, and warns about each job that the
+ * shutdown interrupts.
+ */
 export class RunningJobs implements Feature {
   private readonly node: ClusterNode
   private readonly runs = new Set<{ readonly job: string; hasBegun: boolean }>()
@@ -35,8 +41,9 @@ export class RunningJobs implements Feature {
   }
 
   /**
-   * A process that still serves after a signal can win claims. It leaves new runs to the others, but
-   * takes one that would otherwise be skipped.
+   * Delays a claim if this process is about to leave. A process that still serves after a signal
+   * can win claims. The delay leaves new runs to other processes, but lets it take a run that would
+   * otherwise be skipped.
    */
   async letOthersGoFirst(): Promise<void> {
     const { node } = this
@@ -44,7 +51,10 @@ export class RunningJobs implements Feature {
       await node.changed.until(() => node.phase === 'leaving', HEAD_START_MS)
   }
 
-  /** Later runs cannot win their claims, so a frequent job does not keep the process waiting. */
+  /**
+   * Waits for the runs that have already begun. Later runs cannot win their claims, so a frequent
+   * job does not keep the process waiting.
+   */
   handOver(deadline: number): Promise<unknown> {
     const earlier = [...this.runs]
     return this.node.leaving.until(() => !earlier.some((run) => this.runs.has(run)), deadline)

@@ -1,4 +1,7 @@
-/** The oldest and the newest supported release of each host. "8" includes every 8.x.y. */
+/**
+ * The oldest and the newest supported release of each library that has an adapter. "8" includes
+ * every 8.x.y.
+ */
 export const supportedHosts = {
   '@fastify/rate-limit': ['9', '11'],
   '@nestjs/core': ['11', '12'],

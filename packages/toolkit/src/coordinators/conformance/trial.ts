@@ -7,14 +7,16 @@ export interface LeaseStoreFixture {
   readonly stores: readonly LeaseStore[]
   /** Lets time pass for the stores. Default: real waiting. */
   advance?(ms: number): Promise<unknown>
-  /** How long after its end a claim or lease may still be refused to others. Default 0. */
+  /**
+   * How long after its expiry a claim or lease may still be refused to other holders. Default 0.
+   */
   readonly slackMs?: number | undefined
   close(): unknown
 }
 
 export type Checks = Readonly<Record<string, (trial: Trial) => Promise<void>>>
 
-/** Names that an engine could refuse, interpret, or confuse with each other. */
+/** Names that a database might reject, interpret as syntax, or confuse with each other. */
 export const awkwardNames: readonly string[] = [
   ...['a', 'A', 'a ', 'a\0', 'a\\u0000', '\\', 'NULL', '\u00e9', 'e\u0301', '报告 🌍', 'a\nb'],
   ...[`it's "{a,b}"; --`, '../a?b=c#d%2F', `${'x'.repeat(299)}1`, `${'x'.repeat(299)}2`],
@@ -22,7 +24,7 @@ export const awkwardNames: readonly string[] = [
 
 export const contenders: readonly number[] = Array.from({ length: 16 }, (_, index) => index)
 
-/** Short forms of the calls of a store. Holders are numbers, and are spread over the processes. */
+/** Shorthands for a store's methods. Holders are numbers, and are spread over the processes. */
 export class Trial {
   readonly leaseMs: number
   readonly slackMs: number
@@ -61,7 +63,10 @@ export class Trial {
     assert.ok(!lease, `Holder ${holder} must not get ${JSON.stringify(name)}.`)
   }
 
-  /** A store may count a lease from when a process first saw it, so all of them ask first. */
+  /**
+   * Waits until a lease has expired. Every process requests it first, because a store may time a
+   * lease from when that process first saw it.
+   */
   async letExpire(name: string): Promise<void> {
     await Promise.all(this.fixture.stores.map((_, index) => this.refused(100 + index, name)))
     await this.advance(this.leaseMs * 1.05 + this.slackMs)

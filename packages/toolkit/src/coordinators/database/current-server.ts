@@ -1,13 +1,18 @@
 import { HearsayError } from '../../common/errors.ts'
 import type { LeaseStore } from '../../leases/store/lease-store.ts'
 
-/** Which server a process talks to. A name or a proxy can lead to another one at any moment. */
+/**
+ * Tracks which database server this process talks to. A DNS name or a proxy can switch to another
+ * server at any moment.
+ */
 export class CurrentServer {
-  /** It is undefined before the first login, and behind a pooler that hides the server. */
+  /**
+   * The server's id. Undefined before the first login, and behind a pooler that hides the server.
+   */
   id: string | undefined
   private moves = 0
 
-  /** Returns whether this server replaces another one. */
+  /** Records the server that answered. Returns true if it differs from the previous server. */
   set(id: string | undefined): boolean {
     const isMove = this.differsFrom(id)
     if (isMove) this.moves++
@@ -20,8 +25,9 @@ export class CurrentServer {
   }
 
   /**
-   * The new server may be a copy, so the decision that first reaches it does not count. The caller
-   * checks for a copy and then repeats the call.
+   * Wraps a store so that a claim or acquire fails if the server changed during the call, because
+   * the new server may be a copy of the database. The caller checks for a copy and then repeats the
+   * call.
    */
   guard(store: LeaseStore, engine: string): LeaseStore {
     const unlessMoved = async <Result>(decide: () => Promise<Result>): Promise<Result> => {

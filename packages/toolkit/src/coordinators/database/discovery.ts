@@ -5,7 +5,7 @@ import type { Discovery, DiscoveryContext } from '../../discovery/discovery.ts'
 import type { CoordinatorContext } from '../../leases/store/coordinator.ts'
 import { withDeadline } from '../deadline.ts'
 
-/** How long a process stays listed after a lookup. */
+/** How long a process's row in the member table stays valid after each lookup. */
 export const LISTED_MS = 20_000
 /** How many addresses of expired rows a new process tries. */
 export const MAX_EXPIRED = 32
@@ -17,22 +17,31 @@ export interface Listed {
   readonly expiry: number
 }
 
-/** The processes of one application. */
+/** The database table in which the processes of one application list their addresses. */
 export interface MemberTable {
   /**
-   * Writes this instance's row, and returns the live rows of the others. They must be read after the
-   * instance's first row was committed, or two new processes could each seem alone.
+   * Writes this instance's row, and returns the live rows of the other instances. They must be read
+   * after this instance's first row was committed, or two new processes could each seem alone.
    */
   register(instance: string, address: string, signal: AbortSignal): Promise<Listed[]>
-  /** Ends the fences of leases that have run out. It follows a lookup, which must not wait for it. */
+  /**
+   * Ends the fenced transactions of expired leases. It runs after a lookup, which must not wait for
+   * it.
+   */
   endFences?(signal: AbortSignal): Promise<void>
-  /** The addresses of the `MAX_EXPIRED` rows that have expired last, the latest first. */
+  /** Returns the addresses of the `MAX_EXPIRED` most recently expired rows, newest first. */
   expired(signal: AbortSignal): Promise<string[]>
-  /** If the driver can, it sends the statement before it returns, as an exit needs it. */
+  /**
+   * Deletes an instance's row. If the driver allows it, the statement is sent before this returns,
+   * because the process may be exiting.
+   */
   remove(instance: string, signal: AbortSignal): Promise<unknown>
 }
 
-/** Each process keeps one row with its address, which expires after four missed lookups. */
+/**
+ * Finds the other processes through the database. Each process keeps one row with its address,
+ * which expires after four missed lookups.
+ */
 export class DatabaseDiscovery implements Discovery {
   readonly description: string
   private readonly table: MemberTable
@@ -41,7 +50,10 @@ export class DatabaseDiscovery implements Discovery {
   private isRegistered = false
   /** The running lookup, which may write the row again after it was deleted. */
   private pending: Promise<unknown> | undefined
-  /** When the latest row of another process with our address expired, at the previous lookup. */
+  /**
+   * The latest expiry of another process's row with our own address, as seen in the previous
+   * lookup.
+   */
   private twinExpiry = Number.NaN
   private hasWarned = false
   private expired: Promise<string[]> | undefined
@@ -55,8 +67,9 @@ export class DatabaseDiscovery implements Discovery {
   }
 
   /**
-   * In a snapshot, the processes that still use the original have expired rows. They are read once,
-   * and tried for as long as a killed process stays listed.
+   * Reads the addresses of expired rows, once. If this database is a copy, they belong to the
+   * processes that still use the original. They are tried for `LISTED_MS`, as long as a killed
+   * process stays listed.
    */
   readExpired(): Promise<string[]> {
     this.expired ??= this.table.expired(new AbortController().signal).catch((error: unknown) => {
@@ -67,7 +80,7 @@ export class DatabaseDiscovery implements Discovery {
   }
 
   lookup({ host, port, suggest }: DiscoveryContext): Promise<string[]> {
-    // It is not aborted, so that `withdraw` can tell when it has ended on the server.
+    // The lookup is never aborted, so that `withdraw` can tell when it has finished on the server.
     const listing = this.list(endpointText(host, port), new AbortController().signal, suggest)
     const ended = (): void => {
       if (this.pending === pending) this.pending = undefined
@@ -84,7 +97,7 @@ export class DatabaseDiscovery implements Discovery {
       if (pending) await pending.then(() => table.remove(instance, signal))
       this.isRegistered = false
     }
-    // If the database is away, the row expires.
+    // If the database is unreachable, the row expires by itself.
     await withDeadline(new AbortController().signal, remove, WITHDRAW_TIMEOUT_MS).catch(
       () => undefined,
     )
@@ -101,7 +114,8 @@ export class DatabaseDiscovery implements Discovery {
     this.watchTwin(own, twins.length > 0 ? Math.max(...twins) : Number.NaN)
     const listed = new Set([own, ...rows.map(({ address }) => address)])
     const expired = new Set(await this.readExpired())
-    // One at a time, or a locked table of leases would fill the pool. The next lookup tries again.
+    // Run only one `endFences` at a time, or a locked lease table would fill the connection pool.
+    // The next lookup tries again.
     this.ending ??= Promise.allSettled([this.table.endFences?.(signal)]).then(
       () => (this.ending = undefined),
     )
@@ -113,8 +127,9 @@ export class DatabaseDiscovery implements Discovery {
   }
 
   /**
-   * A predecessor that crashed leaves a row with our address too, but does not renew it. One that is
-   * renewed comes from another machine, and each of the two would silently take itself for the only one.
+   * Warns if a process on another machine advertises our address, since each of the two would
+   * silently assume that it is alone. A crashed predecessor also leaves a row with our address, but
+   * does not renew it, so only a renewed row counts.
    */
   private watchTwin(address: string, expiry: number): void {
     const isRenewed = expiry > this.twinExpiry

@@ -4,16 +4,18 @@ import { SetupError } from '../engine.ts'
 
 interface DriverPackage<Driver> {
   readonly name: string
-  /** The name of the engine's entry point, and of the function that it exports. */
+  /** The name of hearsay's entry point for this database, and of the function that it exports. */
   readonly entryPoint: string
   readonly isUsable: (driver: Driver) => boolean
-  /** Names the supported releases of the driver. */
+  /** The text for error messages that states which releases of the driver are supported. */
   readonly needed: string
 }
 
 /**
- * Finds the application's own driver, in a way that bundlers do not follow.
- * @param importDriver Only an engine's entry point passes it, so that bundlers include the driver.
+ * Loads the database driver that the application has installed, in a way that bundlers do not
+ * follow.
+ * @param importDriver Passed only by entry points such as hearsay/postgres, so that bundlers
+ * include the driver.
  */
 export async function findDriver<Driver>(
   importDriver: (() => Promise<unknown>) | undefined,
@@ -31,7 +33,7 @@ export async function findDriver<Driver>(
       const driver = (await load()) as Driver
       if (isUsable(driver)) return driver
     } catch {
-      // The next way may find it.
+      // Try the next way of loading the driver.
     }
   }
   if (importDriver !== undefined) throw new SetupError(`${needed}: npm install ${name}`)

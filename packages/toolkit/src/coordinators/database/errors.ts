@@ -1,17 +1,23 @@
 import { HearsayError } from '../../common/errors.ts'
 import { failureOf, isCertificateError, SetupError } from '../engine.ts'
 
-/** A bad port, and a key or certificate that cannot be read. */
+/**
+ * Node's error codes for an invalid port or argument, and for a key or certificate that cannot be
+ * read.
+ */
 const BAD_ARGUMENT = /^ERR_(?:SOCKET_BAD_PORT|OSSL_|INVALID_ARG)/
 
 export interface Explainer {
-  /** Names the engine in messages. */
+  /** The database's name in messages, such as PostgreSQL. */
   readonly name: string
   /** Whether waiting cannot fix the failure, as with a refused login. */
   isWrongSetup(code: string, text: string): boolean
 }
 
-/** The driver's error is not kept as the cause, because it can hold the URL. */
+/**
+ * Converts a driver's error to a HearsayError. The original is not kept as the cause, because it
+ * can contain the URL with its password.
+ */
 export function explained(engine: Explainer, error: unknown): HearsayError {
   if (error instanceof HearsayError) return error
   const { code, text } = failureOf(error)
@@ -28,7 +34,7 @@ export function otherStoreWarning(kind: 'schema' | 'database', own: string, othe
   return `This process uses hearsay's tables in the ${kind} ${own}, but the ${kind} ${other} has live processes of the same \`app\`. Both groups run every job and can hold the same lock. If they are separate deployments, give each its own \`app\`. Otherwise go back to one ${kind}, and see "Move the tables" on the page "Operate a coordinator".`
 }
 
-/** Makes a function that gives each warning once. */
+/** Wraps `warn` so that each distinct warning is logged only once. */
 export function onceEach(warn: (text: string) => void): (text: string) => void {
   const given = new Set<string>()
   return (text) => {

@@ -2,7 +2,10 @@ import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../../common/errors.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
 
-/** Writes into a lease's `resource` what an engine's `fence` needs to find its row. */
+/**
+ * Encodes and decodes a lease's `resource`, which holds the data that `fence` needs to find the
+ * lease's row.
+ */
 export class Resources<Row> {
   private readonly prefix: string
   private readonly engine: string
@@ -31,8 +34,9 @@ export class Resources<Row> {
 }
 
 /**
- * Leads from an id in a lease's `resource` to the open coordinator that granted the lease, if that is in
- * this thread. It is global because a bundler may give `fence` and the coordinator a module each.
+ * Maps an id in a lease's `resource` to the open coordinator that granted the lease, if it is in
+ * this thread. The map is global because a bundler may give `fence` and the coordinator separate
+ * copies of this module.
  */
 export function localWatchers<Watcher>(engine: string): Map<string | undefined, Watcher> {
   const shared = globalThis as Record<symbol, Map<string | undefined, Watcher> | undefined>

@@ -17,9 +17,12 @@ export type LibraryTransaction =
   | { unsafe(text: string): PromiseLike<unknown> }
   | { afterCommit(hook: () => void): unknown }
 
-/** Statements have no parameters, because each library writes those in its own way. */
+/**
+ * Sends SQL through the application's transaction. Statements have no parameters, because each
+ * library has its own syntax for them.
+ */
 export interface Session {
-  /** Gives the library's own result. */
+  /** Sends a statement, and returns the result in the library's own format. */
   send(text: string): PromiseLike<unknown>
   /** Set if the library knows whether its statements run in an open transaction. */
   readonly isTransaction?: boolean
@@ -42,10 +45,13 @@ interface Prisma8Raw {
 
 const KNOWN =
   'the transaction of Prisma, Drizzle, Kysely, Knex, TypeORM, Sequelize or postgres.js, or one connection of pg or mysql2, as its first argument'
-/** These replace the application's own defaults for queries. */
+/** Query options that override the application's own defaults in Sequelize. */
 const SEQUELIZE_OPTIONS = { raw: true, type: 'RAW', nest: false, plain: false }
 const ANSWER_COLUMN = { answer: 'pg/text@1' }
-/** An answer is one row, so it is among the first values of any result. */
+/**
+ * How many values of a result to search for our answer. The answer is a single row, so it is always
+ * among the first values.
+ */
 const MAX_SEARCHED = 10_000
 
 /** @throws HearsayError ERR_CONFIG */
@@ -59,7 +65,8 @@ export function sessionOf(transaction: unknown): Session {
   if ('getQueryInterface' in given && has(given, 'query')) {
     return { send: (text) => given.query(text, { ...SEQUELIZE_OPTIONS }) }
   }
-  // This comes before the rest, so that an application's own wrapper may have any other method too.
+  // Check `query` before the other methods, so that an application's own wrapper works whichever
+  // other methods it has.
   if (has(given, 'query')) {
     // mysql2's plain connection takes callbacks.
     const client = has(given, 'promise') ? given.promise() : given
@@ -80,7 +87,10 @@ export function sessionOf(transaction: unknown): Session {
   throw fenceNeeds(KNOWN)
 }
 
-/** The nested transactions of Knex and Sequelize refuse statements after their end, but a fence outlasts it. */
+/**
+ * Returns the outermost transaction. A nested transaction of Knex or Sequelize refuses statements
+ * after it ends, but its fence lasts until the outermost one ends.
+ */
 export function outermostOf(transaction: object): object {
   const { parentTransaction, parent } = transaction as Record<string, object | undefined>
   const outer = 'afterCommit' in transaction ? parent : parentTransaction
@@ -88,9 +98,10 @@ export function outermostOf(transaction: object): object {
 }
 
 /**
- * Has the server compute values without spaces, and leaves out those that are NULL. Hooks and plugins
- * give results any shape, so the values come in one text with a random marker, which is searched for.
- * @throws HearsayError ERR_CONFIG if the result does not have that text
+ * Evaluates SQL expressions on the server. Their values must not contain spaces, and NULL values
+ * are left out. Hooks and plugins can give a result any shape, so the values come in one string
+ * with a random marker, and the result is searched for that marker.
+ * @throws HearsayError ERR_CONFIG if the result does not contain the marker
  */
 export async function ask(
   session: Session,
@@ -112,11 +123,13 @@ export async function ask(
   throw fenceNeeds(`${KNOWN}, and no hook that drops or changes the values of a result`)
 }
 
-/** Where the libraries keep the error of their driver. */
+/** The properties in which database libraries keep their driver's original error. */
 const WRAPPED = ['cause', 'original', 'driverError', 'meta', 'driverAdapterError']
 const MAX_DEPTH = 4
 
-/** The codes of an error and of those that it wraps. One of them is the server's. */
+/**
+ * Returns the codes of an error and of all errors that it wraps. The server's code is among them.
+ */
 export function codesOf(error: unknown, depth = 0): string[] {
   if (typeof error !== 'object' || error === null || depth > MAX_DEPTH) return []
   const fields = error as Record<string, unknown>

@@ -8,14 +8,23 @@ import type { CurrentServer } from './current-server.ts'
 
 export const MAX_CONNECTIONS = 4
 const IDLE_MS = 30_000
-/** A database that has refused a connection is left alone at least this long, if we have another one. */
+/**
+ * After the database refuses a connection, we wait at least this long to open another, provided
+ * that we still have a working one.
+ */
 const REFUSED_MS = 5_000
 const PROBE_MS = 1_000
 const CANCEL_INTERVAL_MS = 500
-/** It grows while cancelling has no effect, in case the server is there and cannot react. */
+/**
+ * How long to wait for a cancelled statement before closing its connection. The wait grows while
+ * cancelling has no effect, in case the server is up but cannot react.
+ */
 const patienceMs = backoff(2_000, 64_000)
 const CLOSE_MS = 500
-/** A server that has answered this recently is kept, although new connections lead to another. */
+/**
+ * If the current server has answered within this time, we stay with it even when new connections
+ * reach another server.
+ */
 const STILL_THERE_MS = 500
 const TWO_SERVERS =
   "New connections to the coordinator's database lead to another server, while the first one still accepts writes. This process stays with the first one until that stops or turns read-only."
@@ -27,11 +36,14 @@ export interface PooledConnection {
   readonly isClosed: boolean
   /** Identifies the server that last answered, if that is known. */
   readonly server: string | undefined
-  /** What a cancelled statement was waiting for, if the server has said so. */
+  /** The reason why a cancelled statement was blocked, if the server reported one. */
   obstacle?: string | undefined
   open(): Promise<void>
   ping(): Promise<unknown>
-  /** Asks the server to end the running statement. After false, a later one may be hit instead. */
+  /**
+   * Asks the server to cancel the running statement. If it resolves with false, the request may
+   * still cancel a later statement.
+   */
   cancel(signal: AbortSignal): Promise<boolean>
   close(): void
 }
@@ -54,14 +66,15 @@ interface Job<Connection> {
 }
 
 /**
- * At most four connections, counted as the server counts them: one whose caller has given up keeps its
- * place until its statement has ended there. Urgent work goes first and has one place to itself, and
- * all work shares the connections that exist when the database refuses more. All lead to one server.
+ * A pool of at most four connections, all to the same server. A connection whose caller has given
+ * up still counts until its statement has ended on the server. Urgent work, such as renewals, goes
+ * first and has one connection reserved. If the database refuses more connections, all work shares
+ * the existing ones.
  */
 export class Pool<Connection extends PooledConnection> {
-  /** Why the database last refused a connection, until it accepts one. */
+  /** Why the database last refused a connection. Cleared when it accepts one. */
   refusal: { readonly error: unknown; readonly since: number; readonly at: number } | undefined
-  /** What statements were waiting for when one was last cancelled, until one succeeds. */
+  /** Why statements were blocked when one was last cancelled. Cleared when a statement succeeds. */
   obstacle: string | undefined
   private readonly source: ConnectionSource<Connection>
   private readonly server: CurrentServer
@@ -69,14 +82,17 @@ export class Pool<Connection extends PooledConnection> {
   private readonly answers = new Condition(systemClock)
   private readonly closing = new AbortController()
   private readonly all = new Set<Connection>()
-  /** The one that was used last is at the end. */
+  /** The idle connections. The most recently used is at the end. */
   private readonly idle: Connection[] = []
   private readonly running = new Map<Connection, Job<Connection>>()
   private readonly cancellations = new Set<Promise<void>>()
   private readonly urgent = new Set<Job<Connection>>()
   private readonly ordinary = new Set<Job<Connection>>()
   private opening = 0
-  /** The logins that waiting work counts on. One that has outlasted a caller may never finish. */
+  /**
+   * The logins in progress that queued work is waiting for. They are forgotten when a caller gives
+   * up, because such a slow login may never finish.
+   */
   private readonly awaited = new Set<symbol>()
   private ignoredCancels = 0
   private cancelTrim: CancelTimer | undefined
@@ -91,7 +107,7 @@ export class Pool<Connection extends PooledConnection> {
     this.warn = warn
   }
 
-  /** Starts the work before it returns, if a connection is idle. */
+  /** Runs work on a connection. If one is idle, the work starts before this method returns. */
   run<Result>(
     work: (connection: Connection) => Promise<Result>,
     signal: AbortSignal,
@@ -106,7 +122,7 @@ export class Pool<Connection extends PooledConnection> {
         fail,
         work: async (each) => {
           const result = await work(each)
-          // A proxy can move a connection that stays open.
+          // Check the server again, because a proxy can move an open connection to another server.
           this.follow(each)
           resolve(result)
         },
@@ -122,7 +138,10 @@ export class Pool<Connection extends PooledConnection> {
     if (this.all.size === 1 && this.mayOpen) void this.open()
   }
 
-  /** Cancels what is running, but does not wait long for a database that is away. */
+  /**
+   * Cancels running statements and closes all connections. It waits only briefly for an unreachable
+   * database.
+   */
   async close(): Promise<void> {
     const { signal } = this.closing
     const error = new Error('the connection was closed')
@@ -147,7 +166,7 @@ export class Pool<Connection extends PooledConnection> {
     return all.size < MAX_CONNECTIONS && !closing.signal.aborted && !(isRefusing && this.isWorking)
   }
 
-  /** How many more ordinary jobs may run now. */
+  /** How many more non-urgent jobs may run now. */
   private get ordinaryRoom(): number {
     let room = MAX_CONNECTIONS - 1
     for (const { isUrgent } of this.running.values()) if (!isUrgent) room--
@@ -192,7 +211,10 @@ export class Pool<Connection extends PooledConnection> {
     }
   }
 
-  /** @throws Error if the name now leads to a second server, which may be a copy of ours */
+  /**
+   * @throws Error if the new connection reaches a second server, which may be a copy, while the
+   * first still answers
+   */
   private async checkServer(connection: Connection): Promise<void> {
     const { server, all } = this
     const hasAnswered = (each: Connection): boolean =>
@@ -201,7 +223,8 @@ export class Pool<Connection extends PooledConnection> {
       ![...all].some(hasAnswered) &&
       [...this.running.values()].some(({ signal }) => !signal.aborted)
     const isOther = (): boolean => server.differsFrom(connection.server)
-    // A login can be faster than the statements that made it necessary.
+    // Wait briefly for running statements to show whether the first server still answers. A login
+    // can finish before they do.
     await this.answers.until(() => !isOther() || !isInDoubt(), STILL_THERE_MS)
     if (!isOther() || ![...all].some(hasAnswered)) return this.follow(connection)
     this.warn(TWO_SERVERS)
@@ -233,7 +256,8 @@ export class Pool<Connection extends PooledConnection> {
     const abandon = (): void => {
       cancellation = this.cancel(connection, ended)
       this.cancellations.add(cancellation)
-      // A firewall or a failover may have cut the others too, and the retry must not take one of them.
+      // Test the idle connections. A firewall or a failover may have cut them too, and the retry
+      // must not use a dead one.
       for (const each of [...this.idle]) if (each.answeredAt < startedAt) void this.probe(each)
     }
     job.signal.addEventListener('abort', abandon)
@@ -248,7 +272,10 @@ export class Pool<Connection extends PooledConnection> {
     this.release(connection)
   }
 
-  /** A request to cancel is repeated, because it has no effect before the statement has begun. */
+  /**
+   * Cancels a statement. The request is repeated, because it has no effect if it arrives before the
+   * statement has begun.
+   */
   private async cancel(connection: Connection, ended: Promise<void>): Promise<void> {
     const { ignoredCancels, closing } = this
     const deadline = systemClock.now() + patienceMs(ignoredCancels)
@@ -275,13 +302,17 @@ export class Pool<Connection extends PooledConnection> {
 
   private release(connection: Connection): void {
     if (!connection.isClosed) this.idle.push(connection)
-    // The answer may call for a renewal, which has to be sent before the application blocks again.
+    // Unless urgent work is waiting, dispatch on the next tick. The reply may trigger a renewal,
+    // which must be sent before the application blocks the event loop again.
     if (this.urgent.size > 0) this.dispatch()
     else realTimers.nextTick(() => this.dispatch())
     this.cancelTrim ??= systemClock.after(IDLE_MS, () => this.trim())
   }
 
-  /** The last connection stays, because a full database would not give us another. */
+  /**
+   * Closes unused connections. The last one stays open, because a database at its connection limit
+   * would not give us another.
+   */
   private trim(): void {
     this.cancelTrim = undefined
     const unused = this.idle.filter(({ answeredAt }) => answeredAt + IDLE_MS < systemClock.now())

@@ -2,16 +2,22 @@ import { createHash, randomUUID } from 'node:crypto'
 import type { StoreRegistry } from '../../leases/store/coordinator.ts'
 
 export interface RecordRow {
-  /** The random text of the record, and whatever else tells it from a copy on the same server. */
+  /**
+   * The values that identify the store: the record's random text, and anything that distinguishes
+   * it from a copy on the same server.
+   */
   readonly identity: readonly string[]
   readonly location: string
   readonly isEstablished: boolean
 }
 
-/** The one record of an application. */
+/**
+ * Access to the application's store record: the single row that identifies this database as its
+ * lease store.
+ */
 export interface RecordTable extends Omit<StoreRegistry, 'read'> {
   find(signal: AbortSignal): Promise<RecordRow | undefined>
-  /** Does nothing if there is a record. */
+  /** Creates the record, unless it already exists. */
   create(random: string, signal: AbortSignal): Promise<unknown>
 }
 

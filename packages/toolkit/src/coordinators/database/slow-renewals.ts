@@ -10,7 +10,10 @@ interface Parts {
   readonly clock: Clock
   readonly engine: string
   readonly leaseMs: number
-  /** What to check first on this engine, in whole sentences. */
+  /**
+   * Advice for the warning, in whole sentences: what an operator should check first on this
+   * database.
+   */
   readonly advice?: string | undefined
   warn(text: string): void
 }
@@ -27,7 +30,10 @@ export class SlowRenewals {
     this.timeoutMs = renewalTimeoutMs(parts.leaseMs)
   }
 
-  /** A renewal that fails does not count either way, because the circuit breaker reports it. */
+  /**
+   * Times a renewal. A failed renewal counts as neither slow nor fast, because the circuit breaker
+   * reports it.
+   */
   async watch(renewal: Promise<boolean[]>): Promise<boolean[]> {
     const { clock } = this.parts
     const tickMs = Math.ceil(this.timeoutMs / 2 / TICKS)

@@ -12,7 +12,10 @@ export interface SqlConnection<Query> extends PooledConnection {
 
 export type Send<Query> = <Row>(query: Query) => Promise<Row[]>
 
-/** All values are text, whatever the application has told its driver about types. */
+/**
+ * A result row. All values are strings, however the application has configured its driver's type
+ * parsers.
+ */
 export type Row<Column extends string> = Readonly<Record<Column, string>>
 
 export interface Prepared {
@@ -21,12 +24,15 @@ export interface Prepared {
   readonly warnings: readonly string[]
 }
 
-/** What differs between the SQL engines, apart from their statements. */
+/** The behaviour that differs between SQL databases, apart from their statements. */
 export interface Dialect<Query> extends Explainer, ConnectionSource<SqlConnection<Query>> {
-  /** The codes after which a statement had no effect, and can be sent again. */
+  /** The error codes that mean that a statement had no effect, and can be retried. */
   readonly conflicts: readonly string[]
   readonly missingTable: string
-  /** The likeliest cause if the server does not answer, as a sentence without its full stop. */
+  /**
+   * Returns the likeliest reason why the server does not answer, as a sentence without its full
+   * stop.
+   */
   suspect?(): string | undefined
   /** Finds the tables, or creates them. */
   prepare(send: Send<Query>): Promise<Prepared>
@@ -35,15 +41,18 @@ export interface Dialect<Query> extends Explainer, ConnectionSource<SqlConnectio
 const MAX_ATTEMPTS = 5
 
 /**
- * hearsay's own connections. Each statement is a transaction, as poolers need it, and so a frozen
- * process holds no lock.
+ * Runs statements on hearsay's own connections. Each statement is its own transaction, so it works
+ * through poolers, and a frozen process holds no locks.
  */
 export class SqlDatabase<Query> {
   readonly server = new CurrentServer()
   readonly warnOnce: (text: string) => void
   private readonly warn: (text: string) => void
   private readonly breaker: CircuitBreaker
-  /** A closure hides it from `inspect` and error reporters: a client holds the password. */
+  /**
+   * Returns the pool. The closure hides it from `inspect` and error reporters, because its clients
+   * hold the password.
+   */
   private readonly pool: () => Pool<SqlConnection<Query>>
   private readonly dialect: Dialect<Query>
   private schema: string | undefined
@@ -76,7 +85,7 @@ export class SqlDatabase<Query> {
     return this.breaker.run(() => withDeadline(signal, send), signal, isUrgent)
   }
 
-  /** Gets ready for the renewals that follow. */
+  /** Opens a spare connection for upcoming renewals. */
   expectRenewals(): void {
     this.pool().keepSpare()
   }
@@ -115,7 +124,7 @@ export class SqlDatabase<Query> {
     }
   }
 
-  /** The next statement creates the tables again. */
+  /** Warns that hearsay's tables were dropped, and makes the next statement create them again. */
   private noteDropped(): void {
     if (this.schema === undefined) return
     this.warn(

@@ -12,9 +12,12 @@ const DEFAULT_LEASE_MS = 8_000
 
 type BatchingStore = LeaseStore & { releaseAll: NonNullable<LeaseStore['releaseAll']> }
 
-/** The statements of one database engine. */
+/** The operations that each supported database implements with its own queries. */
 export interface Tables extends Pick<Engine, 'verify' | 'sweep' | 'close'> {
-  /** Its names and holders are printable ASCII, and its times fit every date type. */
+  /**
+   * The lease store. The names and holders passed to it are printable ASCII, and its durations fit
+   * every date type.
+   */
   readonly leases: BatchingStore
   readonly members: MemberTable
   readonly record: RecordTable
@@ -48,9 +51,10 @@ export function databaseCoordinator(
       discovery,
       registry: { ...registryOf(record), serverId: () => server.id },
       sweep: async (signal) => {
-        // The sweep deletes the expired rows that lead from a snapshot to its original.
+        // Read the expired member rows before the sweep deletes them. In a copy of the database,
+        // they lead to the processes that use the original.
         await discovery.readExpired()
-        // The tables of others must not keep ours from being swept.
+        // A failure to read other schemas or databases must not prevent our sweep.
         await checkOtherStores?.(signal).catch(() => undefined)
         await sweep(signal)
       },

@@ -1,11 +1,13 @@
-// No message repeats what was given, because it may hold a password.
+// Error messages here never quote the URL, because it may contain a password.
 import { HearsayError } from '../../common/errors.ts'
 
 export function parametersOf(url = ''): URLSearchParams {
   return new URLSearchParams(/\?.*/s.exec(url)?.[0])
 }
 
-/** The login and the hosts, or undefined if the URL has another scheme or is ambiguous. */
+/**
+ * Returns the URL's login and hosts, or undefined if the URL has another scheme or is ambiguous.
+ */
 export function authorityOf(url: string, schemes: RegExp): string | undefined {
   const [, scheme = '', authority, afterHost = ''] = /^([^:]*):\/\/([^/?#]*)(.*)$/.exec(url) ?? []
   // An unescaped / ? or # would turn part of the password into a host or database name.
@@ -19,7 +21,10 @@ export function malformedUrl(engine: string, example: string): HearsayError {
   )
 }
 
-/** hearsay opens connections of its own, since a busy pool of the application would delay renewals. */
+/**
+ * Rejects a pool or client. hearsay opens its own connections, because the application's busy pool
+ * would delay renewals.
+ */
 export function checkNoClient(given: unknown, takes: string): asserts given is object {
   const isObject = typeof given === 'object' && given !== null
   if (isObject && !('query' in given || 'watch' in given || 'model' in given)) return

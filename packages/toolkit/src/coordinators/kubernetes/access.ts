@@ -16,7 +16,9 @@ export interface AccessOptions {
 export interface Access {
   readonly url: string
   readonly namespace: string
-  /** Reads the files again, since the kubelet replaces them while the pod runs. */
+  /**
+   * Reads the token and CA files on every call, since the kubelet replaces them while the pod runs.
+   */
   credentials(): { readonly token: string; readonly ca: string }
 }
 

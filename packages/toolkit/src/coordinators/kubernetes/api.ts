@@ -19,7 +19,7 @@ interface Call extends Caller {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
   readonly path: string
   readonly body?: object
-  /** These statuses give undefined and no error. */
+  /** HTTP statuses for which the call returns undefined instead of throwing. */
   readonly tolerated?: readonly number[]
 }
 
@@ -148,7 +148,10 @@ function explain(error: unknown): HearsayError {
   return new SetupError(`The Kubernetes API server is not trusted: ${text}.`)
 }
 
-/** A role can lack one permission and have the others. */
+/**
+ * An HTTP 403. It affects only one call, because a role can lack one permission and have all the
+ * others.
+ */
 class ForbiddenError extends SetupError {}
 
 function isHarmless(error: unknown): boolean {

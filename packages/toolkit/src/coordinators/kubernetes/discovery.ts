@@ -19,7 +19,10 @@ export class KubernetesDiscovery implements Discovery {
   private readonly api: Api
   private readonly app: string
   private readonly given: readonly string[]
-  /** Empty until the Services of this pod are known. */
+  /**
+   * The Services whose pods form the cluster. If none was configured, this is empty until a lookup
+   * finds them.
+   */
   private services: readonly string[]
 
   constructor(api: Api, app: string, service: string | undefined) {

@@ -13,24 +13,32 @@ export interface LeaseRecord {
     readonly uid: string
     readonly resourceVersion: string
   }
-  /** Changes with each of hearsay's writes. The resource version also changes with those of others. */
+  /**
+   * A random id that changes only when hearsay writes the Lease. The resource version also changes
+   * when other programs write it.
+   */
   readonly writeId: string
-  /** What controllers have added is written back, or they would add it again after each renewal. */
+  /**
+   * Metadata that controllers have added is written back unchanged, or they would add it again
+   * after each renewal.
+   */
   readonly labels: Texts
   readonly annotations: Texts
   readonly ownerReferences: readonly object[]
   readonly finalizers: readonly string[]
-  /** As `storedName` gives it. */
+  /** The holder's id, escaped by `storedName`. */
   readonly holder: string | undefined
   readonly token: bigint
   readonly durationMs: number
-  /** By the API server's clock. */
+  /** When the lease expires, by the API server's clock. */
   readonly expiresAt: number
 }
 
 interface Write extends LeaseRequest {
   readonly durationMs: number
-  /** Without one, the resource version of this write becomes the token. */
+  /**
+   * The fencing token. If it is undefined, the resource version of this write becomes the token.
+   */
   readonly token?: bigint | undefined
 }
 
@@ -43,7 +51,10 @@ interface LeaseObject {
 const TOKEN = 'hearsay/token'
 const WRITE = 'hearsay/write'
 const DURATION = 'hearsay/duration-ms'
-/** This label holds seconds since the epoch, so that the server can select what has expired. */
+/**
+ * A label with the expiry in seconds since the epoch, so that a label selector can find expired
+ * Leases.
+ */
 const EXPIRES = 'hearsay/expires'
 
 /** Reads Lease objects, and changes them only if they are still as they were read. */
@@ -65,7 +76,9 @@ export class LeaseObjects {
     return object && recordOf(object)
   }
 
-  /** Gives undefined if somebody else wrote first. */
+  /**
+   * Writes a lease or claim. Returns undefined if the Lease has changed since `previous` was read.
+   */
   async write(
     previous: LeaseRecord | undefined,
     { name, holder, durationMs, token }: Write,
@@ -76,14 +89,15 @@ export class LeaseObjects {
     const annotations = { [DURATION]: String(durationMs), [TOKEN]: token?.toString() }
     const spec = {
       holderIdentity: storedName(holder),
-      // Kubernetes takes only six decimals, and a positive 32-bit number.
+      // Kubernetes requires exactly six decimals in the time, and a positive 32-bit number as the
+      // duration.
       renewTime: new Date(now).toISOString().replace('Z', '000Z'),
       leaseDurationSeconds: Math.min(Math.ceil(durationMs / 1_000) || 1, 2 ** 31 - 1),
     }
     return await this.put(name, previous, { labels, annotations, spec }, caller)
   }
 
-  /** Gives false if somebody else wrote first. */
+  /** Deletes a Lease. Returns false if it has changed or disappeared since it was read. */
   async delete(record: LeaseRecord, signal: AbortSignal): Promise<boolean> {
     const { uid, resourceVersion } = record.version
     const body = { preconditions: { uid, resourceVersion } }
@@ -91,18 +105,22 @@ export class LeaseObjects {
     return answer !== undefined
   }
 
-  /** Kubernetes never deletes a Lease by itself. */
+  /** Deletes Leases that expired long ago, since Kubernetes never deletes a Lease by itself. */
   async sweep(signal: AbortSignal): Promise<void> {
     const before = this.api.clock.earliest(systemClock.now()) - CLAIM_RETENTION_MS
     if (!Number.isFinite(before)) return
     const selector = `${EXPIRES}<${Math.floor(before / 1_000)}`
     for (const object of await this.api.list<LeaseObject>(this.path, selector, signal)) {
-      // Another process is working through the same list, and will finish it.
+      // A conflict suggests that another process is sweeping the same list, so let that process
+      // finish.
       if (!(await this.delete(recordOf(object), signal))) return
     }
   }
 
-  /** Writes a Lease. One that has only annotations never expires. Gives undefined as `write` does. */
+  /**
+   * Creates or replaces a Lease. A Lease with only annotations never expires. Returns undefined if
+   * another write came first.
+   */
   async put(
     name: string,
     previous: LeaseRecord | undefined,

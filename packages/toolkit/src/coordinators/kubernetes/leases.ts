@@ -14,7 +14,10 @@ import type { ServerClock } from './server-clock.ts'
 
 /** How far the clocks of several API servers may differ without harm to a lease. */
 const SERVER_SKEW_MS = 30_000
-/** Forgetting a record only costs a request, or delays a takeover. */
+/**
+ * The maximum number of cached Lease records. Evicting one only costs an extra request, or delays a
+ * takeover.
+ */
 const MAX_REMEMBERED = 10_000
 const MAX_ATTEMPTS = 8
 const CHANGED = Symbol('The Lease was changed since it was read.')
@@ -54,7 +57,8 @@ export class KubernetesLeases implements LeaseStore {
         const isOwn = record?.holder === storedName(holder)
         if (record !== undefined && !isOwn && !this.hasExpired(name, record)) return undefined
         const token = isOwn ? record.token : undefined
-        // This opens the connection for the first renewal.
+        // Send this like a renewal, so that the connection for renewals is open before the first
+        // one.
         const written = await this.extend(
           record,
           { name, holder, token },
@@ -77,7 +81,8 @@ export class KubernetesLeases implements LeaseStore {
   async release(lease: HeldLease, signal: AbortSignal): Promise<void> {
     const remove = async (record: LeaseRecord): Promise<boolean> => {
       if (record.finalizers.length === 0) return await this.objects.delete(record, signal)
-      // A finalizer would keep the deleted Lease, and its holder.
+      // With a finalizer, a deleted Lease would stay and keep its holder, so clear the holder
+      // instead.
       const ended = { name: lease.name, holder: '', durationMs: 0 }
       return (await this.objects.write(record, ended, { signal })) !== undefined
     }
@@ -85,8 +90,9 @@ export class KubernetesLeases implements LeaseStore {
   }
 
   /**
-   * As in client-go, a lease is over when it has not changed for its whole duration, which needs no
-   * common clock. The server's clock serves those who ask only once, long after a crash.
+   * As in client-go, a lease has expired when we have seen no change for its whole duration, which
+   * needs no common clock. The server's clock is a fallback for a process that asks only once, long
+   * after the holder crashed.
    */
   private hasExpired(name: string, record: LeaseRecord): boolean {
     const since = this.remember(name, record)
@@ -107,7 +113,10 @@ export class KubernetesLeases implements LeaseStore {
     return written
   }
 
-  /** Tries the version that this process wrote last, which usually saves reading. */
+  /**
+   * Applies a change if the lease is still held. It first tries the cached version of the Lease,
+   * which usually saves a read.
+   */
   private async ifHeld(
     { name, holder, token }: HeldLease,
     caller: Caller,
@@ -115,7 +124,8 @@ export class KubernetesLeases implements LeaseStore {
   ): Promise<boolean> {
     const attempt: Decide<boolean> = async (record) => {
       if (record?.holder !== storedName(holder)) return false
-      // Until the first renewal the token is the resource version, which a controller's label changes.
+      // Prefer the cached token. Until the first renewal, the token is the resource version, which
+      // changes if a controller adds a label.
       const known = this.seen.get(name)?.record
       if ((known?.writeId === record.writeId ? known : record).token !== token) return false
       return (await change(record)) || CHANGED
@@ -132,7 +142,7 @@ export class KubernetesLeases implements LeaseStore {
     throw unavailable(`${MAX_ATTEMPTS} writes in a row to one Lease met a conflict`)
   }
 
-  /** Returns since when this write is known. */
+  /** Caches a record, and returns the time at which this process first saw that write. */
   private remember(name: string, record: LeaseRecord): number {
     const known = this.seen.get(name)
     if (known?.record.writeId === record.writeId) return known.since

@@ -8,7 +8,7 @@ const needed = [
   { verb: 'list', group: 'discovery.k8s.io', resource: 'endpointslices' },
 ]
 
-/** Names all missing permissions at the start, and not one by one when they are first used. */
+/** Reports all missing permissions at startup, instead of one at a time as each is first needed. */
 export async function checkPermissions(api: Api, signal: AbortSignal): Promise<void> {
   const { namespace } = api
   const reviews = await Promise.all(

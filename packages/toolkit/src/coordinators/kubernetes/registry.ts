@@ -6,7 +6,10 @@ import type { LeaseObjects, LeaseRecord } from './lease-objects.ts'
 const NAME = `${RESERVED}store`
 const ESTABLISHED = 'hearsay/established'
 
-/** The record is a Lease, so that it needs no further permission. Its uid identifies the store. */
+/**
+ * Keeps the record that identifies the store in a Lease object, which needs no extra permission.
+ * The Lease's uid is the store's id.
+ */
 export class KubernetesRegistry implements StoreRegistry {
   private readonly objects: LeaseObjects
   private readonly location: string

@@ -19,7 +19,8 @@ export class ServerClock {
     this.lowOffset = Math.max(low, this.lowOffset - drift)
     this.highOffset = Math.min(high, this.highOffset + drift)
     if (this.lowOffset <= this.highOffset) return
-    // The server's clock was set, or another server answered.
+    // The bounds contradict each other, so start over. The server's clock was changed, or another
+    // server answered.
     this.lowOffset = low
     this.highOffset = high
   }

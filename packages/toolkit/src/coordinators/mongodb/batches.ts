@@ -1,14 +1,18 @@
-// One update of many documents costs the server a fraction of as many updates of one.
+// Helpers for updating many documents in one operation, which costs the server far less than one
+// update for each.
 import type { Document, UpdateOptions } from 'mongodb'
 import { failureOf } from '../engine.ts'
 import { type Collections, DUPLICATE_KEY, LIMITED, UNREPLICATED } from './collections.ts'
 
-/** An expression for the value that has the position of the document's id. */
+/** Builds an expression that gives each document its own value: `values[i]` for the id `ids[i]`. */
 export function valueById(ids: readonly string[], values: readonly string[]): object {
   return { $arrayElemAt: [{ $literal: values }, { $indexOfArray: [{ $literal: ids }, '$_id'] }] }
 }
 
-/** Those of the ids whose documents match. `distinct` is not part of the strict Stable API. */
+/**
+ * Returns the ids whose documents match the condition. It avoids `distinct`, which is not part of
+ * the strict Stable API.
+ */
 export async function findIds(
   collection: Collections['leases'],
   ids: readonly string[],
@@ -21,7 +25,7 @@ export async function findIds(
 
 interface Upsert {
   readonly ids: readonly string[]
-  /** It must be safe to apply twice. */
+  /** The update, which must be safe to apply twice. */
   readonly update: Document
   readonly options: UpdateOptions
   /** The fields of a new document before the update. */

@@ -1,12 +1,20 @@
 import type { Collection, Db, Document } from 'mongodb'
 import { failureOf, SetupError } from '../engine.ts'
 
-/** The server ends an operation after this long, so none outlives its caller or its process for long. */
+/**
+ * Options that make the server end an operation after 2.5 s, so that it cannot outlive its caller
+ * for long.
+ */
 export const LIMITED = { maxTimeMS: 2_500 }
-/** For writes that no decision depends on. */
+/**
+ * Options for writes that no decision depends on. They wait for neither replication nor the
+ * journal.
+ */
 export const UNREPLICATED = { ...LIMITED, writeConcern: { w: 1, journal: false } }
 export const DUPLICATE_KEY = '11000'
-/** Creating a collection waits for the disk several times. */
+/**
+ * Options with a longer time limit, because creating a collection waits for the disk several times.
+ */
 const CREATING = { ...UNREPLICATED, maxTimeMS: 7_000 }
 const NAMES = ['leases', 'guards', 'claims', 'members', 'stores'] as const
 const UNAUTHORIZED = /^(?:13|8000)$/
@@ -15,17 +23,20 @@ export type Collections = Readonly<
   Record<(typeof NAMES)[number], Collection<Document & { _id: string }>>
 > & { readonly db: Db }
 
-/** Stored names have no line breaks. */
+/**
+ * Returns a document's id. A line break is a safe separator, because stored names never contain
+ * one.
+ */
 export function idOf(app: string, name: string): string {
   return `${app}\n${name}`
 }
 
-/** In an expression, text that begins with $ would name a field. */
+/** Quotes a string for use in an expression, where text that begins with $ would name a field. */
 export function literal(text: string): object {
   return { $literal: text }
 }
 
-/** A time on the server's clock. */
+/** Builds an expression for the time `ms` from now, on the server's clock. */
 export function after(ms: number): object {
   return { $add: ['$$NOW', Math.ceil(ms)] }
 }
@@ -55,13 +66,17 @@ export async function prepareCollections(
   return collections
 }
 
-/** A query with a hint shows whether the index exists, and needs no further privilege. */
+/**
+ * Creates the index on the claims' expiry if it is missing. A query with a hint shows whether it
+ * exists, and needs no extra privilege.
+ */
 async function indexClaims({ claims }: Collections, warn: (text: string) => void): Promise<void> {
   const key = { expiresAt: 1 } as const
   try {
     await claims
       .findOne({ expiresAt: 0 }, { ...LIMITED, hint: key })
-      // Unlike `createIndex`, this takes its options in the same place in every version of the driver.
+      // Unlike `createIndex`, `createIndexes` takes its options in the same position in every
+      // version of the driver.
       .catch(() => claims.createIndexes([{ key }], CREATING))
   } catch (error) {
     if (!UNAUTHORIZED.test(failureOf(error).code)) throw error

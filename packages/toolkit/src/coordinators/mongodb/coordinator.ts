@@ -30,13 +30,14 @@ export function mongodbCoordinator(
 ): Coordinator {
   checkOptionsOf('mongodb()', options, 'leaseMs', 'database')
   checkLeaseMs(options.leaseMs)
-  // This stays in the closure, so that logging the coordinator does not show the password.
+  // The connection settings stay in this closure, so that logging the coordinator does not show the
+  // password.
   const target = targetOf(connection, options.database)
   return databaseCoordinator('MongoDB', options.leaseMs, async (app, leaseMs, warn) => {
     const driver = await findDriver<Driver>(importDriver, {
       name: 'mongodb',
       entryPoint: 'mongodb',
-      // This error came with 6.11.
+      // The driver has exported this error class since version 6.11.
       isUsable: (found) => 'MongoOperationTimeoutError' in found,
       needed: 'MongoDB as a coordinator needs the package mongodb, 6.11 or later',
     })

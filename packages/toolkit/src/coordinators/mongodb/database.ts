@@ -19,15 +19,16 @@ export interface Driver {
 const CLOSE_MS = 500
 const MAX_ATTEMPTS = 5
 
-/** These replace what the URL says. */
+/** Client options that override those in the URL. */
 const OWN_OPTIONS = {
   maxPoolSize: MAX_CONNECTIONS,
   minPoolSize: 0,
   maxIdleTimeMS: 30_000,
-  // The default needs two connections to each server, and this needs one.
+  // Polling needs one monitoring connection to each server, whereas the default mode needs two.
   serverMonitoringMode: 'poll',
   heartbeatFrequencyMS: 5_000,
-  // It is shorter than an attempt, so that the caller learns the cause.
+  // This timeout is shorter than our own for a call, so that the caller gets the driver's more
+  // specific error.
   serverSelectionTimeoutMS: 2_500,
   connectTimeoutMS: 5_000,
   socketTimeoutMS: 8_000,
@@ -35,7 +36,10 @@ const OWN_OPTIONS = {
   readConcernLevel: 'local',
 } satisfies MongoClientOptions
 
-/** A decision must survive a crash and a failover. */
+/**
+ * Writes wait for a majority and the journal, because a decision must survive a crash and a
+ * failover.
+ */
 const DATABASE_OPTIONS = {
   readPreference: 'primary',
   writeConcern: { w: 'majority', journal: true, wtimeoutMS: LIMITED.maxTimeMS },
@@ -46,7 +50,8 @@ const DATABASE_OPTIONS = {
 const engine: Explainer = {
   name: 'MongoDB',
   isWrongSetup: (code, text) =>
-    // A missing privilege, a refused login, the same from Atlas, and a file that is not there.
+    // These codes mean a missing privilege (13), a refused login (18), either of those on Atlas
+    // (8000), and an unreadable file.
     /^(?:13|18|8000|ENOENT|EACCES)$/.test(code) ||
     /certificate|altnames|wire version|Password cannot be empty|credentials/i.test(text),
 }
@@ -57,7 +62,10 @@ function explain(error: unknown): HearsayError {
   return explained(engine, isSilent ? new Error(`${error.message}; ${advice}`) : error)
 }
 
-/** Only the server's own errors have a number. Of those, 18 and Atlas's 8000 refuse a login. */
+/**
+ * Whether an error affects only its own call. That holds for the server's errors, which have
+ * numeric codes, except for refused logins (18, and 8000 on Atlas).
+ */
 function isHarmless(error: unknown): boolean {
   return /^(?!18$|8000$)\d+$/.test(failureOf(error).code)
 }
@@ -67,11 +75,11 @@ export class Database {
   readonly name: string
   readonly server = new CurrentServer()
   private readonly breaker: CircuitBreaker
-  /** A closure hides them from `inspect` and error reporters: a client holds the password. */
+  /** Closures hide the client from `inspect` and error reporters, because it holds the password. */
   private readonly open: () => Promise<Collections>
   private readonly closeClient: () => Promise<void> | undefined
   private readonly closing = new AbortController()
-  /** One connection stays free for renewals. */
+  /** Limits non-urgent work, so that one connection stays free for renewals. */
   private readonly ordinary = new Semaphore(MAX_CONNECTIONS - 1)
 
   constructor(driver: Driver, target: Target, warn: (text: string) => void) {
@@ -99,8 +107,9 @@ export class Database {
   }
 
   /**
-   * Work whose caller has given up keeps its place until the server has ended it.
-   * @param isUrgent renewals must not wait behind a burst of claims
+   * Runs work on the database. If the caller gives up, the work still counts against the connection
+   * limit until the server has ended it.
+   * @param isUrgent true for renewals, which must not wait behind a burst of claims
    */
   run<Result>(
     work: (collections: Collections) => Promise<Result>,
@@ -127,7 +136,7 @@ export class Database {
     return this.breaker.run(() => withDeadline(signal, send), signal, isUrgent)
   }
 
-  /** It does not wait long for a database that is away. */
+  /** Closes the client. It waits only briefly for an unreachable database. */
   async close(): Promise<void> {
     this.closing.abort(new Error('the connection was closed'))
     const close = async (): Promise<void> => await this.closeClient()
@@ -146,7 +155,8 @@ export class Database {
       try {
         return await work(collections)
       } catch (error) {
-        // Of two upserts of one new document, one fails.
+        // Retry after a duplicate key. When two upserts create the same document at once, one of
+        // them fails.
         if (attempt === MAX_ATTEMPTS || failureOf(error).code !== DUPLICATE_KEY) throw error
       }
     }

@@ -4,12 +4,12 @@ import { systemClock } from '@hearsay/memberlist/internal'
 import type { ClientSession, MongoClient, ObjectId } from 'mongodb'
 import type { CurrentServer } from '../database/current-server.ts'
 
-/** After these the driver has opened a socket or set a timer. */
+/** The events after which the driver may have opened a socket or set a timer. */
 const EVENTS = ['connectionReady', 'serverHeartbeatSucceeded', 'serverHeartbeatFailed'] as const
 
 /**
- * Keeps a client from holding a finished script open. With a driver that keeps its sockets and timers
- * elsewhere, a script has to call `leave`.
+ * Unrefs a client's sockets and timers, so that they do not keep a finished script running. If a
+ * version of the driver stores them elsewhere, the script has to call `leave`.
  */
 export function keepInBackground(client: MongoClient): MongoClient {
   const unrefAll = (): void => {
@@ -21,13 +21,14 @@ export function keepInBackground(client: MongoClient): MongoClient {
         ...listOf(at(server, 'pool', 'connections')),
         ...listOf(at(server, 'pool', 'checkedOut')),
       ]
-      // This one would set itself again ten times a second, to keep up a minimum that we do not have.
+      // Stop this timer. It fires ten times a second to maintain a minimum pool size, and ours is
+      // 0.
       clearTimeout(at(server, 'pool', 'minPoolSizeTimer') as NodeJS.Timeout | undefined)
       handles.push(at(server, 'monitor', 'monitorId', 'timerId'))
       handles.push(...connections.map((each) => at(each, 'socket')))
     }
     for (const handle of handles as ({ destroyed?: boolean; unref?(): void } | undefined)[]) {
-      // A closed socket would collect a listener each time.
+      // Skip closed sockets, on which each `unref` would add another listener.
       if (handle?.destroyed !== true) handle?.unref?.()
     }
   }
@@ -36,8 +37,9 @@ export function keepInBackground(client: MongoClient): MongoClient {
 }
 
 /**
- * When a connection leads to another server than the ones before it, they are closed. Otherwise a name
- * that was pointed at a copy would leave the pool talking to both servers.
+ * When a connection reaches a different server, closes the connections to the previous one.
+ * Otherwise, after a DNS name is pointed at a copy of the database, the pool would talk to both
+ * servers.
  */
 export function followServer(client: MongoClient, current: CurrentServer): void {
   client.on('connectionCheckedOut', ({ address, connectionId }) => {
@@ -51,19 +53,28 @@ export function followServer(client: MongoClient, current: CurrentServer): void 
   })
 }
 
-/** The driver adds a new transaction to the session's count only when it sends the first command. */
+/**
+ * Returns the number of the session's current transaction. The driver adds the pending increment
+ * only when it sends the first command.
+ */
 export function txnNumberOf(session: ClientSession): number {
   return session.serverSession.txnNumber + Number(at(session, 'txnNumberIncrement') ?? 0)
 }
 
-/** The routers of a sharded cluster take turns, and say nothing about the data behind them. */
+/**
+ * Returns the process id of a connection's server. It is undefined for the routers of a sharded
+ * cluster, which take turns and do not identify the data behind them.
+ */
 function serverOf(connection: unknown): string | undefined {
   const hello = at(connection, 'hello')
   const id = at(hello, 'topologyVersion', 'processId') as ObjectId | undefined
   return at(hello, 'msg') === 'isdbgrid' ? undefined : id?.toString()
 }
 
-/** Older releases of the driver have symbols for keys. */
+/**
+ * Reads a nested private property of the driver. Older releases use symbols as keys, so those are
+ * matched by their description.
+ */
 function at(start: unknown, ...path: string[]): unknown {
   return path.reduce((found, name) => {
     const object = Object(found) as Record<string | symbol, unknown>

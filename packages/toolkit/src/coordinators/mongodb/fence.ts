@@ -22,13 +22,14 @@ interface LeaseRow {
 
 const WRITE_CONFLICT = '112'
 
-/** What the caller got wrong, by MongoDB's error code. */
+/** The requirement of `fence` that the caller did not meet, by MongoDB's error code. */
 const needs: Readonly<Record<string, string | undefined>> = {
   13: 'a user with find on hearsay_leases, and with insert and update on hearsay_guards',
   20: 'a replica set, since a single server has no transactions',
 }
 
-// A lease can be passed on in a message, and an object in a filter would be an operator.
+// Accept only strings. A lease may have come in a message, and an object in a filter would act as a
+// query operator.
 export const resources = new Resources<LeaseRow>('mongodb:', 'MongoDB', (row) =>
   Object.values(row).every((each) => typeof each === 'string'),
 )
@@ -67,7 +68,7 @@ export async function fence(transaction: Transaction, lease: Grant): Promise<voi
     const { originalError } = error as { originalError?: unknown }
     const need = needs[code] ?? needs[failureOf(originalError).code]
     if (need !== undefined) throw fenceNeeds(need, error)
-    // A conflict comes from a new holder, or from another transaction of this one.
+    // A write conflict means either a new holder, or another transaction of the same holder.
     if (code !== WRITE_CONFLICT || (await isHeld())) throw error
   }
   throw leaseLost(name)

@@ -1,5 +1,6 @@
-// MongoDB lets a frozen holder's transaction keep its documents for a minute or more. It does not show
-// what a transaction has locked, so the holder notes each fenced one in its lease's document.
+// Ends the fenced transactions of frozen lease holders. MongoDB lets such a transaction keep its
+// documents locked for a minute or more. It does not show what a transaction has locked, so the
+// holder records each fenced transaction in the lease's document.
 import { randomUUID } from 'node:crypto'
 import { localWatchers } from '../database/fence.ts'
 import { type Collections, LIMITED, UNREPLICATED } from './collections.ts'
@@ -7,7 +8,10 @@ import type { Database } from './database.ts'
 
 export const watchers = /* @__PURE__ */ localWatchers<FencedTransactions>('mongodb')
 
-/** Only one fence of a lease is open at a time, but others may have been tried since. */
+/**
+ * How many transactions a lease's document records. Only one of them can hold the fence at a time,
+ * but later ones may have tried and failed.
+ */
 const MAX_NOTED = 32
 
 interface SessionId {
@@ -23,7 +27,10 @@ export function keyOf(session: SessionId, txnNumber: unknown): string {
   return `${session.id.toString('hex')} ${String(txnNumber)}`
 }
 
-/** All of it works in the background. If it fails, the server's own limit still ends the transaction. */
+/**
+ * Records fenced transactions and ends idle ones, in the background. If that fails, the server's
+ * own time limit still ends the transaction.
+ */
 export class FencedTransactions {
   readonly id = randomUUID()
   private readonly database: Database
@@ -41,7 +48,10 @@ export class FencedTransactions {
     this.run(({ leases }) => leases.updateOne({ _id, token }, update, UNREPLICATED))
   }
 
-  /** Aborts the noted transactions of this user that have been idle for a lease, if theirs is over. */
+  /**
+   * Aborts this user's recorded transactions whose lease is over, if they have been idle for
+   * `leaseMs`.
+   */
   endIdle(): void {
     this.run(async ({ db, leases }) => {
       const isIdle = {
@@ -57,7 +67,8 @@ export class FencedTransactions {
           $first: { $filter: { input: '$fences', cond: { $eq: ['$$this.key', key] } } },
         }
         const hasMoved = { $ne: ['$token', { $let: { vars: { own }, in: '$$own.token' } }] }
-        // A release is no sign of a frozen process, so it counts only once another wants the lease.
+        // A release does not suggest a frozen holder, so a released lease counts as over only once
+        // another process takes it.
         const isOver = { $or: [{ $and: ['$holder', { $lte: ['$expiresAt', '$$NOW'] }] }, hasMoved] }
         if ((await leases.findOne({ 'fences.key': key, $expr: isOver }, LIMITED)) === null) continue
         await db.admin().command({ killSessions: [{ id: lsid.id }] })
@@ -70,7 +81,7 @@ export class FencedTransactions {
   }
 
   private run(work: (collections: Collections) => Promise<unknown>): void {
-    // Some servers refuse these commands, which is no outage.
+    // Ignore errors. Some servers refuse these commands, and that must not count as an outage.
     const quietly = (collections: Collections): Promise<unknown> =>
       work(collections).catch(() => undefined)
     this.database.run(quietly, new AbortController().signal).catch(() => undefined)

@@ -1,5 +1,7 @@
-// Each lease has two documents. A transaction can only lock a document by writing it, which would hold
-// up renewals, so `fence` writes the lease's guard. A new holder writes the guard too before it begins.
+// Claims and leases on MongoDB. Each lease has two documents: the lease itself and its guard. A
+// transaction can lock a document only by writing it, and a locked lease document would block
+// renewals. So `fence` writes the guard instead. A new holder also writes the guard before it
+// begins, which makes it wait for any open fenced transaction.
 import { randomUUID } from 'node:crypto'
 import { systemClock } from '@hearsay/memberlist/internal'
 import type { Document } from 'mongodb'
@@ -18,7 +20,7 @@ import { resources } from './fence.ts'
 import { FencedTransactions } from './idle-fences.ts'
 import { TOKEN_FLOOR } from './sweep.ts'
 
-/** How long a new holder waits for the open fence of the last one. */
+/** How long a new holder waits for the previous holder's fenced transaction to end. */
 const GUARD_WAIT_MS = 1_000
 const TIME_LIMIT_EXCEEDED = '50'
 /** Tokens are read as text, whatever the application has told the driver about numbers. */
@@ -31,17 +33,23 @@ interface Wanted {
 
 type Won = Wanted & Grant
 
-/** An update that changes the document only if the condition holds. A missing field is below any value. */
+/**
+ * Builds an update that changes the document only if the condition holds. In comparisons, a missing
+ * field is less than any value.
+ */
 function changeIf(condition: object, change: object): Document[] {
   return [{ $replaceWith: { $cond: [condition, { $mergeObjects: ['$$ROOT', change] }, '$$ROOT'] } }]
 }
 
-/** An operation has the time at which it began, and a later one may have overtaken it since. */
+/**
+ * Builds a new expiry that never moves backwards. `$$NOW` is the time at which an operation began,
+ * and a later operation may have finished first.
+ */
 function notBefore(ms: number): object {
   return { $max: ['$expiresAt', after(ms)] }
 }
 
-/** Only the server's clock decides what has expired. */
+/** The lease store on MongoDB. Only the server's clock decides what has expired. */
 export class MongodbLeases implements LeaseStore {
   readonly leaseMs: number
   readonly fenced: FencedTransactions
@@ -123,7 +131,10 @@ export class MongodbLeases implements LeaseStore {
     await this.database.run((collections) => free(collections, held), signal)
   }
 
-  /** The ids of these leases, and a filter for those that still have the same holder and token. */
+  /**
+   * Returns the ids of these leases, and a filter that matches the documents which still have the
+   * same holder and token.
+   */
   private batchOf(leases: readonly HeldLease[]): { ids: string[]; held: Document } {
     const ids = leases.map(({ name }) => idOf(this.app, name))
     const grants = leases.map(({ name, holder, token }) => {
@@ -159,7 +170,8 @@ export class MongodbLeases implements LeaseStore {
         const options = { ...LIMITED, ...TOKEN, upsert: true, returnDocument: 'after' } as const
         return [await leases.findOneAndUpdate({ _id: ids[0] }, update, options)]
       }
-      // It is free because it has no holder. An old date would let a sweep delete it before it is taken.
+      // A new document is free because it has no holder. It gets the current date, or a sweep could
+      // delete it before it is taken.
       const blank = { token: 0n, expiresAt: new Date() }
       if (!(await upsertAll(leases, { ids, update, options: LIMITED, blank }))) return []
       const options = { ...LIMITED, ...TOKEN, batchSize: ids.length }
@@ -175,9 +187,10 @@ export class MongodbLeases implements LeaseStore {
 }
 
 /**
- * The write waits for a transaction that has passed the fence, and makes one fail that began earlier
- * and has yet to pass it. A failover ends both kinds, so it need not be replicated. A lease whose guard
- * stays locked is given back.
+ * Writes the guard document of each lease, and returns the leases for which that succeeded. The
+ * write waits for any transaction that has already passed `fence`, and makes an older transaction
+ * fail if it calls `fence` later. A failover aborts both kinds, so the write need not be
+ * replicated. If a guard stays locked, its lease is released.
  */
 async function passGuards(collections: Collections, leases: readonly Won[]): Promise<Won[]> {
   const { guards } = collections
@@ -191,7 +204,8 @@ async function passGuards(collections: Collections, leases: readonly Won[]): Pro
   } catch (error) {
     if (failureOf(error).code !== TIME_LIMIT_EXCEEDED) throw error
   }
-  // The server goes by id, and new guards come last. So it waited for the first that it has not written.
+  // Find the locked guard. The server updates in order of id, and new guards come last, so it is
+  // the first one that was not written.
   const found = await guards
     .find({ _id: { $in: ids } }, LIMITED)
     .sort({ _id: 1 })

@@ -8,10 +8,16 @@ import type { Database } from './database.ts'
  */
 export const TOKEN_FLOOR = 'token floor'
 
-/** A batch that the server ends at its time limit ends the sweep, so even a slow one must finish it. */
+/**
+ * Batches are small so that even a slow server finishes one within its time limit. A timeout would
+ * end the whole sweep.
+ */
 const BATCH_DOCUMENTS = 100
 
-/** Deletes the expired documents of all applications, since one that was retired cannot do it. */
+/**
+ * Deletes the expired documents of all applications, since a retired application cannot delete its
+ * own.
+ */
 export async function sweep(database: Database, signal: AbortSignal): Promise<void> {
   const hello = await database.run(({ db }) => db.command({ hello: 1 }), signal)
   const before = new Date(Number(hello['localTime']) - CLAIM_RETENTION_MS)
@@ -40,7 +46,8 @@ async function deleteBatch(
     const token = tokens.reduce((highest, each) => (each > highest ? each : highest))
     const raise = { $max: { token } }
     await collections.stores.updateOne({ _id: TOKEN_FLOOR }, raise, { ...LIMITED, upsert: true })
-    // The guards go first, since only its lease leads to a guard. `fence` makes a missing one anew.
+    // Delete the guards first, because a guard is found only through its lease. `fence` recreates a
+    // missing guard.
     await collections.guards.deleteMany(ids, LIMITED)
     await collections.leases.deleteMany({ ...ids, ...expired, token: { $lte: token } }, LIMITED)
   }

@@ -3,7 +3,7 @@ import type { MongoClientOptions } from 'mongodb'
 import { HearsayError } from '../../common/errors.ts'
 import { authorityOf, checkNoClient, malformedUrl, parametersOf } from '../database/url.ts'
 
-/** These options of the driver also count if they are getters of a class. */
+/** These driver options are read even if they are inherited, such as the getters of a class. */
 const ESSENTIALS = ['url', 'auth', 'authSource', 'tls', 'tlsCAFile', 'ca', 'cert', 'key']
 
 const EXAMPLE = 'mongodb://user:password@host:27017/database'
@@ -27,7 +27,8 @@ export function targetOf(connection: unknown, chosen: unknown): Target {
   const text = String(given).trim()
   const authority = authorityOf(text, /^mongodb(?:\+srv)?$/) ?? ''
   const [, hosts] = /^(?:[^@]*@)?([^@]+)$/.exec(authority) ?? []
-  // The driver's own messages about a URL can quote it.
+  // Validate the URL here, because the driver's own error messages can quote it, including the
+  // password.
   const isValid = hosts?.split(',').every((host) => URL.canParse(`mongodb://${host}`))
   if (!isValid) throw malformedUrl('MongoDB', EXAMPLE)
   const [start, query = ''] = text.split(/\?(.*)/s)
@@ -38,7 +39,8 @@ export function targetOf(connection: unknown, chosen: unknown): Target {
       `MongoDB as a coordinator needs the name of a database, as in ${EXAMPLE}, or with the parameter ${DATABASE}=NAME.`,
     )
   }
-  // The driver refuses a parameter that it does not know. Its own timeout would replace ours.
+  // Remove `hearsay_database`, which the driver would reject, and `timeoutMS`, which would override
+  // our timeouts.
   const kept = query.split('&').filter((each) => !/^(?:hearsay_database=|timeoutMS=|$)/i.test(each))
   return { url: kept.length > 0 ? `${start}?${kept.join('&')}` : start, options, hosts, database }
 }

@@ -9,11 +9,14 @@ export interface Driver {
   createConnection(options: ConnectionOptions): Connection
 }
 
-/** It replaces whatever the application has said about the form of queries and results. */
+/**
+ * Driver options that override the application's settings for the format of queries and results.
+ */
 const OWN_OPTIONS = {
   multipleStatements: true,
   flags: ['-LOCAL_FILES'],
-  // mysql2's timer would fail a login whose answer waits behind a blocked event loop.
+  // Disable mysql2's timer, which would fail a login whose reply is only waiting behind a blocked
+  // event loop.
   connectTimeout: 0,
   charset: 'utf8mb4',
   typeCast: (field: { string(encoding: string): string | null }) => field.string('utf8'),
@@ -24,15 +27,16 @@ const OWN_OPTIONS = {
   trace: false,
 }
 
-// The server ends a statement that waits for a lock, so none outlives its caller or its process for
-// long. READ COMMITTED takes no gap locks, which would make unrelated names wait for each other.
+// Short lock timeouts keep a blocked statement from outliving its caller for long. READ COMMITTED
+// takes no gap locks, which would make unrelated names wait for each other.
 const CONFIGURE = `
   SET SESSION autocommit = 1, innodb_lock_wait_timeout = 2, lock_wait_timeout = 2,
     sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', sql_safe_updates = 0;
   SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED`
 
-// A demoted primary still answers reads, and the writes of a privileged user. There this subquery has
-// two rows, which is an error, and the statements after it do not run. Only MySQL reads the comment.
+// This check precedes every query. A demoted primary still answers reads, and accepts writes from a
+// privileged user. On a read-only server the subquery returns two rows, which is an error, so the
+// following statements do not run. MariaDB ignores the versioned comment.
 const CHECK_SERVER = `
   SELECT (SELECT 0 UNION SELECT 1 FROM DUAL WHERE CONCAT(@@read_only) NOT IN ('0', 'OFF')) AS writable,
     CONCAT_WS(' ', @@hostname, @@port, @@server_id /*!80000 , @@server_uuid */) AS server;`
@@ -55,7 +59,7 @@ export class MysqlConnection implements SqlConnection<string> {
     this.createClient = () => {
       try {
         const client = driver.createConnection({ ...options, ...OWN_OPTIONS }) as Client
-        // A login reports its errors to its callback too.
+        // Ignore the error event, because login errors also reach the login's callback.
         return client.on('error', () => undefined)
       } catch (error) {
         throw wrongSettings('MySQL', error)
@@ -84,8 +88,8 @@ export class MysqlConnection implements SqlConnection<string> {
   }
 
   /**
-   * Sends several statements in one round trip, and returns the rows of all. On an idle connection they
-   * are on their way when this returns, as an exit needs it.
+   * Sends several statements in one round trip, and returns all their rows. On an idle connection
+   * they are sent before this returns, which matters when the process is exiting.
    */
   query<Row>(statements: string): Promise<Row[]> {
     return new Promise((resolve, reject) => {
@@ -102,12 +106,18 @@ export class MysqlConnection implements SqlConnection<string> {
     })
   }
 
-  /** The session's timeouts end the statement. A KILL could hit another client behind a proxy. */
+  /**
+   * Does nothing, because the session's timeouts end the statement. Behind a proxy, a KILL could
+   * hit another client.
+   */
   cancel(): Promise<boolean> {
     return Promise.resolve(true)
   }
 
-  /** The goodbye keeps the server from counting and logging an aborted connection. */
+  /**
+   * Closes the connection. It sends the quit command first, so that the server does not count and
+   * log an aborted connection.
+   */
   close(): void {
     if (this.isClosed) return
     this.isClosed = true

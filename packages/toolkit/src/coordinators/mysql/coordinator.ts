@@ -30,7 +30,8 @@ export function mysqlCoordinator(
 ): Coordinator {
   checkOptionsOf('mysql()', options, 'leaseMs')
   checkLeaseMs(options.leaseMs)
-  // This stays in the closure, so that logging the coordinator does not show the password.
+  // The connection settings stay in this closure, so that logging the coordinator does not show the
+  // password.
   const config = driverOptions(connection)
   const { socketPath, host = 'localhost', port = 3306 } = config()
   return databaseCoordinator('MySQL', options.leaseMs, async (app, leaseMs, warn) => {

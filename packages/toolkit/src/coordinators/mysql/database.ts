@@ -36,7 +36,10 @@ export function createDatabase(
   )
 }
 
-/** The database's clock, whatever the session's time zone is. It stands still during a statement. */
+/**
+ * The database's current time in UTC, whatever the session's time zone. It is constant during a
+ * statement.
+ */
 export const NOW = 'UTC_TIMESTAMP(6)'
 
 export function after(ms: number): string {
@@ -47,12 +50,17 @@ export function microsecondsOf(time: string): string {
   return `TIMESTAMPDIFF(MICROSECOND, '1970-01-01', ${time})`
 }
 
-/** A literal that no SQL mode or character set can read in another way. */
+/**
+ * Encodes text as a hex literal, whose meaning does not depend on the SQL mode or character set.
+ */
 export function bytes(text: string): string {
   return `x'${Buffer.from(text).toString('hex')}'`
 }
 
-/** The key of a name, in hexadecimal. An application and a name can be too long for an index. */
+/**
+ * Returns the primary key for a name, in hexadecimal. It is a hash, because the application and
+ * name can be too long for an index.
+ */
 export function idOf(app: string, name: string): string {
   return createHash('sha256').update(`${app}\n${name}`).digest('hex')
 }

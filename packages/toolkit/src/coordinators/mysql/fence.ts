@@ -38,7 +38,10 @@ interface LeaseRow {
   readonly id: string
   readonly name: string
   readonly leaseMs: number
-  /** A lease from version 0.7 or earlier has none. */
+  /**
+   * The id under which `watchers` has the holder's database. A lease from version 0.7 or earlier
+   * has none.
+   */
   readonly watcher?: string
 }
 
@@ -53,7 +56,7 @@ const ER_NO_SUCH_TABLE = '1146'
 const ER_UNSUPPORTED_PS = '1295'
 const ER_NO_SUCH_SAVEPOINT = '1305'
 
-/** What the caller got wrong, by the server's error number. */
+/** The requirement of `fence` that the caller did not meet, by the server's error number. */
 const needs: Readonly<Record<string, string | undefined>> = {
   [ER_UNSUPPORTED_PS]: UNPREPARED,
   [ER_NO_SUCH_SAVEPOINT]: OPEN_TRANSACTION,
@@ -62,7 +65,8 @@ const needs: Readonly<Record<string, string | undefined>> = {
     'a user with SELECT on hearsay_leases, and with INSERT and UPDATE on hearsay_fences',
 }
 
-// A lease can be passed on in a message, and these become parts of a statement.
+// Validate the schema and id, because they are inserted into SQL, and a lease may have come in a
+// message.
 export const resources = new Resources<LeaseRow>(
   'mysql:',
   'MySQL',
@@ -90,11 +94,12 @@ export async function fence(
     SELECT '${part}' FROM ${schema}.hearsay_leases
     WHERE part = '${part}' AND id = x'${id}' AND token = ${BigInt(lease.token)} ${rest}), 'none')`
   try {
-    // This row tells those who wait for the lease which connection keeps it.
+    // This row tells processes that wait for the lease which connection is blocking it.
     const terms = `idle_s = ${idleS}, expires_at = ${after(idleS * 1_000)}`
     const result = await session.send(`INSERT INTO ${schema}.hearsay_fences
       SET id = x'${id}', connection_id = CONNECTION_ID(), ${terms} ON DUPLICATE KEY UPDATE ${terms}`)
-    // The first read sees the latest holder even in an old snapshot. The second must not block renewals.
+    // The locking read of the guard row sees the latest holder even in an old snapshot. The lease
+    // row is read without a lock, so that renewals are not blocked.
     const { values } = await ask(
       session,
       'ROW_COUNT()',
@@ -114,15 +119,16 @@ export async function fence(
     const codes = codesOf(error)
     const need = codes.map((code) => needs[code]).find(Boolean)
     if (need !== undefined) throw fenceNeeds(need, error)
-    // With MariaDB's innodb_snapshot_isolation, this is how a change of holder shows.
+    // With MariaDB's innodb_snapshot_isolation, this error means that the lease has a new holder.
     if (!codes.includes(ER_CHECKREAD)) throw error
   }
   throw leaseLost(name)
 }
 
 /**
- * Unless one transaction spans the statements, the row lock is gone already.
- * @param isUnbroken the server has run nothing between them, and so no COMMIT
+ * Throws unless the fence's statements ran in one open transaction. Otherwise the row lock has
+ * already been released.
+ * @param isUnbroken true if the server ran nothing between the statements, and therefore no COMMIT
  */
 async function checkTransaction(
   session: Session,
@@ -140,8 +146,8 @@ async function checkTransaction(
 }
 
 /**
- * Looks from hearsay's own connection. If the fence's row was written before the lease was read on the
- * same connection, and is still locked, then one open transaction spans both.
+ * Checks from hearsay's own connection that the fence is in an open transaction. That is so if the
+ * fence's row was written before the lease was read on the same connection, and is still locked.
  */
 async function checkFromOutside(
   database: Database,

@@ -1,7 +1,10 @@
 import { STILL_AT_WORK } from '../database/idle-fences.ts'
 import { after, bytes, type Database, NOW } from './database.ts'
 
-/** MySQL reads only the first of these comments, and MariaDB only the second. */
+/**
+ * The clause for a shared lock. MySQL executes only the first of these comments, and MariaDB only
+ * the second.
+ */
 const SHARED = '/*!80000 FOR SHARE */ /*M! LOCK IN SHARE MODE */'
 /** MySQL and MariaDB have different names for a session whose client does not read its result. */
 const WAITS_FOR_CLIENT =
@@ -12,7 +15,8 @@ export const IS_OPEN = `(SELECT 1 FROM hearsay_fences AS ended
   WHERE ended.id = fence.id AND ended.connection_id = fence.connection_id
   ${SHARED} SKIP LOCKED) IS NULL`
 
-// A user sees the connections of others only with the privilege PROCESS.
+// Finds the open fences of leases that are over. A user sees other users' connections only with the
+// PROCESS privilege.
 const findSql = (which: string, leaseMs: number): string => `
   SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED;
   SELECT fence.connection_id, lease.expires_at < ${after(-2 * leaseMs)} AS is_overdue,
@@ -25,9 +29,10 @@ const findSql = (which: string, leaseMs: number): string => `
     AND ${IS_OPEN}`
 
 /**
- * MySQL has no timeout for one idle transaction, so the fence of a frozen or vanished holder would keep
- * its lease and its rows for hours. The other processes close that connection.
- * @param ids without them, all leases of the application that have run out
+ * Closes the connections of idle fenced transactions whose lease is over. MySQL has no timeout for
+ * a single idle transaction, so a frozen or vanished holder would otherwise block its lease and its
+ * rows for hours.
+ * @param ids the leases to check. Default: all expired leases of the application
  */
 export async function endIdleFences(
   database: Database,

@@ -1,5 +1,6 @@
-// Each lease has two rows. InnoDB has no lock that keeps out a new holder and lets a renewal pass, so
-// `fence` locks the guard row, which only a new holder changes. Both rows have the same token.
+// Claims and leases on MySQL. Each lease has two rows with the same token: the lease row and the
+// guard row. InnoDB has no lock that blocks a new holder but allows a renewal. So `fence` locks the
+// guard row, which only a new holder changes.
 import { randomUUID } from 'node:crypto'
 import { systemClock } from '@hearsay/memberlist/internal'
 import type {
@@ -15,7 +16,10 @@ import { resources } from './fence.ts'
 import { endIdleFences } from './idle-fences.ts'
 import { TOKEN_FLOOR } from './sweep.ts'
 
-/** A table of the requests of one call, which are in the order of their ids so that locks are too. */
+/**
+ * Builds a derived table of one call's requests. They are sorted by id, so that rows are always
+ * locked in the same order.
+ */
 function wantedSql(rows: readonly Wanted[]): string {
   const json = JSON.stringify(rows.toSorted((one, other) => (one.id < other.id ? -1 : 1)))
   // MySQL refuses a locking clause directly on a JSON_TABLE.
@@ -39,7 +43,8 @@ const IS_FREE = `(lease.holder IS NULL OR lease.expires_at <= ${NOW})`
 const NEW_TOKEN = `GREATEST(${microsecondsOf(NOW)},
   COALESCE((SELECT value + 1 FROM hearsay_stores WHERE id = ${TOKEN_FLOOR}), 0))`
 
-// The LIMIT makes the server read and lock the free rows first. It skips those with an open fence.
+// The LIMIT makes the server read and lock the free rows before it updates them. SKIP LOCKED leaves
+// out the leases with an open fence.
 function acquireSql(wanted: string, app: string, leaseMs: number): string {
   return `
     SELECT ${microsecondsOf(after(leaseMs))} AS expiry;
@@ -64,7 +69,8 @@ function acquireSql(wanted: string, app: string, leaseMs: number): string {
 
 const IS_HELD = 'lease.holder = wanted.holder AND lease.token = wanted.token'
 
-// A statement has the time at which it began, and a later renewal may have overtaken it since.
+// GREATEST keeps the expiry from moving backwards. A statement uses the time at which it began, and
+// a later renewal may have finished first.
 function renewSql(wanted: string, leaseMs: number): string {
   return `
     UPDATE ${wanted} ${join('lease')}
@@ -73,11 +79,12 @@ function renewSql(wanted: string, leaseMs: number): string {
 }
 
 /**
- * Every call is one round trip, so that a busy process gets its answer in time. Only the database's
- * clock decides what has expired. The outcome is read back, since counts of rows depend on a flag.
+ * The lease store on MySQL. Every call is one round trip, so that a busy process gets its answer in
+ * time. Only the database's clock decides what has expired. Results are read back with a SELECT,
+ * because the count of affected rows depends on a connection flag.
  */
 export class MysqlLeases implements LeaseStore {
-  /** Leads `fence` to this store's database. */
+  /** The id with which `fence` finds this store's database in `watchers`. */
   readonly watcher = randomUUID()
   readonly leaseMs: number
   private readonly database: Database
@@ -94,7 +101,7 @@ export class MysqlLeases implements LeaseStore {
   async claim({ name, holder, ttlMs, ageMs }: ClaimRequest, signal: AbortSignal): Promise<boolean> {
     const calledAt = systemClock.now() - ageMs
     const [id, own] = [`x'${idOf(this.app, name)}'`, bytes(holder)]
-    // The second assignment sees the result of the first.
+    // MySQL evaluates assignments in order, so the one for `expires_at` sees the new `holder`.
     const statement = (): string => `
       INSERT INTO hearsay_claims (id, app, name, holder, expires_at)
       VALUES (${id}, ${bytes(this.app)}, ${bytes(name)}, ${own}, ${after(ttlMs)})
@@ -118,7 +125,7 @@ export class MysqlLeases implements LeaseStore {
       schema = found
       return acquireSql(wantedSql(wanted), app, leaseMs)
     }, signal)
-    // A lease from an earlier attempt counts only if this one has extended it.
+    // A lease that an earlier attempt won counts only if this attempt has extended it.
     const won = rows.filter((row) => row.is_own === '1' && +row.expiry >= +least.expiry)
     if (won.length > 0) this.database.expectRenewals()
     this.idleFences.close(rows.filter((row) => row.is_free === '1').map(({ id }) => id))

@@ -10,7 +10,10 @@ const OTHERS = `
   WHERE table_schema <> DATABASE() AND table_name = 'hearsay_members' AND table_type = 'BASE TABLE'
   ORDER BY 1 LIMIT ${MAX_DATABASES}`
 
-/** Warns once of each other database of the server that lists a process of this application. */
+/**
+ * Warns once about each other database on the server in which a process of this application is
+ * running.
+ */
 export async function checkOtherDatabases(
   database: Database,
   app: string,

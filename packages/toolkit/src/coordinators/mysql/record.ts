@@ -1,7 +1,10 @@
 import type { RecordTable } from '../database/registry.ts'
 import { bytes, type Database, idOf } from './database.ts'
 
-/** The record's value is 1 if the store is established. */
+/**
+ * Keeps the record that identifies the store in hearsay_stores. Its column `value` is 1 once the
+ * store is established, which means that it is in use.
+ */
 export function recordOf(database: Database, app: string, server: string): RecordTable {
   const id = `x'${idOf(app, '')}'`
   return {

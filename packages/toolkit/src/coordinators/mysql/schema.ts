@@ -1,7 +1,8 @@
 import type { Prepared, Row, Send } from '../database/sql-database.ts'
 import { failureOf, SetupError } from '../engine.ts'
 
-// Names are bytes, because collations equate case, accents and trailing spaces.
+// Names are stored as bytes, because collations ignore differences in case, accents and trailing
+// spaces.
 const COLUMNS = {
   leases: `part ENUM('lease', 'guard'), id BINARY(32), app BLOB NOT NULL, name BLOB NOT NULL,
   holder BLOB, token BIGINT NOT NULL, expires_at DATETIME(6) NOT NULL,
@@ -34,7 +35,10 @@ const INSPECT = `
   SHOW GLOBAL VARIABLES WHERE Variable_name IN
     ('innodb_flush_log_at_trx_commit', 'wsrep_on', 'group_replication_single_primary_mode')`
 
-/** It needs each of the four privileges, and changes nothing. */
+/**
+ * Statements that change nothing, but fail unless the user has SELECT, INSERT, UPDATE and DELETE on
+ * every table.
+ */
 const TRY_PRIVILEGES = TABLES.map(
   (table) =>
     `REPLACE INTO ${table} SELECT * FROM ${table} WHERE FALSE; UPDATE ${table} SET id = id WHERE FALSE`,

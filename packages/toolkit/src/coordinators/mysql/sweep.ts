@@ -10,7 +10,10 @@ export const TOKEN_FLOOR = `x'${'00'.repeat(32)}'`
 const BATCH_ROWS = 2_000
 const LONG_AGO = after(-CLAIM_RETENTION_MS)
 
-/** A deletion by key waits for no row that an open fence has locked. */
+/**
+ * Deletes by primary key, so that the statement never waits for a row that an open fence has
+ * locked.
+ */
 const deleteExpired = (table: string, ...key: string[]): string => `
   DELETE ${table} FROM (
     SELECT ${key.join()} FROM ${table} WHERE expires_at < ${LONG_AGO}
@@ -19,7 +22,8 @@ const deleteExpired = (table: string, ...key: string[]): string => `
     ON ${key.map((column) => `${table}.${column} = old.${column}`).join(' AND ')};
   SELECT ROW_COUNT() AS deleted`
 
-// A locking scan holds every row for a moment, in which `acquire` would take a free lease for busy.
+// Finds old leases without locking. A locking scan holds every row for a moment, during which
+// `acquire` would mistake a free lease for a busy one.
 const FIND_LEASES = `
   SELECT HEX(id) AS id FROM hearsay_leases
   WHERE part = 'lease' AND expires_at < ${LONG_AGO} LIMIT ${BATCH_ROWS}`
@@ -48,7 +52,9 @@ const DELETE_OTHERS = [
   deleteExpired('hearsay_fences', 'id', 'connection_id'),
 ].join(';')
 
-/** Deletes the expired rows of all applications, since one that was retired cannot do it. */
+/**
+ * Deletes the expired rows of all applications, since a retired application cannot delete its own.
+ */
 export async function sweep(database: Database, signal: AbortSignal): Promise<void> {
   for (;;) {
     const old = await database.query<'id'>(() => FIND_LEASES, signal)

@@ -1,4 +1,5 @@
-// What mysql2 lacks of the TLS modes of MySQL's own client. Both parts use the driver's internals.
+// Adds two TLS features of MySQL's own client that mysql2 lacks: using TLS if the server offers it,
+// and verifying a certificate against an IP address. Both use the driver's internals.
 
 import { isIP, type Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
@@ -33,8 +34,8 @@ export function adjustTls(client: Client, options: ConnectionOptions): (error: u
 }
 
 /**
- * A local socket or the application's own stream needs no TLS. A pinned key protects the password
- * better than an unchecked certificate would.
+ * Whether to use TLS if the server offers it. A local socket or the application's own stream needs
+ * no TLS, and a pinned key protects the password better than an unchecked certificate would.
  */
 function prefersTls(options: ConnectionOptions): boolean {
   const { ssl, socketPath, stream, serverPublicKey, authPlugins } = options as Record<
@@ -45,7 +46,10 @@ function prefersTls(options: ConnectionOptions): boolean {
   return ssl === undefined && !socketPath && !stream && !pinsKey
 }
 
-/** Trying TLS blindly would break off a login, which the server logs and counts against the host. */
+/**
+ * Enables TLS only if the server's greeting offers it. Trying TLS blindly would abort a login,
+ * which the server logs and counts against the host.
+ */
 function encryptIfOffered(client: Client): void {
   const ssl = { rejectUnauthorized: false }
   Object.defineProperty(client.config, 'ssl', {
@@ -53,13 +57,17 @@ function encryptIfOffered(client: Client): void {
   })
 }
 
-/** For an IP address, mysql2 3.16 checks the certificate against "localhost". */
+/**
+ * Verifies the certificate against an IP address ourselves, because mysql2 3.16 would check it
+ * against "localhost".
+ */
 function verifyAddress(client: Client, address: string): void {
   const { config } = client
   config.ssl = { ...(config.ssl as object), verifyIdentity: false }
   const check = (): Error | undefined => {
     const { stream } = client
-    // Releases that keep their TLS socket to themselves check an address correctly.
+    // Releases of mysql2 that do not expose their TLS socket verify an address correctly, so the
+    // login is repeated without our check.
     if (!(stream instanceof TLSSocket)) return new HiddenCertificateError()
     const certificate = stream.getPeerCertificate()
     if (isLoopback(address) && !checkServerIdentity('localhost', certificate)) return undefined

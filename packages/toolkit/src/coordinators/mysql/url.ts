@@ -6,13 +6,16 @@ import { HearsayError } from '../../common/errors.ts'
 import { wrongSettings } from '../database/errors.ts'
 import { authorityOf, checkNoClient, malformedUrl } from '../database/url.ts'
 
-/** These options of the driver also count if they are getters of a class. */
+/** These driver options are read even if they are inherited, such as the getters of a class. */
 const ESSENTIALS = ['host', 'port', 'socketPath', 'user', 'password', 'database', 'ssl', 'uri']
 
 const EXAMPLE = 'mysql://user:password@host:3306/database'
 const ONE_HOST =
   'MySQL as a coordinator takes one host, not several hosts: use a name or a proxy that leads to the primary.'
-/** mysql2's parameters that concern the login. The others are about the application's own queries. */
+/**
+ * The URL parameters that are passed on to mysql2 because they affect the login. The rest only
+ * affect the application's own queries.
+ */
 const PASSED_ON = [
   'ssl',
   'socketPath',
@@ -23,7 +26,10 @@ const PASSED_ON = [
 
 const UNVERIFIED = { rejectUnauthorized: false }
 const VERIFIED = { verifyIdentity: true }
-/** The modes of MySQL's own client, of other drivers and of Prisma, which mysql2 would ignore. */
+/**
+ * The TLS options for each `ssl-mode` of MySQL's own client, other drivers and Prisma. mysql2 would
+ * ignore these modes.
+ */
 const TLS_MODES: Readonly<Record<string, object | false | undefined>> = {
   disabled: false,
   disable: false,
@@ -36,7 +42,10 @@ const TLS_MODES: Readonly<Record<string, object | false | undefined>> = {
   strict: VERIFIED,
 }
 
-/** The options are made anew for each connection, so that it gets the current certificate file. */
+/**
+ * Returns a function that builds the options for each new connection, so that the certificate file
+ * is read again each time.
+ */
 export function driverOptions(connection: unknown): () => ConnectionOptions {
   if (typeof connection === 'string' || connection instanceof URL) {
     return driverOptions({ uri: String(connection) })
@@ -69,7 +78,7 @@ function optionsOf(text: string): ConnectionOptions {
     ...Object.fromEntries(passed.map(([name, value]) => [name, parsed(value)])),
   } as Omit<ConnectionOptions, 'ssl'> & { ssl?: unknown }
   const ssl = tlsOf(searchParams) ?? (options.ssl === true ? VERIFIED : options.ssl)
-  // mysql2 changes the object that it is given.
+  // Copy `ssl`, because mysql2 modifies the object that it is given.
   return { ...options, ssl: typeof ssl === 'object' ? { ...ssl } : ssl } as ConnectionOptions
 }
 
@@ -93,7 +102,10 @@ function tlsOf(parameters: URLSearchParams): object | false | undefined {
   }
 }
 
-/** Prisma's paths are relative to the folder of its schema. */
+/**
+ * Reads a CA file. It also looks in prisma/, because Prisma's paths are relative to the folder of
+ * its schema.
+ */
 function readAuthority(file: string): string {
   const inPrisma = resolve('prisma', file)
   return readFileSync(!existsSync(file) && existsSync(inPrisma) ? inPrisma : file, 'utf8')

@@ -3,19 +3,27 @@ import type { Client } from 'pg'
 import { withDeadline } from '../deadline.ts'
 
 const TIMEOUT_MS = 1_000
-/** A server that leaves this many unanswered would not take one more. */
+/**
+ * The maximum number of unanswered cancel requests. A server that ignores this many would ignore
+ * another one too.
+ */
 const MAX_UNANSWERED = 8
 const KEEP_ALIVE_MS = 10_000
 
-/** The internals behind pg's `cancel`, which itself reports no completion and throws its errors. */
+/**
+ * The internals that pg's `cancel` uses. We use them directly, because `cancel` reports no
+ * completion and throws its errors.
+ */
 export interface CancellableClient extends Omit<Client, 'connection'> {
   readonly processID: number
   readonly secretKey: number
-  /** pg's native binding has none. */
+  /** The client's protocol connection. Undefined with pg's native binding. */
   readonly connection?: Wire
 }
 
-/** pg's option `stream` may give something less than a socket. */
+/**
+ * With pg's option `stream`, the connection may use a stream that lacks some methods of a socket.
+ */
 type Stream = Omit<Socket, 'setKeepAlive'> & Partial<Pick<Socket, 'setKeepAlive'>>
 
 interface Wire extends NodeJS.EventEmitter {
@@ -31,8 +39,9 @@ interface Request {
 }
 
 /**
- * Requests to end a statement, each on a connection of its own. One that was sent stays open until the
- * server closes it, because pgbouncer 1.18 and 1.19.0 crash if its sender hangs up first.
+ * Sends requests to cancel a statement, each on its own connection. Once a request is sent, its
+ * connection stays open until the server closes it, because pgbouncer 1.18 and 1.19.0 crash if the
+ * sender closes first.
  */
 export class CancelRequests {
   private readonly createClient: () => Client
@@ -42,7 +51,9 @@ export class CancelRequests {
     this.createClient = createClient
   }
 
-  /** Gives true if the server has taken the request in time. It never rejects. */
+  /**
+   * Sends a cancel request. Resolves with true if the server confirmed it in time. Never rejects.
+   */
   async send(client: CancellableClient, signal: AbortSignal): Promise<boolean> {
     const { unanswered } = this
     const answer = async (): Promise<boolean> =>
@@ -69,7 +80,8 @@ export class CancelRequests {
     })
     wire.on('connect', () => wire.cancel(processID, secretKey))
     if (host.startsWith('/')) wire.connect(`${host}/.s.PGSQL.${port}`)
-    // A name may stand for several poolers, and only ours knows the key.
+    // Connect to the same IP address. The host name may resolve to several poolers, and only ours
+    // knows the cancel key.
     else wire.connect(port, client.connection?.stream.remoteAddress ?? host)
     const request = { socket: wire.stream, isAnswered }
     this.unanswered.set(client, request)

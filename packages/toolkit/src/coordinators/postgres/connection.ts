@@ -3,9 +3,10 @@ import type { Client, QueryConfig, QueryResult } from 'pg'
 import type { PooledConnection } from '../database/pool.ts'
 import type { CancellableClient, CancelRequests } from './cancel-requests.ts'
 
-// Without a timeout, statements of a process that has died would wait for as long as a table is locked.
-// Plans are made once, perhaps while a table is still tiny, so they are told to use its index.
-// A pooler announces a process id of its own, and its shared sessions must stay as they are.
+// Configures a direct session. Without a statement timeout, the statements of a dead process would
+// wait for as long as a table is locked. Plans are made once, perhaps while a table is still tiny,
+// so sequential scans are disabled. The WHERE clause skips all this behind a pooler, which
+// announces its own process id, and whose shared sessions must not be changed.
 const CONFIGURE_OWN_SESSION = `
   SELECT set_config('statement_timeout', '5000', false), set_config('jit', 'off', false),
     set_config('plan_cache_mode', 'force_generic_plan', false),
@@ -15,9 +16,15 @@ const CONFIGURE_OWN_SESSION = `
 
 type Internals = CancellableClient & { unref(): void }
 
-/** What the connections of one process have found out about the way to the server. */
+/**
+ * What this process's connections have learned about the route to the server: direct, or through a
+ * pooler.
+ */
 export interface Route {
-  /** It is undefined until a connection has had its first answer. */
+  /**
+   * Whether connections reach the server without a pooler. Undefined until a connection has had its
+   * first answer.
+   */
   isDirect?: boolean
   hasLoggedIn?: boolean
 }
@@ -26,7 +33,10 @@ export class PostgresConnection implements PooledConnection {
   answeredAt = Number.NEGATIVE_INFINITY
   obstacle: string | undefined
   isClosed = false
-  /** The server's start time. Behind a pooler, any statement may reach another server. */
+  /**
+   * The server's start time, which identifies it. Undefined behind a pooler, where any statement
+   * may reach another server.
+   */
   server: string | undefined
   private readonly client: Internals
   private readonly cancelRequests: CancelRequests
@@ -64,7 +74,10 @@ export class PostgresConnection implements PooledConnection {
     return this.query({ text: 'SELECT' })
   }
 
-  /** On an idle connection the statement is on its way when this returns, as an exit needs it. */
+  /**
+   * Runs a query. On an idle connection it is sent before this returns, which matters when the
+   * process is exiting.
+   */
   async query<Row>({ name, ...query }: QueryConfig<unknown[]>): Promise<Row[]> {
     // A named statement is planned once, but does not survive a pooler's change of session.
     const result = await this.client.query({ ...query, ...(this.isDirect && name && { name }) })
@@ -74,14 +87,18 @@ export class PostgresConnection implements PooledConnection {
   }
 
   /**
-   * Asks the server to end the running statement, which closing the connection would not do. It works
-   * while the database is full. Unless it gives true, the request may still hit a later statement.
+   * Asks the server to cancel the running statement, which closing the connection would not do.
+   * This works even when the database is at its connection limit. If it resolves with false, the
+   * request may still cancel a later statement.
    */
   cancel(signal: AbortSignal): Promise<boolean> {
     return this.cancelRequests.send(this.client, signal)
   }
 
-  /** If a login fails on our side, as without a password, pg's `end` alone leaves the socket open. */
+  /**
+   * Closes the client and destroys its socket. pg's `end` alone leaves the socket open if a login
+   * failed on our side, for example without a password.
+   */
   close(): void {
     if (this.isClosed) return
     this.isClosed = true

@@ -36,7 +36,8 @@ export function postgresCoordinator(
 ): Coordinator {
   checkOptionsOf('postgres()', options, 'leaseMs', 'schema')
   checkLeaseMs(options.leaseMs)
-  // This stays in the closure, so that logging the coordinator does not show the password.
+  // The connection settings stay in this closure, so that logging the coordinator does not show the
+  // password.
   const config = driverOptions(connection)
   const parameters = parametersOf(config.connectionString)
   const choice = {
@@ -52,7 +53,8 @@ export function postgresCoordinator(
       warn,
     )
     const leases = new PostgresLeases(database, app, leaseMs)
-    // A frozen transaction also keeps its locks on the application's rows, if nobody wants its lease.
+    // End frozen transactions even if no process wants their lease, because they also hold locks on
+    // the application's rows.
     const endFences = (): Promise<void> => endIdleFences(database, { app, leaseMs })
     return {
       leases,
@@ -71,7 +73,9 @@ export function postgresCoordinator(
   })
 }
 
-/** PostgreSQL would cut a longer name short. */
+/**
+ * Validates a schema's name. PostgreSQL would silently truncate one that is longer than 63 bytes.
+ */
 function checkedSchema(schema: unknown): string | undefined {
   if (schema === undefined) return undefined
   const isName = typeof schema === 'string' && /^[^\0]+$/.test(schema)

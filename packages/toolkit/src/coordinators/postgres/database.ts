@@ -25,7 +25,8 @@ export function createDatabase(
       name: 'PostgreSQL',
       createConnection: (lost) =>
         new PostgresConnection(createClient(), cancelRequests, route, lost),
-      // A full pooler lets a client log in, and then holds up its first statement.
+      // Suspect a full pooler if we are behind one, or if a login succeeded but its first statement
+      // got no answer.
       suspect: () => ((route.isDirect ?? !route.hasLoggedIn) ? undefined : FULL_POOLER),
       prepare: (send) => prepareTables(send, choice),
       conflicts: CONFLICTS,
@@ -33,9 +34,10 @@ export function createDatabase(
       // The first three are a cancellation, a lock timeout and a missing privilege.
       harmless: ['57014', '55P03', '42501', ...CONFLICTS, UNDEFINED_TABLE],
       isWrongSetup: (code, text) =>
-        // A refused login, an unknown database, a missing privilege, and a bad setting in `options`.
+        // These codes mean a refused login, an unknown database, a missing privilege, or an invalid
+        // setting in `options`.
         /^(?:28...|3D000|42501|42704|42601|22023|55P02)$/.test(code) ||
-        // pg and pgbouncer have no codes of their own for these.
+        // pg and pgbouncer give these failures no specific codes, so match their text.
         /SASL|authentication failed|no such (?:user|database)|support SSL|SSL required|unsupported startup/.test(
           text,
         ),

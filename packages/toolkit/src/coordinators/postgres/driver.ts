@@ -10,16 +10,16 @@ export interface Driver {
   readonly Client: typeof Client
 }
 
-/** pg has merged the URL, the options and its variables into these parameters. */
+/** pg merges the URL, the options and its environment variables into `connectionParameters`. */
 type ConfiguredClient = Client & { readonly connectionParameters?: { readonly options?: string } }
 
 export function loadDriver(importDriver?: () => Promise<unknown>): Promise<Driver> {
   return findDriver<Driver>(importDriver, {
     name: 'pg',
     entryPoint: 'postgres',
-    // Older releases cannot let a process with an idle connection exit.
+    // Older releases of pg lack `unref`, so an idle connection would keep the process from exiting.
     isUsable: ({ Client }) => 'unref' in Client.prototype,
-    // 8.7 and 8.8 work too, but end the process if the password is missing.
+    // pg 8.7 and 8.8 work too, but crash the process if the password is missing.
     needed: 'PostgreSQL as a coordinator needs the package pg, 8.9 or later',
   })
 }
@@ -44,16 +44,21 @@ export function createClient(driver: Driver, config: ClientConfig): ConfiguredCl
   }
   if (/^[^/].*,/.test(client.host)) throw new SetupError(ONE_HOST)
   if (isIPv6(client.host)) matchIPv6(client)
-  // No option can turn these off once the application has set them in `pg.defaults`.
+  // Turn off `query_timeout` and `binary` on the client itself. No option can do that once the
+  // application has set them in `pg.defaults`.
   Object.assign(client.connectionParameters ?? {}, { query_timeout: 0 })
   return Object.assign(client, { binary: false })
 }
 
-/** A URL replaces the option `ssl`, so the check can only be added to the finished client. */
+/**
+ * Adds a certificate check that handles IPv6 addresses. It is set on the constructed client,
+ * because a URL overrides the option `ssl`.
+ */
 function matchIPv6({ connection }: { readonly connection?: object }): void {
   const { ssl = false } = (connection ?? {}) as { ssl?: boolean | object }
   if (connection === undefined || ssl === false) return
-  // The descriptors keep the private key, which pg hides from spreading.
+  // Copy property descriptors, because pg makes the private key non-enumerable, and a spread would
+  // lose it.
   const given = Object.getOwnPropertyDescriptors<object>(ssl === true ? {} : ssl)
   Object.assign(connection, { ssl: Object.defineProperties({ checkServerIdentity }, given) })
 }

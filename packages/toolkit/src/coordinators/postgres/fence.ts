@@ -44,23 +44,26 @@ interface LeaseRow {
 const IDENTIFIER = /^(?:[\w$]+|"(?:[^"]|"")+")$/
 const SERIALIZATION_FAILURE = '40001'
 const IDLE_TIMEOUT = "'idle_in_transaction_session_timeout'"
-/** The form that `pg_stat_activity` shows. */
+/** The current transaction's id, in the 32-bit form that `pg_stat_activity` shows. */
 const TRANSACTION_ID = 'mod(txid_current(), 4294967296)'
 const OWN_TIMEOUT_MS = `round(1000 * extract(epoch FROM CAST(current_setting(${IDLE_TIMEOUT}) AS interval)))`
-/** In leases. It leaves time for a heartbeat from a process that works in steps of 40 % of a lease. */
+/**
+ * The server's idle timeout, as a multiple of `leaseMs`. It leaves time for a heartbeat from a
+ * process that blocks its event loop for 40 % of a lease at a time.
+ */
 const BACKSTOP = 1.5
 const OPEN_TRANSACTION =
   "an open transaction: pass your library's transaction, or the client after BEGIN, and not a pool or a client that gives each call a transaction of its own"
 const VISIBLE_ROW =
   "to lock the lease's row, but row-level security on hearsay_leases keeps this role from it. Disable it for that table, or give the role a policy for SELECT and UPDATE"
 
-/** What the caller got wrong, by PostgreSQL's error code. */
+/** The requirement of `fence` that the caller did not meet, by PostgreSQL's error code. */
 const needs: Readonly<Record<string, string | undefined>> = {
   '42P01': "a connection to the coordinator's database",
   '42501': 'a role with SELECT and UPDATE on hearsay_leases',
 }
 
-// A lease can be passed on in a message, and its schema becomes part of a statement.
+// Validate the schema, because it is inserted into SQL, and a lease may have come in a message.
 export const resources = new Resources<LeaseRow>('postgres:', 'PostgreSQL', ({ schema }) =>
   IDENTIFIER.test(schema),
 )
@@ -93,7 +96,7 @@ export async function fence(
       idleTimeoutMs === undefined
         ? defaultTimeoutSql(table, row, ownMs, watcher !== undefined)
         : `'${idleTimeoutOf(idleTimeoutMs, row.leaseMs)}'`
-    // FOR KEY SHARE keeps out a new holder, and lets this holder's renewals pass.
+    // FOR KEY SHARE blocks a new holder, but not this holder's renewals.
     const lockRow = `(SELECT concat_ws(' ', 'held', ${maySeeSql(literal(row.role ?? ''))},
         ${markSql(idleTimeoutMs === undefined ? undefined : timeout)},
         set_config(${IDLE_TIMEOUT}, ${timeout}, true))
@@ -101,7 +104,7 @@ export async function fence(
       WHERE app = ${literal(row.app)} AND name = ${literal(row.name)} AND ${isHeldSql(lease)}
       FOR KEY SHARE OF lease)`
     const [laterId, state, isVisible] = (await ask(session, TRANSACTION_ID, lockRow)).values
-    // Unless one transaction spans both statements, the row lock is gone already.
+    // If the two statements ran in different transactions, the row lock has already been released.
     if (laterId !== id) throw fenceNeeds(OPEN_TRANSACTION)
     if (state === 'held') {
       if (!isConfined) watcher?.warn(UNCONFINED)
@@ -117,7 +120,7 @@ export async function fence(
     const codes = codesOf(error)
     const need = codes.map((code) => needs[code]).find(Boolean)
     if (need !== undefined) throw fenceNeeds(need, error)
-    // Under REPEATABLE READ, this is how a change of holder shows.
+    // Under REPEATABLE READ, a serialization failure means that the lease has a new holder.
     if (!codes.includes(SERIALIZATION_FAILURE)) throw error
   }
   throw leaseLost(row.name)
@@ -128,8 +131,9 @@ function isHeldSql({ token }: Grant): string {
 }
 
 /**
- * Whether row-level security is why the lease's row could not be locked. The row of a lease that is over
- * may have been swept, so the policies are tried on the application's record, which always stays.
+ * Builds SQL that tests whether row-level security is the reason why the lease's row could not be
+ * locked. The row of an expired lease may have been deleted, so the policies are tested on the
+ * application's store record, which is never deleted.
  */
 function isHiddenSql(table: string, { schema, app, name }: LeaseRow, lease: Grant): string {
   const rowNamed = `SELECT FROM ${table} WHERE app = ${literal(app)} AND name =`
@@ -139,10 +143,14 @@ function isHiddenSql(table: string, { schema, app, name }: LeaseRow, lease: Gran
 }
 
 /**
- * The server's idle timeout ends the transaction if the process freezes, and heartbeats hold it off until
- * then. Without heartbeats it would hit a living process, so that is left to the other processes.
+ * Builds SQL for the default idle timeout of a fenced transaction. The timeout ends the transaction
+ * if the process freezes, and heartbeats reset it while the process runs. Without heartbeats it
+ * would also hit a healthy process, so we add none, and the other processes end a frozen
+ * transaction.
+ *
  * If hearsay's role, or a process of an older release, cannot end the transaction, the next holder
- * depends on the timeout, so it is one lease. A shorter timeout of the session's own is raised to that.
+ * depends on the timeout, so it is `leaseMs`. If the session's own timeout is shorter than
+ * `leaseMs`, it is raised to that.
  */
 function defaultTimeoutSql(
   table: string,
@@ -156,14 +164,17 @@ function defaultTimeoutSql(
     THEN '${usualMs}' ELSE '${leaseMs}' END`
 }
 
-/** No setting of the session changes its meaning, and no library finds a placeholder in it. */
+/**
+ * Encodes a string literal whose meaning does not depend on session settings, and in which no
+ * library finds a placeholder.
+ */
 function literal(text: string): string {
   const escaped = (each: string): string =>
     `\\U${(each.codePointAt(0) ?? 0).toString(16).padStart(8, '0')}`
   return `E'${String(text).replace(/[^\w -]/gu, (each) => (each.charCodeAt(0) > 0x7f ? each : escaped(each)))}'`
 }
 
-/** Knex takes any question mark for a parameter. */
+/** Escapes question marks in a schema's name, because Knex treats each one as a parameter. */
 function withoutPlaceholders(schema: string): string {
   if (!schema.includes('?')) return schema
   return `U&${schema.replaceAll('\\', '\\\\').replaceAll('?', '\\003f')}`

@@ -1,5 +1,6 @@
-// The fence of a frozen or vanished holder would keep its lease for hours, so the other processes
-// close that connection. A holder that still renews is never touched, however long it is idle.
+// The fenced transaction of a frozen or vanished holder would block its lease for hours, so the
+// other processes close that connection. A holder that still renews its lease is never touched,
+// however long its transaction is idle.
 import { STILL_AT_WORK } from '../database/idle-fences.ts'
 import type { Database, Statement } from './database.ts'
 
@@ -9,29 +10,39 @@ import type { Database, Statement } from './database.ts'
  */
 const keySql = (seed: string): string => `hashtextextended(
   concat_ws(chr(10), lease.tableoid, lease.app, lease.name, lease.token), ${seed})`
-/** The first half of the key of a further advisory lock. Its second half is the option `idleTimeoutMs`. */
+/**
+ * The first key of a second advisory lock, whose other key is the fence's `idleTimeoutMs`. That
+ * shows the timeout to other sessions.
+ */
 const TIMEOUT_CLASS = 7947
 
-/** Unlike a SELECT, it also succeeds after an error within a savepoint. */
+/**
+ * The heartbeat statement, which is only a comment. Unlike a SELECT, it also succeeds after an
+ * error within a savepoint.
+ */
 export const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
 /**
- * A transaction that the application never ends would keep its released lease for ever. So once it has
- * been unused for this many leases, its heartbeats say so, and a process that wants the lease ends it.
- * When all its leases have been over for as long, the heartbeats stop, and the server's timeout ends it.
+ * The multiple of `leaseMs` after which an unused transaction counts as forgotten. Otherwise a
+ * transaction that the application never ends would block its released lease for ever. Its
+ * heartbeats then mark it as forgotten, and a process that wants the lease ends it. When all its
+ * leases have been over for as long, the heartbeats stop, and the server's timeout ends it.
  */
 export const FORGOTTEN_LEASES = 8
 export const FORGOTTEN = `${HEARTBEAT} /* but has not used it for long */`
 
-/** A fence with a timeout of its own has another seed, or version 0.6 would end it after one lease. */
+/**
+ * Builds SQL that takes the advisory locks which mark a fence. A fence with its own timeout uses
+ * another hash seed, or version 0.6 would end it after `leaseMs`.
+ */
 export function markSql(timeoutMs: string | undefined): string {
   const lock = (key: string): string => `pg_try_advisory_xact_lock_shared(${key})`
   if (timeoutMs === undefined) return lock(keySql('0'))
   return `${lock(keySql('1'))}, ${lock(`${TIMEOUT_CLASS}, ${timeoutMs}`)}`
 }
 
-// Some servers revoke the right to read `pg_roles`, so these two do without it.
+// `oidSql` and `isSuperSql` avoid `pg_roles`, because some servers revoke the right to read it.
 const oidSql = (role: string): string => `CAST(to_regrole(quote_ident(NULLIF(${role}, ''))) AS oid)`
-/** Only a superuser may change a system catalog, whatever was granted. */
+/** Tests for a superuser: only a superuser may change a system catalog, whatever was granted. */
 const isSuperSql = (oid: string): string =>
   `has_table_privilege(${oid}, 'pg_catalog.pg_authid', 'TRUNCATE')`
 
@@ -40,7 +51,7 @@ export const maySeeSql = (role: string): string => `COALESCE(
   has_table_privilege(${oidSql(role)}, 'pg_locks', 'SELECT')
   AND has_table_privilege(${oidSql(role)}, 'pg_stat_activity', 'SELECT'), false)`
 
-/** Whether one role may both see that a session of another is idle, and end it. */
+/** Whether `role` may both see that a session of `sessionRole` is idle, and terminate it. */
 export const mayEndSql = (role: string, sessionRole: string): string => `EXISTS (
   SELECT FROM (SELECT ${oidSql(role)} AS oid) AS ender, (SELECT ${oidSql(sessionRole)} AS oid) AS ended
   WHERE current_setting('track_activities') = 'on'
@@ -54,15 +65,19 @@ export const mayEndSql = (role: string, sessionRole: string): string => `EXISTS 
 const IS_OVER = '(holder IS NULL OR expires_at <= now())'
 const MARKS = "pg_locks WHERE locktype = 'advisory' AND objsubid = 1 AND mode = 'ShareLock'"
 
-/** Whether the server may have a fence. Other programs' shared advisory locks look the same. */
+/**
+ * Whether any fenced transaction may be open on the server. Other programs' shared advisory locks
+ * also make this true.
+ */
 export const HAS_FENCES = `EXISTS (SELECT FROM ${MARKS})`
 /** Whether this role may use `HAS_FENCES`, which would otherwise fail the whole statement. */
 export const MAY_SEE_LOCKS = `has_table_privilege('pg_catalog.pg_locks', 'SELECT')
   AND has_function_privilege('pg_catalog.pg_lock_status()', 'EXECUTE')`
 
 /**
- * The sessions with a fence under those leases of the application $1 that meet the condition.
- * The planner expects one lock, and would compare each with every lease. It cannot do so in a FULL JOIN.
+ * Builds SQL that lists the sessions with a fence on any lease of application $1 that meets the
+ * condition. The FULL JOIN prevents a nested loop: the planner expects a single lock, and would
+ * compare each lock with every lease.
  */
 export const fencesSql = (schema: string, condition: string): string => `(
   SELECT pid, seed, bool_or(holder IS NOT NULL AND ${IS_OVER}) AS is_expired,
@@ -74,10 +89,10 @@ export const fencesSql = (schema: string, condition: string): string => `(
   GROUP BY pid, seed HAVING count(seed) > 0) AS fences
   JOIN pg_stat_activity AS activity ON activity.pid = fences.pid AND datname = current_database()`
 
-// One statement finds and ends them, so that the session has no time to begin other work in between.
-// A session that waits for its client to read or send data is `active`, and no timeout applies to it.
-// The state of another role's session is hidden. If it has the server's timeout, that has struck by
-// the time that the lease has been over for twice its length.
+// One statement finds and ends idle fenced transactions, so that a session cannot begin other work
+// in between. A session that waits for its client to read or send data is `active`, and no timeout
+// applies to it. The state of another role's session is hidden. If that session has the server's
+// idle timeout, the timeout has fired by the time the lease has been over for twice its length.
 const endSql = (schema: string): string => `
   SELECT activity.pid, usename AS role, may_end, CASE WHEN may_end AND idle_ms > 0
       AND (state LIKE 'idle in transaction%' OR wait_event_type = 'Client')
@@ -94,9 +109,9 @@ const endSql = (schema: string): string => `
         = (activity.pid, 'advisory', ${TIMEOUT_CLASS}, 2)) END AS idle_ms) AS terms`
 
 /**
- * Ends the fenced transactions that wait for their client although their lease is over. It reports those
- * that stay open for any other reason.
- * @param names without them, all leases of the application
+ * Ends the fenced transactions that wait for their client although their lease is over, and warns
+ * about any that stay open for another reason.
+ * @param names the leases to check. Default: all leases of the application
  */
 export async function endIdleFences(
   database: Database,

@@ -25,9 +25,9 @@ const claimSql = (schema: string): string => `
 // Tokens follow the clock, so that they also grow after a failover that lost the last writes.
 const CLOCK_TOKEN = '(extract(epoch FROM clock_timestamp()) * 1e6)::bigint'
 
-// An existing row must first be locked FOR UPDATE, which an open fence prevents and a plain upsert
-// would not do. A row that appeared during the statement was not locked, so it is left alone.
-// If a name is refused, the result also lists the leases that were over, without a token.
+// An existing row is first locked FOR UPDATE, which an open fence prevents. A plain upsert would
+// not take that lock. A row that appeared during the statement was not locked, so it is left alone.
+// If any name is refused, the result also lists the leases that were over, without a token.
 function acquireSql(schema: string): string {
   const tokenOf = (key: string): string =>
     `SELECT token FROM ${schema}.hearsay_leases WHERE (app, name) = (${key})`
@@ -52,8 +52,9 @@ function acquireSql(schema: string): string {
       AND (${tokenOf('$1, wanted.name')} AND (holder IS NULL OR expires_at <= now())) IS NOT NULL`
 }
 
-// The rows of a batch are locked in order, or a renewal and a release could deadlock. There is no join,
-// since one that is planned for a small table takes quadratic time.
+// Matches the leases of a batch that are still held. Rows are locked in order, or a renewal and a
+// release could deadlock. It avoids a join, because a join that was planned for a small table takes
+// quadratic time.
 const isHeldSql = (schema: string): string => `app = $1 AND name = ANY (ARRAY(
   SELECT name FROM ${schema}.hearsay_leases
   WHERE app = $1 AND name = ANY ($2) AND $3::jsonb ? concat_ws(E'\\n', name, holder, token)
@@ -71,7 +72,10 @@ const releaseSql = (schema: string, which: string): string => `
   WHERE ${which}
   RETURNING set_config('synchronous_commit', 'off', true)`
 
-/** Every call is one statement, and only the database's clock decides what has expired. */
+/**
+ * The lease store on PostgreSQL. Every call is one statement, and only the database's clock decides
+ * what has expired.
+ */
 export class PostgresLeases implements LeaseStore {
   readonly leaseMs: number
   readonly heartbeats: Heartbeats
@@ -152,14 +156,17 @@ export class PostgresLeases implements LeaseStore {
     )
   }
 
-  /** The values that `isHeldSql` takes. */
+  /** Returns the parameters $1 to $3 of `isHeldSql`. */
   private batchOf(leases: readonly HeldLease[]): unknown[] {
     const keys = Object.fromEntries(leases.map((lease) => [keyOf(lease), true]))
     return [this.app, leases.map(({ name }) => name), JSON.stringify(keys)]
   }
 }
 
-/** Stored names have no line breaks. */
+/**
+ * Identifies one grant of a lease. A line break is a safe separator, because stored names never
+ * contain one.
+ */
 function keyOf({ name, holder, token }: HeldLease): string {
   return `${name}\n${holder}\n${token}`
 }

@@ -1,12 +1,19 @@
-// Version 0.5 and earlier cannot end the transaction of a frozen holder, and rely on the server's timeout.
-// So a fence has to know whether one of them runs. Its role may only be able to read the leases, which
-// is why each lookup that finds such a process notes that in a row there.
+// Version 0.5 and earlier cannot end the transaction of a frozen holder, and rely on the server's
+// timeout. So `fence` has to know whether such a process is running. Its role may only be able to
+// read the lease table, so each lookup that finds such a process records that in a row of the lease
+// table.
 import { LISTED_MS } from '../database/discovery.ts'
 
-/** Ends the instance of each process that can end fenced transactions. It is part of the stored format. */
+/**
+ * The suffix of the instance id of each process that can end fenced transactions. It is part of the
+ * stored format.
+ */
 export const ENDS_FENCES = '+fences'
 
-/** No stored name has a lone backslash. */
+/**
+ * The name of the row that marks an older release. It cannot collide with a lease, because stored
+ * names never contain a lone backslash.
+ */
 const NAME = "chr(92) || 'older'"
 
 export const noteOlderSql = (schema: string): string => `
@@ -14,7 +21,7 @@ export const noteOlderSql = (schema: string): string => `
   VALUES ($1, ${NAME}, '', 0, now() + interval '${LISTED_MS} ms')
   ON CONFLICT (app, name) DO UPDATE SET expires_at = excluded.expires_at`
 
-/** Whether the application of the row `lease` has such a process. */
+/** Whether a process of version 0.5 or earlier is running in the application of the row `lease`. */
 export const hasOlderSql = (table: string): string => `EXISTS (
   SELECT FROM ${table} AS older
   WHERE older.app = lease.app AND older.name = ${NAME} AND older.expires_at > clock_timestamp())`

@@ -1,5 +1,6 @@
-// Processes that find each other only through their own tables never meet to compare stores, so the
-// tables of other schemas are the only sign of them.
+// Detects processes of the same application that use hearsay's tables in another schema. Each group
+// finds its members only through its own tables, so the groups never meet, and the other schema's
+// tables are the only evidence.
 import type { QueryConfig } from 'pg'
 import { otherStoreWarning } from '../database/errors.ts'
 import type { Row, Send, SqlDatabase } from '../database/sql-database.ts'
@@ -7,9 +8,11 @@ import type { Row, Send, SqlDatabase } from '../database/sql-database.ts'
 const MAX_SCHEMAS = 100
 
 export interface Use {
-  /** The application has rows there. */
+  /** Whether the application has any rows in the schema. */
   readonly isUsed: boolean
-  /** One of its processes is listed there, or holds a lease. */
+  /**
+   * Whether a process of the application is currently listed in the schema, or holds a lease there.
+   */
   readonly isLive: boolean
 }
 
@@ -22,7 +25,7 @@ const useSql = (schema: string, index: number): string => `
     OR EXISTS (SELECT FROM ${schema}.hearsay_leases
       WHERE app = $1 AND holder IS NOT NULL AND expires_at > now() AND isfinite(expires_at)) AS live`
 
-/** @param schemas quoted, and each with tables that the role may read */
+/** @param schemas quoted names of schemas whose hearsay tables this role may read */
 export async function usesOf(
   send: Send<QueryConfig<unknown[]>>,
   schemas: readonly string[],
@@ -34,7 +37,8 @@ export async function usesOf(
   return rows.map(({ used, live }) => ({ isUsed: used === 't', isLive: live === 't' }))
 }
 
-// While tables are being moved, views stand in for them, and both schemas are one store.
+// Lists the other schemas with hearsay's tables. Views do not count: they stand in for tables that
+// are being moved, so both schemas are then one store.
 const OTHERS = `
   SELECT quote_ident(nspname) AS schema
   FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
@@ -44,7 +48,7 @@ const OTHERS = `
     AND (SELECT relkind FROM pg_class WHERE oid = to_regclass($1 || '.hearsay_leases')) = 'r'
   GROUP BY nspname HAVING count(*) = 3 ORDER BY nspname LIMIT ${MAX_SCHEMAS}`
 
-/** Warns once of each other schema in which this application is running. */
+/** Warns once about each other schema in which this application is running. */
 export async function checkOtherSchemas(
   database: SqlDatabase<QueryConfig<unknown[]>>,
   app: string,

@@ -4,13 +4,19 @@
 import { HearsayError } from '../../common/errors.ts'
 
 interface Query {
-  /** Each transaction and each savepoint has its own. */
+  /**
+   * The function that submits the query. Each transaction and each savepoint has its own, so it
+   * identifies them.
+   */
   readonly handler: object
   reject(error: Error): void
 }
 
 interface Connection {
-  /** A new function for each transaction, and null between them. */
+  /**
+   * Identifies the connection's current transaction: a new function for each one, and null between
+   * transactions.
+   */
   readonly reserved: object | null
   execute(query: Query): unknown
 }
@@ -23,17 +29,20 @@ interface Sql {
 export const UNCONFINED =
   'With postgres.js 3, the rest of a transaction can still commit after its connection was closed. Pass fence() the transaction itself and not a wrapper, so that it can prevent that, or upgrade to postgres.js 4.'
 
-/** The fenced transactions, and the connections that check for them. */
+/** The fenced transactions, and the connections whose `execute` we have already wrapped. */
 const known = new WeakSet<object>()
 const transactionOf = new WeakMap<object, object>()
 
-/** Tells by a result whether it comes from postgres.js, and from which version. */
+/** Detects from a query result whether the driver is postgres.js, and which version. */
 export function postgresJsOf(result: unknown): '3' | 'later' | undefined {
   if (!Array.isArray(result) || !('state' in result && 'statement' in result)) return undefined
   return Object.hasOwn(result, 'state') ? '3' : 'later'
 }
 
-/** Makes the driver refuse the statements of this transaction once it is over. False if it could not. */
+/**
+ * Makes the driver refuse this transaction's statements once it has ended. Returns false if that
+ * was not possible.
+ */
 export async function confineToTransaction(transaction: object): Promise<boolean> {
   // Drizzle keeps the driver's transaction in its session.
   const { session } = transaction as { session?: { client?: Sql } }
@@ -46,7 +55,8 @@ export async function confineToTransaction(transaction: object): Promise<boolean
     known.add(connection).add(reserved)
     transactionOf.set(query.handler, reserved)
     const { savepoint } = sql
-    // A savepoint that begins after the end has a handler that the connection has never seen.
+    // Wrap `savepoint` too. A savepoint that begins after the transaction has ended gets a new
+    // handler, which our check would not recognize.
     sql.savepoint &&= (...values) =>
       connection.reserved === reserved ? savepoint?.(...values) : Promise.reject(ended())
     isConfined = true
@@ -67,7 +77,7 @@ function check(connection: Connection): void {
       transactionOf.set(query.handler, reserved)
     if (own === undefined || own === reserved) return execute(query)
     query.reject(ended())
-    // Anything else would tell the driver that the connection is full.
+    // Any other return value would tell the driver that the connection is full.
     return true
   }
 }

@@ -1,7 +1,10 @@
 import type { RecordRow, RecordTable } from '../database/registry.ts'
 import type { Database, Statement } from './database.ts'
 
-/** No stored name has a lone backslash. */
+/**
+ * The name of the record's row. It cannot collide with a lease, because stored names never contain
+ * a lone backslash.
+ */
 export const RECORD_NAME = "chr(92) || 'store'"
 
 const readSql = (schema: string): string => `
@@ -16,8 +19,9 @@ const establishSql = (schema: string): string => `
   UPDATE ${schema}.hearsay_leases SET token = $2 WHERE app = $1 AND name = ${RECORD_NAME}`
 
 /**
- * The record is a row among the leases, so that it needs no change of the tables. Its holder is random,
- * and its token is 1 if the store is established.
+ * Keeps the record that identifies the store as a row of the lease table, so that it needs no
+ * schema change. The row's holder is a random id, and its token is 1 once the store is established,
+ * which means that it is in use.
  */
 export class PostgresRecord implements RecordTable {
   private readonly database: Database
@@ -39,7 +43,8 @@ export class PostgresRecord implements RecordTable {
     }, signal)
     if (row === undefined) return undefined
     return {
-      // A copy of the database or of the table has the same row, and is another store.
+      // Include the table and database, because a copy of either has the same row but is a
+      // different store.
       identity: [row.holder, row.tableoid, row.database],
       location: `the schema ${schema} of the database ${row.database} at ${server}`,
       isEstablished: row.token === '1',

@@ -21,7 +21,10 @@ export const schemaSql: string = tablesSql('')
 export interface SchemaChoice {
   /** The schema that was asked for. Without one, the search path decides. */
   readonly schema: string | undefined
-  /** What Prisma's parameter `schema` in the URL says. */
+  /**
+   * The value of Prisma's URL parameter `schema`. hearsay ignores it, and warns if it names another
+   * schema.
+   */
   readonly ignored: string | undefined
   readonly app: string
   /** The startup options of the connections, which may have a search path. */
@@ -90,7 +93,8 @@ async function prepareIn(send: Send<QueryConfig<unknown[]>>, name: string): Prom
   const usage = `GRANT USAGE ON SCHEMA ${quoted} TO ${role}; `
   const grant = `${usage}GRANT SELECT, INSERT, UPDATE, DELETE ON ${tables.join(', ')} TO ${role};`
   if (found.complete !== 't') {
-    // IF NOT EXISTS needs the privilege even if the schema is there.
+    // Create the schema only if it is missing, because IF NOT EXISTS needs the privilege even if
+    // the schema exists.
     const schema = found.present !== 't' ? `CREATE SCHEMA IF NOT EXISTS ${quoted}; ` : ''
     const create = schema + tablesSql(prefix).replace(/\n */g, ' ')
     try {

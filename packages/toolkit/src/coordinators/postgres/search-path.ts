@@ -5,7 +5,7 @@ import type { Send } from '../database/sql-database.ts'
 import { failureOf } from '../engine.ts'
 import { type Use, usesOf } from './other-schemas.ts'
 
-/** Where a search path shows the tables, or else would create them. */
+/** The schema in which a search path finds hearsay's tables, or would create them. */
 interface Place {
   readonly name: string | null
   readonly schema: string
@@ -21,20 +21,25 @@ const PLACE = `
     WHERE relname IN ('hearsay_leases', 'hearsay_claims', 'hearsay_members')
       AND pg_table_is_visible(pg_class.oid)) AS place`
 
-// The statements of one query are one transaction, so the session stays as it was. The role is reset
-// too, because it decides what "$user" means.
+// Reads the schema for the current search path, and then for the default one. The statements of one
+// query form one transaction, so SET LOCAL leaves the session unchanged. The role is reset too,
+// because it decides what "$user" means.
 const BOTH_PLACES = `${PLACE}; SET LOCAL role TO DEFAULT; SET LOCAL search_path TO DEFAULT; ${PLACE}`
 
 export interface Candidates {
   /** The names of the schemas to try, in this order. */
   readonly names: readonly string[]
-  /** At the application's first start, the schema of a path that was set on this session. */
+  /**
+   * The schema of a search path that was SET on this session and not followed. It is given only at
+   * the application's first start, for a warning.
+   */
   readonly passedOver?: string | undefined
 }
 
 /**
- * A pooler may also set a path on purpose, and version 0.5 followed any. So the session's path wins
- * where the application already uses its tables, and is the last resort if the role may use no others.
+ * Returns the schemas to try. A pooler may also set a search path on purpose, and version 0.5
+ * followed any path. So the session's path wins if the application already uses the tables there.
+ * It is also the last resort if the role may use no other schema.
  * @param options the connection's startup options, which a pooler may apply with SET
  */
 export async function candidateSchemas(
@@ -50,7 +55,7 @@ export async function candidateSchemas(
   }
   const lookAt = async ({ schema, complete, readable }: Place): Promise<Use | undefined> => {
     if (complete !== 't' || readable !== 't') return undefined
-    // This statement may get a session with another role.
+    // Behind a pooler, this statement may run in a session with another role, and be denied.
     return (await usesOf(send, [schema], app).catch(unlessDenied)).at(0)
   }
   const [here, there] = [await lookAt(current), await lookAt(initial)]

@@ -26,7 +26,9 @@ const statement: Statement = (schema) => ({
     SELECT greatest((SELECT count(*) FROM claims), (SELECT count(*) FROM leases)) AS deleted`,
 })
 
-/** Deletes the expired rows of all applications, since one that was retired cannot do it. */
+/**
+ * Deletes the expired rows of all applications, since a retired application cannot delete its own.
+ */
 export async function sweep(database: Database, signal: AbortSignal): Promise<void> {
   for (;;) {
     const [{ deleted }] = await database.query<'deleted'>(statement, signal)

@@ -3,20 +3,23 @@ import type { ClientConfig } from 'pg'
 import { HearsayError } from '../../common/errors.ts'
 import { authorityOf, checkNoClient, malformedUrl, parametersOf } from '../database/url.ts'
 
-/** These options of the driver also count if they are getters of a class. */
+/** These driver options are read even if they are inherited, such as the getters of a class. */
 const ESSENTIALS = ['host', 'port', 'user', 'database', 'ssl', 'options']
 
 export const ONE_HOST =
   'PostgreSQL as a coordinator takes one host, not several hosts: use a name or a proxy that leads to the primary.'
 
-/** No message repeats what was given, because it may hold a password. */
+/**
+ * Converts a URL or an options object to pg's options. Errors never quote the input, because it may
+ * contain a password.
+ */
 export function driverOptions(connection: unknown): ClientConfig {
   if (typeof connection === 'string') {
     return { connectionString: withSystemRoots(checkedUrl(connection.trim())) }
   }
   if (connection instanceof URL) return driverOptions(connection.href)
   checkNoClient(connection, 'postgres() takes a URL or the options of pg')
-  // The options of an existing pool hide their password from spreading.
+  // Read the password explicitly, because it is not enumerable in the options of an existing pool.
   const { connectionString, password } = connection as ClientConfig
   return {
     ...withInherited(connection, ESSENTIALS),
@@ -33,7 +36,10 @@ function checkedUrl(url: string): string {
   throw malformedUrl('PostgreSQL', 'postgres://user:password@host:5432/database')
 }
 
-/** For libpq, `sslrootcert=system` means a full check against the usual roots. pg takes it for a file. */
+/**
+ * Translates `sslrootcert=system`. For libpq it means full verification against the system's CAs,
+ * but pg would treat it as a file name.
+ */
 function withSystemRoots(url: string): string {
   if (parametersOf(url).get('sslrootcert') !== 'system') return url
   const start = url.indexOf('?') + 1

@@ -13,8 +13,9 @@ const isHit = tuple(text, number, number, number)
 const areRows = list(isRow)
 
 /**
- * Release 0.3 sends JSON rows. It adds up the hits that it receives, so an entry leaves the log
- * before it is sent. Neither release learns that the other has settled, so both keep fetching.
+ * The throttler protocol of release 0.3, which sends JSON rows. That release adds received hits to
+ * its own, so an entry is removed from our log before it is sent. Neither release learns when the
+ * other has finished moving its keys, so both keep fetching.
  */
 export function legacyHits(
   state: OwnedState<Hit, Recorded, Copy>,
@@ -51,7 +52,7 @@ export function legacyHits(
       return Promise.all(hits.map(ask) as Promise<Recorded>[]).catch(() => undefined)
     },
     fetch(member, keys, timeoutMs) {
-      // A late answer is the only copy, so it is still added after the hit has stopped waiting.
+      // A late reply holds the only copy of the hits, so it is added even after the timeout.
       const answers = keys.map((key) => requests.request(member, FETCH, key).then(addFetched))
       return within(node.clock, timeoutMs, Promise.allSettled(answers))
     },
@@ -61,7 +62,8 @@ export function legacyHits(
         await requests.request(member, STORE, rows, { timeoutMs })
         return true
       } catch (error) {
-        // Hits that count twice would block a client that did nothing wrong.
+        // Take the hits back only if the peer certainly did not get them. Counting them twice could
+        // block an innocent client.
         if (!(error as HearsayError).mayHaveRun) add(rows)
         return false
       }
