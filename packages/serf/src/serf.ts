@@ -158,7 +158,7 @@ export class Serf implements AsyncDisposable {
       memberChanged: (type, member) => {
         // As in Go, we must not reconnect to an agent that an operator has taken out of the
         // cluster.
-        if (type === 'member-leave') list.dismiss(member.name)
+        if (type === 'member-leave') list.internal.dismiss(member.name)
         this.output.emit({ type, member })
       },
       userEvent: (event) => this.output.emit({ ...event, type: 'user' }),

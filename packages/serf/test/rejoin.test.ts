@@ -41,7 +41,7 @@ async function restartSeed(kind, end) {
   await ends[end](seed, ours)
   await cluster.until(() => ours.memberlist.member('seed') === undefined)
   const again = await start()
-  await cluster.finish(ours.memberlist.search())
+  await cluster.finish(ours.memberlist.internal.search())
   await cluster.elapse(6_000)
   return { ours, again }
 }

@@ -62,7 +62,7 @@ export async function connectCluster(
       port: linkPort,
       advertisePort: advertiseLinkPort,
       security: member.linkSecurity,
-      messages: member.messages,
+      messages: member.internal.messages,
     })
     return { cluster, node }
   } catch (error) {

@@ -110,13 +110,13 @@ for (const encoding of ['utf8', 'utf16le']) {
 test('a member reports its certificate as expired until it has loaded a renewed one', async () => {
   const [files, renewed] = [issue(), issue({ days: 9 })]
   const { list, transport } = await member(files)
-  assert.equal(list.isCertificateExpired, false)
+  assert.equal(list.internal.isCertificateExpired, false)
   vi.setSystemTime(Date.now() + 2 * 86_400_000)
   defer(() => vi.useRealTimers())
-  assert.equal(list.isCertificateExpired, true)
+  assert.equal(list.internal.isCertificateExpired, true)
   for (const file of ['certFile', 'keyFile']) copyFileSync(renewed[file], files[file])
   await transport.reloadCertificates()
-  assert.equal(list.isCertificateExpired, false)
+  assert.equal(list.internal.isCertificateExpired, false)
 })
 
 test('openTlsTransport fails with ERR_CONFIG if its certificate files are unusable', async () => {

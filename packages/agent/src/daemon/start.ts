@@ -96,7 +96,10 @@ export async function withAgent(
     const listed = (await search?.newAddresses(list)) ?? []
     void search?.follow(list)
     const saved = data?.knownMembers().filter((each) => !configuration.join.includes(each)) ?? []
-    list.restore(saved, { name: data?.knownAs(), onCopy: (original) => agent.foundCopy(original) })
+    list.internal.restore(saved, {
+      name: data?.knownAs(),
+      onCopy: (original) => agent.foundCopy(original),
+    })
     const toJoin = [...new Set([...configuration.join, ...listed, ...saved])]
     agent.readiness.readyWhenCutOff = configuration.readyWhenCutOff
     agent.readiness.isJoining = toJoin.length > 0
@@ -107,8 +110,8 @@ export async function withAgent(
     // With `--require-join` the join is not retried, so the addresses are added as seeds here.
     // Otherwise the member would not look for a restarted seed.
     if (configuration.requireJoin && toJoin.length > 0) {
-      list.resolve(toJoin).then(
-        (found) => list.addSeeds(found, Number.POSITIVE_INFINITY),
+      list.internal.resolve(toJoin).then(
+        (found) => list.internal.addSeeds(found, Number.POSITIVE_INFINITY),
         () => undefined,
       )
     }

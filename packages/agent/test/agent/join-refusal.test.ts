@@ -12,7 +12,7 @@ function starting(...addresses) {
   onTestFinished(() => vi.useRealTimers())
   const refusing = new Set(addresses)
   const list = new FakeMemberlist()
-  list.findMismatch = async ({ address }) =>
+  list.internal.findMismatch = async ({ address }) =>
     refusing.has(address)
       ? { kind: 'key', address, persists: async () => refusing.has(address) }
       : undefined

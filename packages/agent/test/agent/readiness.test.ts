@@ -179,7 +179,7 @@ describe('Beside a member that announces no map', () => {
     const list = Object.assign(new FakeMemberlist([other]), {
       announce: () => {},
       beforeLeave: () => () => {},
-      afterLeaveTasks: () => () => {},
+      internal: { afterLeaveTasks: () => () => {} },
       off: () => {},
       stats: () => ({ protocol: { refutations } }),
     })

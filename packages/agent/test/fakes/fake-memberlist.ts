@@ -53,6 +53,11 @@ export class FakeMemberlist implements AgentMemberlist {
   /** What leaving waits for. */
   leaving: Promise<void> = Promise.resolve()
   joinErrors: { readonly address: string; readonly error: MemberlistError }[] = []
+  readonly internal: AgentMemberlist['internal'] = {
+    reconnect: async () => true,
+    search: async () => {},
+    findMismatch: async () => undefined,
+  }
   private readonly emitter = new EventEmitter().setMaxListeners(0)
 
   constructor(members: readonly Member[] = [], keys: readonly Uint8Array[] = []) {
@@ -98,14 +103,6 @@ export class FakeMemberlist implements AgentMemberlist {
     }
     throw new MemberlistError('ERR_JOIN', 'None was reached.', { data: { outcomes } })
   }
-
-  async reconnect(): Promise<boolean> {
-    return true
-  }
-
-  async search(): Promise<void> {}
-
-  async findMismatch(): Promise<undefined> {}
 
   broadcast(bytes: Uint8Array, options: { readonly name?: string } = {}) {
     this.ask('broadcast', Buffer.from(bytes).toString('hex'), options.name)

@@ -49,7 +49,7 @@ export class Departure {
     this.unregister = [
       list.beforeLeave((timeoutMs) => this.send(timeoutMs)),
       // The application's own tasks may write after the first handover has ended.
-      list.afterLeaveTasks((timeoutMs) => {
+      list.internal.afterLeaveTasks((timeoutMs) => {
         this.hasLeft = true
         return this.send(timeoutMs)
       }),

@@ -74,7 +74,7 @@ export class Readiness {
 
   private checkRunning(signal: AbortSignal | undefined): void {
     this.store.checkOpen()
-    if (this.list.hasStopped) {
+    if (this.list.internal.hasStopped) {
       throw new KvError('ERR_KV_CLOSED', "The store's member has left or was shut down.")
     }
     if (signal?.aborted !== true) return
@@ -97,7 +97,7 @@ export class Readiness {
     if (peers > 0 && hasOlderEntries) return 'copied'
     this.searchedMs += gapMs
     const neededMs = Math.max(SEARCH_MS, SEARCH_PROBES * this.list.settings.probeIntervalMs)
-    if (this.searchedMs < neededMs || this.list.isJoining) return undefined
+    if (this.searchedMs < neededMs || this.list.internal.isJoining) return undefined
     return peers > 0 ? 'copied' : 'alone'
   }
 }

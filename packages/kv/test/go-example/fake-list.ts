@@ -23,6 +23,7 @@ export class FakeList {
   gate: Promise<void> = Promise.resolve()
   /** Streams to this member wait for this, as they do for a frozen process. */
   thawed: Promise<void> | undefined
+  readonly internal = { afterLeaveTasks: () => () => undefined }
   private readonly emitter = new EventEmitter()
 
   constructor(name: string, port: number) {
@@ -54,10 +55,6 @@ export class FakeList {
   }
 
   beforeLeave(): () => void {
-    return () => undefined
-  }
-
-  afterLeaveTasks(): () => void {
     return () => undefined
   }
 

@@ -201,7 +201,7 @@ describe('The warning links-blocked of a member', () => {
     await second.join(1)
     await cluster.until(() => first.store.stats().peers === 1)
     for (const host of ['10.0.0.9', '10.0.0.2']) {
-      first.list.messages.warn('links-blocked', `${host} is blocked.`, host, 8946)
+      first.list.internal.messages.warn('links-blocked', `${host} is blocked.`, host, 8946)
     }
     await cluster.elapse(10)
     expect(warnings).toEqual([

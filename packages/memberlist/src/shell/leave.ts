@@ -1,4 +1,5 @@
 import { within } from '../clock.ts'
+import { MemberlistError } from '../errors.ts'
 import { untilGossiped } from './gossiped.ts'
 import type { Joiner } from './join/joiner.ts'
 import type { MemberlistNode } from './node.ts'
@@ -28,6 +29,13 @@ export class Leaving {
   constructor(node: MemberlistNode, joiner: Joiner) {
     this.node = node
     this.joiner = joiner
+  }
+
+  /** @throws MemberlistError ERR_CLOSED if this member has left or was shut down */
+  checkPresent(): void {
+    this.node.checkOpen()
+    if (!this.hasLeft) return
+    throw new MemberlistError('ERR_CLOSED', 'This member has left. Create another one.')
   }
 
   /** @throws MemberlistError ERR_TIMEOUT, ERR_CLOSED */

@@ -9,7 +9,6 @@ import type { Optional } from '../optional.ts'
 import { endpointText, isWildcardHost } from '../transport/address.ts'
 import { abortedError, untilAborted } from '../transport/errors.ts'
 import type { Endpoint, Transport } from '../transport/transport.ts'
-import { UdpTcpTransport } from '../transport/udp-tcp.ts'
 import { Keyring } from '../wire/keyring.ts'
 import { messageBudget } from '../wire/packet-security.ts'
 import type { Speaks } from '../wire/speaks.ts'
@@ -17,20 +16,11 @@ import { bytesFromText } from '../wire/text.ts'
 import type { AbortOptions, BroadcastOptions, TellOptions } from './call-options.ts'
 import type { EventListener, EventName } from './events/emitter.ts'
 import type { MemberlistEvent } from './events/events.ts'
-import {
-  checkJoinAddresses,
-  type JoinOptions,
-  type JoinOutcome,
-  type JoinResult,
-  type Reading,
-} from './join/join.ts'
-import type { FormerMember } from './join/join-rule.ts'
+import { MemberlistInternals } from './internals.ts'
+import { checkJoinAddresses, type JoinOptions, type JoinResult, type Reading } from './join/join.ts'
 import { Joiner } from './join/joiner.ts'
-import { findMismatch, type Mismatch } from './join/mismatch.ts'
-import type { SavedBy } from './join/seeds.ts'
 import { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
-import { Messages } from './messaging/messages.ts'
 import { bytesOf, checkedAddress, nameOf, type Target } from './messaging/target.ts'
 import { announce, updateOwnMeta } from './metadata.ts'
 import { MemberlistNode } from './node.ts'
@@ -68,8 +58,8 @@ const GOODBYE_MS = 5_000
  * level of a server, the member would leave as soon as the file has run.
  */
 export class Memberlist implements AsyncDisposable {
-  /** @internal For who runs the links of this member. */
-  readonly messages: Messages
+  /** @internal The operations that only hearsay's own packages need. */
+  readonly internal: MemberlistInternals
   private readonly node: MemberlistNode
   private readonly joiner: Joiner
   private readonly leaving: Leaving
@@ -78,7 +68,7 @@ export class Memberlist implements AsyncDisposable {
 
   static {
     calls.guard('Keyring', Keyring.prototype)
-    calls.guard('Memberlist', Memberlist.prototype, (list) => list.mistakes)
+    calls.guard('Memberlist', Memberlist.prototype, (list) => list.internal.mistakes)
   }
 
   private constructor(node: MemberlistNode, reading: Reading) {
@@ -86,9 +76,14 @@ export class Memberlist implements AsyncDisposable {
       throw new MemberlistError('ERR_CONFIG', 'Call `await Memberlist.create(options)`, not `new`.')
     }
     this.node = node
-    this.messages = new Messages(node)
     this.joiner = new Joiner(node, reading)
     this.leaving = new Leaving(node, this.joiner)
+    this.internal = new MemberlistInternals(
+      node,
+      this.joiner,
+      this.leaving,
+      () => this.runningJoins > 0,
+    )
   }
 
   /**
@@ -150,11 +145,6 @@ export class Memberlist implements AsyncDisposable {
     }
   }
 
-  /** @internal Takes the warnings about arguments. */
-  get mistakes(): { warn(text: string): void } {
-    return this.node.warnings.mistakes
-  }
-
   /** This member, as the others see it. */
   get local(): Member {
     return this.node.snapshots.local
@@ -189,11 +179,6 @@ export class Memberlist implements AsyncDisposable {
    */
   get nameTakenBy(): Endpoint | undefined {
     return this.node.nameTakenBy
-  }
-
-  /** @internal Set while others cannot reach the address that this member advertises. */
-  get addressProblem(): string | undefined {
-    return this.node.ownAddress.problem
   }
 
   /**
@@ -258,7 +243,7 @@ export class Memberlist implements AsyncDisposable {
    * - `ERR_CLOSED` after `leave` or `shutdown`
    */
   async join(addresses: readonly string[], options: JoinOptions = {}): Promise<JoinResult> {
-    this.checkPresent()
+    this.leaving.checkPresent()
     checkJoinAddresses(addresses)
     if (options.timeoutMs !== undefined) checkTimeout(options.timeoutMs)
     this.runningJoins++
@@ -267,111 +252,6 @@ export class Memberlist implements AsyncDisposable {
     } finally {
       this.runningJoins--
     }
-  }
-
-  /** @internal Whether a call of `join` is still running. Retries in the background do not count. */
-  get isJoining(): boolean {
-    return this.runningJoins > 0
-  }
-
-  /** @internal Whether this member has left or was shut down. */
-  get hasStopped(): boolean {
-    return this.leaving.hasLeft || this.node.isClosed
-  }
-
-  /** @internal One attempt to `join` an address that discovery lists, unless another cluster has it now. */
-  async joinListed(addresses: readonly string[]): Promise<JoinResult> {
-    this.checkPresent()
-    return await this.joiner.join(addresses, { retry: false }, false)
-  }
-
-  /**
-   * @internal Says that these addresses, `NAME/HOST:PORT`, were saved before a restart. Whoever
-   * answers there is checked before it is joined, also by `join`.
-   */
-  restore(addresses: readonly string[], savedBy: SavedBy): void {
-    this.joiner.seeds.restore(addresses, savedBy)
-  }
-
-  /**
-   * @internal Joins a failed member if it is still, or again, at its address. Resolves with whether it was.
-   * @throws MemberlistError if nobody answers there
-   */
-  async reconnect(member: FormerMember, timeoutMs: number): Promise<boolean> {
-    this.checkPresent()
-    return await this.joiner.reconnect(member, timeoutMs)
-  }
-
-  /** @internal Stops looking for a Go member that has left for good. It may still join by itself. */
-  dismiss(name: string): void {
-    this.joiner.seeds.dismiss(name)
-    this.node.engine.dismiss(name)
-  }
-
-  /** @internal Looks for proof that a join has failed because of the key or the label. Never rejects. */
-  findMismatch(outcome: JoinOutcome): Promise<Mismatch | undefined> {
-    return findMismatch(this.node, outcome)
-  }
-
-  /** @internal Whether the transport uses a TLS certificate that has expired. */
-  get isCertificateExpired(): boolean {
-    const { transport } = this.node
-    return 'isCertificateExpired' in transport && transport.isCertificateExpired === true
-  }
-
-  /** @internal Follows this machine's address, for as long as all members are on this machine. */
-  roam(): void {
-    this.node.roaming.start()
-  }
-
-  /** @internal The first step of `join`: finds the endpoints of the addresses. Never rejects. */
-  resolve(addresses: readonly string[]): Promise<readonly JoinOutcome[]> {
-    return this.joiner.resolve(addresses)
-  }
-
-  /**
-   * @internal For who joins with `retry: false`. If a member at one of these endpoints leaves or
-   * fails within this time, its endpoint is tried like that of any seed.
-   */
-  addSeeds(found: readonly JoinOutcome[], durationMs: number): void {
-    this.joiner.addSeeds(found, durationMs)
-  }
-
-  /**
-   * @internal Looks for members that run but know nobody, as a restarted seed does until somebody
-   * joins it again. It tries the join addresses and those of members that departed recently, and
-   * never rejects.
-   * @param doubted members that seem present, but may have been restarted unnoticed
-   * @param answerMs how long they get to answer. Default: a second
-   */
-  search(doubted: readonly Member[] = [], answerMs?: number): Promise<void> {
-    return this.joiner.search(doubted, answerMs)
-  }
-
-  /**
-   * @internal For a member whose worker thread is about to be ended without `shutdown`. Node.js aborts
-   * the whole process if it ends a thread that is just receiving a UDP packet.
-   */
-  async closePackets(): Promise<void> {
-    const { transport } = this.node
-    if (transport instanceof UdpTcpTransport) await transport.closePackets()
-  }
-
-  /** @internal Whether a member answers a ping by TCP, even if it has left. It never rejects. */
-  async answersByStream(name: string, timeoutMs: number): Promise<boolean> {
-    const { engine, exchanges, isClosed } = this.node
-    const record = engine.member(bytesFromText(name))?.record
-    if (isClosed || record === undefined) return false
-    return await exchanges.ping(record, engine.streamPingFor(record), timeoutMs)
-  }
-
-  /** @internal Pings whichever member is at this endpoint. `answered` must not call this member. */
-  echo(to: Endpoint, answered: () => void): void {
-    const { engine, clock, isClosed } = this.node
-    if (isClosed) return
-    engine.echo(clock.now(), to, (isAnswered) => {
-      if (isAnswered) answered()
-    })
   }
 
   /**
@@ -408,7 +288,7 @@ export class Memberlist implements AsyncDisposable {
         { data: { bytes: bytes.length, limit: this.packetBudget } },
       )
     }
-    return { finished: this.messages.broadcast(bytes, options.name) }
+    return { finished: this.internal.messages.broadcast(bytes, options.name) }
   }
 
   /**
@@ -449,7 +329,7 @@ export class Memberlist implements AsyncDisposable {
     const bytes = bytesOf('message', message)
     const endpoint = this.endpointOf(to)
     if (bytes.length > this.packetBudget) {
-      await this.messages.send(endpoint, bytes, options.signal)
+      await this.internal.messages.send(endpoint, bytes, options.signal)
       return
     }
     if (options.signal?.aborted) throw abortedError(options.signal, 'Sending')
@@ -494,7 +374,7 @@ export class Memberlist implements AsyncDisposable {
   ): Promise<void> {
     this.node.checkOpen()
     const bytes = bytesOf('message', message)
-    await this.messages.send(this.endpointOf(to), bytes, options.signal)
+    await this.internal.messages.send(this.endpointOf(to), bytes, options.signal)
   }
 
   /**
@@ -547,7 +427,7 @@ export class Memberlist implements AsyncDisposable {
    * - `ERR_CLOSED` after `leave` or `shutdown`
    */
   async updateMeta(meta: Uint8Array | string, options: TellOptions = {}): Promise<void> {
-    this.checkPresent()
+    this.leaving.checkPresent()
     await updateOwnMeta(this.node, bytesOf('meta', meta), options)
   }
 
@@ -560,7 +440,7 @@ export class Memberlist implements AsyncDisposable {
    * - `ERR_CLOSED` after `leave` or `shutdown`
    */
   announce(speaks: Optional<Speaks>): void {
-    this.checkPresent()
+    this.leaving.checkPresent()
     announce(this.node, speaks)
   }
 
@@ -577,12 +457,6 @@ export class Memberlist implements AsyncDisposable {
   beforeLeave(task: (timeoutMs: number) => Promise<unknown>): () => void {
     this.leaving.tasks.add(task)
     return () => void this.leaving.tasks.delete(task)
-  }
-
-  /** @internal Like `beforeLeave`, but after those tasks: a store sends what they have written. */
-  afterLeaveTasks(task: (timeoutMs: number) => Promise<unknown>): () => void {
-    this.leaving.lastTasks.add(task)
-    return () => void this.leaving.lastTasks.delete(task)
   }
 
   /**
@@ -671,7 +545,7 @@ export class Memberlist implements AsyncDisposable {
     return this
   }
 
-  /** @internal Node's `once` and `on` of `node:events` remove their listeners by this name. */
+  /** @internal An alias of `off`, which `once` and `on` from `node:events` call to clean up. */
   removeListener<Type extends EventName>(name: Type, listener: EventListener<Type>): this {
     return this.off(name, listener)
   }
@@ -694,12 +568,6 @@ export class Memberlist implements AsyncDisposable {
   private async stop(): Promise<void> {
     this.joiner.close()
     await this.node.close()
-  }
-
-  private checkPresent(): void {
-    this.node.checkOpen()
-    if (!this.leaving.hasLeft) return
-    throw new MemberlistError('ERR_CLOSED', 'This member has left. Create another one.')
   }
 
   private recordOf(name: string): NodeRecord {

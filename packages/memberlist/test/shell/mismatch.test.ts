@@ -29,7 +29,7 @@ it.each([
   const [seed, list] = [await member(theirs), await member(ours)]
   const outcome = await failedJoin(list, seed.local)
   expect(wasTurnedAway(outcome)).toBe(true)
-  const mismatch = await list.findMismatch(outcome)
+  const mismatch = await list.internal.findMismatch(outcome)
   expect(mismatch).toMatchObject({ kind, address: `127.0.0.1:${seed.local.port}` })
   expect(await mismatch.persists()).toBe(true)
   expect([seed.allMembers.length, list.allMembers.length]).toEqual([1, 1])
@@ -43,9 +43,9 @@ it.each([{ label: 'b' }, {}])(
   async (ours) => {
     const [seed, list] = [await member({ ...one, label: 'a' }), await member({ ...one, ...ours })]
     const outcome = await failedJoin(list, seed.local)
-    expect(await list.findMismatch(outcome)).toBeUndefined()
+    expect(await list.internal.findMismatch(outcome)).toBeUndefined()
     await failedJoin(seed, list.local)
-    expect(await list.findMismatch(outcome)).toMatchObject({ kind: 'label' })
+    expect(await list.internal.findMismatch(outcome)).toMatchObject({ kind: 'label' })
   },
 )
 
@@ -65,7 +65,7 @@ it.each([
       await failedJoin(await member({ label: 'b' }), list.local)
       const outcome = await failedJoin(list, server.address())
       expect(wasTurnedAway(outcome)).toBe(true)
-      expect(await list.findMismatch(outcome)).toBeUndefined()
+      expect(await list.internal.findMismatch(outcome)).toBeUndefined()
     }
   },
 )

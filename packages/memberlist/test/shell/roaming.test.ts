@@ -31,7 +31,7 @@ it.each([
   connect('10.0.0.5')
   const member = await create('0.0.0.0')
   await create('127.0.0.2')
-  member.roam()
+  member.internal.roam()
 
   connect()
   vi.advanceTimersByTime(500)

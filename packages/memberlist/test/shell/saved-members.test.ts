@@ -10,7 +10,7 @@ const before = ['a', 'b', 'c'].map((name, index) => `${name}/10.0.7.${index}:794
 async function restart(cluster, index, name, { at = index, join = [], onCopy } = {}) {
   const list = await cluster.start(name, { at: place(at) })
   const saved = before.toSpliced(index, 1)
-  list.restore(saved, { name: before[index][0], onCopy })
+  list.internal.restore(saved, { name: before[index][0], onCopy })
   await cluster.finish(list.join([...join, ...saved]).catch(() => undefined))
   return list
 }
@@ -58,7 +58,7 @@ describe('a member that restarts from saved members', () => {
       const stranger = await atAddressOfB(cluster, others)
       const a = await restart(cluster, 0, 'a')
       await cluster.elapse(5_000)
-      await cluster.finish(a.search())
+      await cluster.finish(a.internal.search())
       expect([names(a), names(stranger)]).toEqual([['a'], others])
     },
   )
@@ -101,7 +101,7 @@ describe('a member that starts from the saved members of a, which b lists as ali
     const copy = await restart(cluster, 0, name, { at: 9, onCopy: (each) => originals.push(each) })
     await cluster.finish(a.leave())
     await cluster.elapse(5_000)
-    await cluster.finish(copy.search())
+    await cluster.finish(copy.internal.search())
     expect([names(copy), names(b), originals]).toEqual([[name], ['b'], ['a at 10.0.7.0:7946']])
   })
 

@@ -27,7 +27,7 @@ describe.each([{}, { label: 'shop' }])('a search with %j', (options) => {
   it.each([[['b']], [['b', 'c']]])('joins %j, who are back at their addresses', async (heirs) => {
     await using cluster = new VirtualCluster()
     const { a } = await replaced(cluster, heirs, options)
-    await cluster.finish(a.search())
+    await cluster.finish(a.internal.search())
     expect(names(a)).toEqual(['a', ...heirs])
   })
 
@@ -37,7 +37,7 @@ describe.each([{}, { label: 'shop' }])('a search with %j', (options) => {
     async (heirs) => {
       await using cluster = new VirtualCluster()
       const { a, heir } = await replaced(cluster, heirs, options)
-      await cluster.finish(a.search())
+      await cluster.finish(a.internal.search())
       await cluster.elapse(200)
       expect([names(a), names(heir)]).toEqual([['a'], heirs.toSorted()])
     },
@@ -46,8 +46,8 @@ describe.each([{}, { label: 'shop' }])('a search with %j', (options) => {
   it('joins whoever is at a join address', async () => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, ['x', 'y'], options)
-    a.addSeeds(await a.resolve([addressOf(heir)]), 1_000)
-    await cluster.finish(a.search())
+    a.internal.addSeeds(await a.internal.resolve([addressOf(heir)]), 1_000)
+    await cluster.finish(a.internal.search())
     expect(names(a)).toEqual(['a', 'x', 'y'])
   })
 })
@@ -56,9 +56,9 @@ describe('a search', () => {
   it('leaves a stranger alone at an address that is no longer listed', async () => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, ['x'])
-    a.addSeeds(await a.resolve([addressOf(heir)]), 100)
+    a.internal.addSeeds(await a.internal.resolve([addressOf(heir)]), 100)
     await cluster.elapse(200)
-    await cluster.finish(a.search())
+    await cluster.finish(a.internal.search())
     expect(names(a)).toEqual(['a'])
   })
 
@@ -67,21 +67,21 @@ describe('a search', () => {
     let hosts: string[] = []
     const resolver = { addresses: async () => hosts, services: async () => [] }
     const a = await cluster.start('a', { ...passive, resolver })
-    a.addSeeds(await a.resolve(['seed.internal']), 1_000)
+    a.internal.addSeeds(await a.internal.resolve(['seed.internal']), 1_000)
     hosts = [(await cluster.start('seed', passive)).local.host]
-    await cluster.finish(a.search())
+    await cluster.finish(a.internal.search())
     expect(names(a)).toEqual(['a', 'seed'])
   })
 
   it('does not merge two clusters through a join address', async () => {
     await using cluster = new VirtualCluster()
     const [seed, a] = await cluster.startAll(['seed', 'a', 'b'], passive)
-    a.addSeeds(await a.resolve([addressOf(seed)]), 60_000)
+    a.internal.addSeeds(await a.internal.resolve([addressOf(seed)]), 60_000)
     const at = placeOf(seed)
     await cluster.finish(seed[Symbol.asyncDispose]())
     const heir = await cluster.start('x', { ...passive, at })
     await cluster.join(await cluster.start('y', passive), heir)
-    await cluster.finish(a.search())
+    await cluster.finish(a.internal.search())
     expect(names(a)).toEqual(['a', 'b'])
   })
 
@@ -96,7 +96,7 @@ describe('a search', () => {
     const at = placeOf(b)
     await b.shutdown()
     const heir = await cluster.start(name, { ...options, at })
-    await cluster.finish(a.search([a.member('b')]))
+    await cluster.finish(a.internal.search([a.member('b')]))
     await cluster.elapse(100)
     expect(names(heir)).toEqual(expected)
   })
@@ -107,7 +107,7 @@ describe('a search', () => {
     const at = placeOf(seed)
     await cluster.finish(seed[Symbol.asyncDispose]())
     await cluster.start('x', { ...passive, at })
-    await cluster.finish(a.search())
+    await cluster.finish(a.internal.search())
     expect(names(a)).toEqual(['a', 'x'])
   })
 
@@ -116,7 +116,7 @@ describe('a search', () => {
     const { a, heir } = await replaced(cluster, ['b'])
     cluster.network.partition([a.local], [heir.local])
     const startedAt = performance.now()
-    await cluster.finish(a.search())
+    await cluster.finish(a.internal.search())
     expect(performance.now() - startedAt).toBeCloseTo(1_000, -2)
   })
 })
@@ -129,7 +129,9 @@ describe('reconnecting to a former member', () => {
   ])('finds %j, and joins: %s', async (heirs, isJoined) => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, heirs)
-    expect(await cluster.finish(a.reconnect({ name: 'b', ...placeOf(heir) }, 1_000))).toBe(isJoined)
+    expect(await cluster.finish(a.internal.reconnect({ name: 'b', ...placeOf(heir) }, 1_000))).toBe(
+      isJoined,
+    )
     expect(names(a)).toEqual(isJoined ? ['a', 'b'] : ['a'])
   })
 })
@@ -137,11 +139,13 @@ describe('reconnecting to a former member', () => {
 it('does not merge two clusters through an address that discovery still lists', async () => {
   await using cluster = new VirtualCluster()
   const [seed, a] = await cluster.startAll(['seed', 'a', 'b'], passive)
-  a.addSeeds(await a.resolve([addressOf(seed)]), 60_000)
+  a.internal.addSeeds(await a.internal.resolve([addressOf(seed)]), 60_000)
   const at = placeOf(seed)
   await cluster.finish(seed[Symbol.asyncDispose]())
   const heir = await cluster.start('x', { ...passive, at })
   await cluster.join(await cluster.start('y', passive), heir)
-  await expect(cluster.finish(a.joinListed([addressOf(heir)]))).rejects.toThrow('shares no member')
+  await expect(cluster.finish(a.internal.joinListed([addressOf(heir)]))).rejects.toThrow(
+    'shares no member',
+  )
   expect(names(a)).toEqual(['a', 'b'])
 })

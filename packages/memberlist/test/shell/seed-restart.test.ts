@@ -114,7 +114,7 @@ it('stops looking at an endpoint that is no longer listed', async () => {
   await using cluster = new VirtualCluster()
   const [seed, a] = [await cluster.start('seed', rare), await cluster.start('a', rare)]
   const { outcomes } = await cluster.finish(a.join([addressOf(seed)], { retry: false }))
-  a.addSeeds(outcomes, 5_000)
+  a.internal.addSeeds(outcomes, 5_000)
   await cluster.finish(leave(seed))
   const { opened } = a.stats().streams
   await cluster.elapse(20_000)

@@ -46,7 +46,7 @@ describe('without UDP', () => {
     const { opened } = a.stats().streams
     await cluster.elapse(4_000)
     expect(a.stats().streams.opened).toBe(opened)
-    expect(a.addressProblem).toBeUndefined()
+    expect(a.internal.addressProblem).toBeUndefined()
   })
 })
 

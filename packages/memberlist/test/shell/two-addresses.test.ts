@@ -66,7 +66,7 @@ it('joins a member that pinged it before it had chosen its address', async () =>
   listenOnBoth(network)
   network.partition([first], [a.local])
   // The toolkit pings an address that has refused TCP. The answer carries gossip.
-  a.echo(second, () => undefined)
+  a.internal.echo(second, () => undefined)
   await cluster.until(() => a.member('b')?.host === first.host, 100)
 
   b.node.engine.move(performance.now(), Uint8Array.of(10, 0, 9, 1), second.host)

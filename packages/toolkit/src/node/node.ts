@@ -50,7 +50,7 @@ export interface LinkOptions extends Pick<LinkNodeOptions, 'hosts' | 'security'>
    * The message channel of a member that the caller runs. Passing it lets that member's
    * `sendReliable` use the links.
    */
-  readonly messages?: Memberlist['messages']
+  readonly messages?: Memberlist['internal']['messages']
 }
 
 /** How long the adapters get to disconnect their clients. */

@@ -95,7 +95,7 @@ export class Diagnosis implements Disposable {
   constructor(parts: DiagnosisParts) {
     this.parts = parts
     // The handshake is a join, which also brings back a member whose network was cut.
-    this.portProbe = new PortProbe((target) => parts.list.reconnect(target, handshakeMs))
+    this.portProbe = new PortProbe((target) => parts.list.internal.reconnect(target, handshakeMs))
     this.reporter = new Reporter(parts)
     parts.peers.answer(requests.report, anything, () => {
       void this.reporter.probe()

@@ -73,7 +73,7 @@ export class OwnProblems implements Disposable {
   }
 
   private addressProblems(): Problem[] {
-    const text = this.list.addressProblem
+    const text = this.list.internal.addressProblem
     return text === undefined ? [] : [{ code: 'address-unreachable', text, isCertain: true }]
   }
 

@@ -112,7 +112,7 @@ export class Reporter implements Disposable {
         },
       }),
       allowsPlaintext: Boolean(list.keyring?.size && plaintextWarning(list.settings)),
-      isCertificateExpired: list.isCertificateExpired,
+      isCertificateExpired: list.internal.isCertificateExpired,
       unreadable: store.unreadableMembers?.slice(0, 64),
       goExampleWriters: this.parts.goExampleWriters?.names,
       overloadMs: this.delay.overloadMs,

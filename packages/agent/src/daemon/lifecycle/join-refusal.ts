@@ -81,7 +81,9 @@ export class JoinRefusal {
       .slice(0, MAX_ASKED)
     if (asked.length === 0 || this.isOver()) return undefined
     await pause(Math.max(0, this.graceUntil - performance.now()))
-    const found = await Promise.all(asked.map((outcome) => this.list.findMismatch(outcome)))
+    const found = await Promise.all(
+      asked.map((outcome) => this.list.internal.findMismatch(outcome)),
+    )
     return found.find((mismatch) => mismatch !== undefined)
   }
 

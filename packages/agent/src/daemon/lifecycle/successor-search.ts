@@ -50,7 +50,7 @@ export class SuccessorSearch {
     if (bytes === 0 || (store.wire === 'go-example' && peers > 0)) return false
     const holders = this.holders().slice(0, MAX_MEMBERS)
     if (await this.staysAny(holders)) return false
-    await list.search(holders)
+    await list.internal.search(holders)
     return store.stats().peers > peers
   }
 

@@ -63,7 +63,7 @@ export class CoordinatorSearch {
     while (await delay(LOOKUP_INTERVAL_MS, true, { signal }).catch(() => false)) {
       const addresses = await this.newAddresses(list)
       // A process that has crashed stays listed for a while, so failures are normal.
-      if (addresses.length > 0) list.joinListed(addresses).catch(() => undefined)
+      if (addresses.length > 0) list.internal.joinListed(addresses).catch(() => undefined)
     }
   }
 

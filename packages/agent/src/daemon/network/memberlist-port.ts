@@ -1,12 +1,13 @@
 import type { Memberlist, MemberlistEvent } from '@hearsay/memberlist'
 
+type Internals = Memberlist['internal']
+
 /** The part of `Memberlist` that the agent uses. Tests replace it with a small fake. */
 export type AgentMemberlist = Pick<
   Memberlist,
   | 'allMembers'
   | 'bound'
   | 'broadcast'
-  | 'findMismatch'
   | 'health'
   | 'join'
   | 'keyring'
@@ -16,15 +17,14 @@ export type AgentMemberlist = Pick<
   | 'members'
   | 'nameTakenBy'
   | 'ping'
-  | 'reconnect'
-  | 'search'
   | 'send'
   | 'sendReliable'
   | 'settings'
   | 'shutdown'
   | 'stats'
   | 'updateMeta'
-> &
-  Partial<Pick<Memberlist, 'addressProblem' | 'isCertificateExpired'>> & {
-    on(name: 'event', listener: (event: MemberlistEvent) => void): unknown
-  }
+> & {
+  readonly internal: Pick<Internals, 'findMismatch' | 'reconnect' | 'search'> &
+    Partial<Pick<Internals, 'addressProblem' | 'isCertificateExpired'>>
+  on(name: 'event', listener: (event: MemberlistEvent) => void): unknown
+}

@@ -144,7 +144,7 @@ export class Joiner {
   }
 
   /**
-   * See `Memberlist.search`. A search reuses no running attempt, because that attempt may have
+   * See `MemberlistInternals.search`. A search reuses no running attempt, because that attempt may have
    * begun before the peer restarted.
    */
   async search(doubted: readonly FormerMember[], answerMs = ANSWER_MS): Promise<void> {
@@ -183,7 +183,7 @@ export class Joiner {
     unfollow()
   }
 
-  /** See `Memberlist.reconnect`. */
+  /** See `MemberlistInternals.reconnect`. */
   async reconnect(member: FormerMember, timeoutMs: number): Promise<boolean> {
     const { clock, exchanges } = this.node
     const isOurs = await this.rule.allowsAddressOf(member, timeoutSignal(clock, timeoutMs))

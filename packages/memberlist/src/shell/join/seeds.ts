@@ -89,7 +89,7 @@ export class Seeds {
   }
 
   /**
-   * See `Memberlist.restore`. An address without a name cannot be checked, so it is treated as an
+   * See `MemberlistInternals.restore`. An address without a name cannot be checked, so it is treated as an
    * ordinary join address.
    */
   restore(addresses: readonly string[], savedBy: SavedBy): void {

@@ -48,14 +48,14 @@ export class MemberLinks implements AsyncDisposable {
   private readonly answers: Map<string, LinkAnswer>
 
   static {
-    calls.guard('MemberLinks', MemberLinks.prototype, (links) => links.list.mistakes)
+    calls.guard('MemberLinks', MemberLinks.prototype, (links) => links.list.internal.mistakes)
   }
 
   private constructor(list: Memberlist, node: LinkNode, answers: Map<string, LinkAnswer>) {
     this.list = list
     this.node = node
     this.answers = answers
-    list.messages.attach(node)
+    list.internal.messages.attach(node)
     for (const member of list.members) this.present(member)
     list.on('event', this.happened)
   }
@@ -68,7 +68,7 @@ export class MemberLinks implements AsyncDisposable {
   static async open(list: Memberlist, { port }: MemberLinksOptions = {}): Promise<MemberLinks> {
     // Node accepts a port as a string of digits too. Its error for other values would print them.
     if (Number.isNaN(Number((port as unknown) ?? 0))) throw badSetting('port', port, 'a number')
-    calls.check('MemberLinks.open', arguments, list.mistakes)
+    calls.check('MemberLinks.open', arguments, list.internal.mistakes)
     const answers = new Map<string, LinkAnswer>()
     const node = await LinkNode.open({
       name: list.local.name,
@@ -77,10 +77,11 @@ export class MemberLinks implements AsyncDisposable {
       ports: linkPorts(port, list.bound.port),
       security: list.linkSecurity,
       requested: (request) => {
-        if (!list.messages.take(request)) node.respond(request, answerTo(request, answers, list))
+        if (!list.internal.messages.take(request))
+          node.respond(request, answerTo(request, answers, list))
       },
       warn: (...given) => {
-        list.messages.warn(...given)
+        list.internal.messages.warn(...given)
       },
       deliver: ignore,
       gap: ignore,
@@ -184,7 +185,7 @@ function isSendable(data: unknown, call: string, list: Memberlist): boolean {
   if (typeof data === 'string' && parseArray(Buffer.from(`[${data}]`), 0, 1)) return true
   calls.warn(
     `${call}: Nothing was sent. Give { form: 1, data } with bytes, and no promise.`,
-    list.mistakes,
+    list.internal.mistakes,
   )
   return false
 }

@@ -79,12 +79,14 @@ export class AddressJoiner {
   /** Tries to join each address, and reports the outcomes. Never rejects. */
   async join(addresses: readonly string[]): Promise<JoinReport> {
     const { list } = this
-    const targets = await shared(this.resolving, addresses.join(), () => list.resolve(addresses))
+    const targets = await shared(this.resolving, addresses.join(), () =>
+      list.internal.resolve(addresses),
+    )
     // Do not keep a local address from a registry as a seed. Once its process ends, any other
     // program on this machine may take the port.
     const isSeed = ({ resolved }: JoinOutcome): boolean =>
       !(this.hasRegistry && resolved !== undefined && this.isHere(resolved.host))
-    list.addSeeds(targets.filter(isSeed), LISTED_MS)
+    list.internal.addSeeds(targets.filter(isSeed), LISTED_MS)
     // The first round also joins members that found us first, because joining detects a name
     // conflict.
     const others = this.isFirstRound ? [] : list.members.filter(({ local }) => !local)
@@ -97,7 +99,7 @@ export class AddressJoiner {
       outcomes,
       nameTaken: list.nameTakenBy && this.nameTaken,
       nameHolder: list.nameTakenBy && endpointText(list.nameTakenBy.host, list.nameTakenBy.port),
-      addressProblem: list.addressProblem,
+      addressProblem: list.internal.addressProblem,
     }
   }
 
@@ -150,7 +152,7 @@ export class AddressJoiner {
     const address = endpointText(host, port)
     for (let left = PINGS; left > 0; left--) {
       const answer = new Promise<void>((resolve) =>
-        list.echo({ host, port }, () => {
+        list.internal.echo({ host, port }, () => {
           this.noteRunning(address)
           resolve()
         }),
@@ -211,7 +213,7 @@ export class AddressJoiner {
     return await shared(this.joining, address, async () => {
       try {
         const target = name === undefined ? address : `${name}/${address}`
-        const { joined } = await this.list.joinListed([target])
+        const { joined } = await this.list.internal.joinListed([target])
         const outcome: AddressOutcome = { address, result: joined > 0 ? 'joined' : 'self' }
         this.reached.set(address, outcome)
         this.clock.after(REJOIN_MS, () => this.reached.delete(address))

@@ -106,7 +106,7 @@ export class MemberHost {
       case 'join': {
         const { id, addresses } = message
         const report = await (addresses === 'search'
-          ? this.list?.search([], SEARCH_MS)
+          ? this.list?.internal.search([], SEARCH_MS)
           : this.joiner?.join(addresses))
         this.tell({ type: 'joined', id, report: report ?? { outcomes: [] } })
         return
@@ -127,7 +127,7 @@ export class MemberHost {
       }
       case 'ping-port': {
         const { name, instanceId, forMs } = message
-        const answers = await this.list?.answersByStream(name, forMs)
+        const answers = await this.list?.internal.answersByStream(name, forMs)
         if (answers) this.tell({ type: 'port-answers', name, instanceId })
         return
       }
@@ -136,7 +136,7 @@ export class MemberHost {
         this.setStuck(false)
         return
       case 'give-up':
-        await this.list?.closePackets()
+        await this.list?.internal.closePackets()
         this.tell({ type: 'left' })
         return
       case 'leave':
@@ -158,7 +158,7 @@ export class MemberHost {
       const { port, hasRegistry = false } = request ?? {}
       this.joiner = new AddressJoiner(list, this.environment.clock, port !== undefined, hasRegistry)
       this.report(list)
-      if (hasRegistry) list.roam()
+      if (hasRegistry) list.internal.roam()
       if (this.given === undefined) {
         answerNotices(list, this.tell)
         reportByes(list, this.tell)
@@ -247,7 +247,7 @@ async function leave(clock: Clock, list: Memberlist, { bye, tails = [] }: Leave)
   // When exiting with unfinished work, keep the TCP port open, which shows the peers that this
   // process has not ended yet.
   const sent = bye.isExiting
-    ? new Promise<void>((resolve) => clock.defer(resolve)).then(() => list.closePackets())
+    ? new Promise<void>((resolve) => clock.defer(resolve)).then(() => list.internal.closePackets())
     : list.shutdown()
   await Promise.all([said, sent])
 }
