@@ -22,7 +22,7 @@ function warnings() {
   return spy.mock.calls
 }
 
-describe('a program of the first release', () => {
+describe('a program written for the first release', () => {
   it('keeps keys in a MemoryStorage and reads the old counters', async () => {
     const storage = new MemoryStorage()
     await using first = await openNativeStore({ storage })
@@ -32,7 +32,7 @@ describe('a program of the first release', () => {
     expect(second.stats()).toMatchObject({ pulls: 0, reissued: 0, refused: { stale: 0 } })
   })
 
-  it('sees what waits for the disk', async () => {
+  it('can read how much data is waiting to be written to disk', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))
     await using storage = await openStorage(folder)
@@ -44,12 +44,12 @@ describe('a program of the first release', () => {
     expect(storage.pending).toEqual({ writes: 0, bytes: 0 })
   })
 
-  it('tells its own messages from those of an old store', () => {
+  it('can distinguish its own messages from those of an old store', () => {
     expect(isKvMessage(Uint8Array.of(0xf5, 0x68, 0x6b, 0x76, 1))).toBe(true)
     expect(isKvMessage(Buffer.from('hello'))).toBe(false)
   })
 
-  it('gets one warning for each old option that it chose', () => {
+  it('gets one warning for each deprecated option that it sets', () => {
     const calls = warnings()
     checkSettings({ ...defaultKvSettings })
     expect(calls).toEqual([])

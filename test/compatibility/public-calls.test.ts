@@ -170,19 +170,22 @@ async function outcomeOf(call, change) {
   return { warnings, all: [...warnings, refusal].join('\n') }
 }
 
-it.each(checkedCalls)('%s reports mistakes in its arguments, and nothing else', async (call) => {
-  const shapes = Object.values(signatures[call.split(':')[1]])
-  expect((await outcomeOf(call, (given) => given)).warnings).toEqual([])
-  const extra = await outcomeOf(call, (given) => [...given, { misspelt: 1 }])
-  expect(extra.all).toContain(`Argument ${shapes.length + 1} is ignored`)
-  for (const [index, shape] of shapes.entries()) {
-    if (shape.fields === undefined) continue
-    const misspell = (given) => given.with(index, { ...given[index], misspelt: 1 })
-    expect((await outcomeOf(call, misspell)).all).toContain('misspelt')
-  }
-})
+it.each(checkedCalls)(
+  '%s warns about wrong arguments, and not about correct ones',
+  async (call) => {
+    const shapes = Object.values(signatures[call.split(':')[1]])
+    expect((await outcomeOf(call, (given) => given)).warnings).toEqual([])
+    const extra = await outcomeOf(call, (given) => [...given, { misspelt: 1 }])
+    expect(extra.all).toContain(`Argument ${shapes.length + 1} is ignored`)
+    for (const [index, shape] of shapes.entries()) {
+      if (shape.fields === undefined) continue
+      const misspell = (given) => given.with(index, { ...given[index], misspelt: 1 })
+      expect((await outcomeOf(call, misspell)).all).toContain('misspelt')
+    }
+  },
+)
 
-it('exempts only calls that exist', () => {
+it('the list of calls exempt from argument checks names only existing calls', () => {
   expect(exemptions.filter((each) => !publicCalls.some((call) => each.test(call)))).toEqual([])
   expect(checkedCalls.length).toBeGreaterThan(130)
 })

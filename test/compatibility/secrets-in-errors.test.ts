@@ -119,13 +119,13 @@ it.each(
       findAccess({ url: 'https://127.0.0.1:1', namespace: 'a', ...files, ...options }).credentials()
     },
   }),
-)('%s shows no secret in any of its options', async (name, call) => {
+)('%s never prints a secret that is passed in any of its options', async (name, call) => {
   const shape = Object.values(signatures[name]).find(({ fields }) => fields)
   for (const options of optionsWithSecrets(shape)) await attempt(() => call(options))
   expectNoSecret()
 })
 
-it('no method shows a secret in any of its options', async () => {
+it('no method prints a secret that is passed in any of its options', async () => {
   await using network = createTestNetwork()
   await using store = await openNativeStore()
   const cluster = await network.join({ logger: { info() {}, warn: console.warn } })
@@ -153,7 +153,7 @@ it('no method shows a secret in any of its options', async () => {
   expectNoSecret()
 })
 
-it('a secret is not shown in place of an address, a connection or all options', async () => {
+it('errors hide a secret that is passed as an address, a connection or the options object', async () => {
   await using list = await start(Memberlist)
   const join = (value) => list.join([value], { retry: false })
   for (const call of [join, checkOptions, postgres, mysql, mongodb]) {
@@ -163,7 +163,7 @@ it('a secret is not shown in place of an address, a connection or all options', 
   expectNoSecret()
 })
 
-it('joinCluster shows no secret in any of its variables', async () => {
+it('joinCluster never prints a secret from any of its environment variables', async () => {
   const source = readFileSync(
     new URL('../../packages/toolkit/src/config/settings.ts', import.meta.url),
     'utf8',
@@ -174,7 +174,7 @@ it('joinCluster shows no secret in any of its variables', async () => {
   expectNoSecret()
 })
 
-it('no command shows a secret in any of its flags or variables', async () => {
+it('no command prints a secret from any of its flags or environment variables', async () => {
   for (const { flags } of await loadCommands()) {
     for (const [name, text] of Object.keys(flags).flatMap((name) =>
       texts.map((text) => [name, text]),
@@ -188,7 +188,7 @@ it('no command shows a secret in any of its flags or variables', async () => {
   expectNoSecret()
 })
 
-it('the agent shows no secret that is given as a file, in a file or with an unknown flag', async () => {
+it('the agent never prints a secret given as a file name, in a file or with an unknown flag', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-secrets-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const file = join(folder, 'agent.json')
@@ -223,14 +223,14 @@ it.each([
   'http://web.internal:7946/',
   '[fd00::1:7946',
   `${'ab12'.repeat(8)}.example:0`,
-])('the mistyped address %s stays visible', async (address) => {
+])('error messages do not hide the mistyped address %s', async (address) => {
   expect(() => readSettings({ join: [address] })).toThrow(address)
   expect(() => readSettings({ join: [address, undefined] })).toThrow(address)
   await expect(start(Memberlist, { bind: { host: address } })).rejects.toThrow(address)
   expect((await run(['agent', '--check', '--join', address])).failure.message).toContain(address)
 })
 
-it('a key is hidden in every length and encoding, unlike long names and paths', () => {
+it('error messages hide keys of every length and encoding, but not long names and paths', () => {
   for (const length of [16, 24, 32]) {
     for (const encoding of ['base64', 'base64url', 'hex']) {
       expect(shown(Buffer.from(key, 'base64').toString(encoding, 0, length))).toBe('(hidden)')

@@ -44,36 +44,48 @@ it.each(
     set: (cluster, options) => cluster.map('a').set('b', 1, options),
     delete: (cluster, options) => cluster.map('a').delete('b', options),
   }),
-)('%s does the same with undefined options as with none', { tags: 'slow' }, async (_name, call) => {
-  const outcomeWith = async (options) => {
-    await using network = createTestNetwork()
-    const calling = Promise.resolve(call(await network.join(), options, network))
-    calling.catch(() => undefined)
-    await network.advance(100)
-    return await calling
-  }
-  const options = allUndefined(await namesOf(outcomeWith))
-  expect(await outcomeWith(options)).toEqual(await outcomeWith({}))
-})
+)(
+  '%s treats options set to undefined like missing options',
+  { tags: 'slow' },
+  async (_name, call) => {
+    const outcomeWith = async (options) => {
+      await using network = createTestNetwork()
+      const calling = Promise.resolve(call(await network.join(), options, network))
+      calling.catch(() => undefined)
+      await network.advance(100)
+      return await calling
+    }
+    const options = allUndefined(await namesOf(outcomeWith))
+    expect(await outcomeWith(options)).toEqual(await outcomeWith({}))
+  },
+)
 
-it.each([Memberlist, Serf])('$name keeps the defaults of undefined settings', async (kind) => {
-  const settingsWith = async (options) => {
-    const transport = await new MemoryNetwork().transport({ host: '10.0.0.1', port: 7_946 })
-    const member = await kind.create({ ...options, transport })
-    await member.shutdown()
-    return (member.memberlist ?? member).settings
-  }
-  const others = ['name', 'bind', 'advertise', 'meta', 'label', 'secretKey', 'delegate', 'tags']
-  const options = allUndefined([...Object.keys(lan()), ...others])
-  expect(await settingsWith(options)).toEqual(await settingsWith({}))
-})
+it.each([Memberlist, Serf])(
+  '$name uses the defaults for settings that are undefined',
+  async (kind) => {
+    const settingsWith = async (options) => {
+      const transport = await new MemoryNetwork().transport({ host: '10.0.0.1', port: 7_946 })
+      const member = await kind.create({ ...options, transport })
+      await member.shutdown()
+      return (member.memberlist ?? member).settings
+    }
+    const others = ['name', 'bind', 'advertise', 'meta', 'label', 'secretKey', 'delegate', 'tags']
+    const options = allUndefined([...Object.keys(lan()), ...others])
+    expect(await settingsWith(options)).toEqual(await settingsWith({}))
+  },
+)
 
-it.each([openNativeStore, openGoExampleStore])('$name keeps its defaults', async (openStore) => {
-  await using store = await openStore(allUndefined([...Object.keys(defaultKvSettings), 'storage']))
-  expect(store.stats().maxBytes).toBe(defaultKvSettings.maxBytes)
-})
+it.each([openNativeStore, openGoExampleStore])(
+  '$name uses its defaults for options that are undefined',
+  async (openStore) => {
+    await using store = await openStore(
+      allUndefined([...Object.keys(defaultKvSettings), 'storage']),
+    )
+    expect(store.stats().maxBytes).toBe(defaultKvSettings.maxBytes)
+  },
+)
 
-it('a scenario keeps what its file says', () => {
+it("undefined overrides do not replace the values in a scenario's file", () => {
   const file = { scenario: 'crash', nodes: 7, profile: 'wan' }
   const over = allUndefined(['nodes', 'profile', 'settings', 'rules', 'network', 'forMs'])
   expect(scenarioFrom(file, 'file', over)).toEqual(scenarioFrom(file, 'file'))

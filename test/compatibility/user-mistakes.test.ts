@@ -63,19 +63,22 @@ describe('a listener that throws', () => {
     },
   })
 
-  it.each(sources)('is printed once by %s, and costs the others no event', async (_, open) => {
-    const [source, event, cause] = await open()
-    const other = vi.fn()
-    source
-      .on(event, buggy)
-      .on(event, () => Promise.resolve().then(buggy))
-      .on(event, other)
-    await Promise.all([cause(), cause(), cause()]).then(turn)
-    expect(other).toHaveBeenCalledTimes(3)
-    expectPrinted(WITH_STACK)
-  })
+  it.each(sources)(
+    'is printed once by %s, and other listeners still get the event',
+    async (_, open) => {
+      const [source, event, cause] = await open()
+      const other = vi.fn()
+      source
+        .on(event, buggy)
+        .on(event, () => Promise.resolve().then(buggy))
+        .on(event, other)
+      await Promise.all([cause(), cause(), cause()]).then(turn)
+      expect(other).toHaveBeenCalledTimes(3)
+      expectPrinted(WITH_STACK)
+    },
+  )
 
-  it.each(sources)('is not printed by %s if somebody listens for warnings', async (_, open) => {
+  it.each(sources)('is not printed by %s if there is a listener for warnings', async (_, open) => {
     const [source, event, cause] = await open()
     const codes = []
     source.on(event, buggy).on('warning', ({ code }) => codes.push(code))
@@ -90,14 +93,14 @@ describe('a listener that throws', () => {
     expectPrinted(WITH_STACK)
   })
 
-  it('goes to the logger with its error', async () => {
+  it('is reported to the logger with its error', async () => {
     const logger = { warn: vi.fn() }
     await joinPeer((await start({ logger })).on('join', buggy))
     expect(logger.warn.mock.calls[0][0].err.stack).toMatch(WITH_STACK)
     expectPrinted()
   })
 
-  it('costs the others no message in the toolkit, even if the logger fails too', async () => {
+  it('does not keep messages from other listeners in the toolkit, even if the logger fails too', async () => {
     await using test = createTestNetwork()
     const topic = (await test.join({ logger: { info() {}, warn: buggy } })).topic('a')
     const other = vi.fn()
@@ -110,7 +113,7 @@ describe('a listener that throws', () => {
 
 describe('a hook', () => {
   it.each(['localState', 'mergeRemoteState', 'merge', 'alive'])(
-    '%s that throws is printed',
+    '%s that throws has its error printed',
     async (hook) => {
       await joinPeer(await start({ delegate: { [hook]: buggy } }), {
         delegate: { localState: () => bytes },
@@ -123,7 +126,7 @@ describe('a hook', () => {
     ['text', '{"a":1}', []],
     ['a list of entries', [['a', 1]], []],
     ['a list of bytes', [1, 2], [1, 2]],
-  ])('that returns %s sends it whole or not at all', async (_, result, sent) => {
+  ])('that returns %s has its result sent either intact or not at all', async (_, result, sent) => {
     const list = await start({ delegate: { localState: () => result, ackPayload: () => result } })
     const state = []
     const peer = await joinPeer(list, {
@@ -148,7 +151,7 @@ describe('a hook', () => {
     expectPrinted(`${hook} returned .* is ${result}`)
   })
 
-  it('for links sends no answer that is a promise, and no text', async () => {
+  it('that answers link requests cannot send a promise, and a request cannot send plain text', async () => {
     const [one, two] = [await start(), await start()]
     await using asker = await MemberLinks.open(one, { port: 0 })
     await using answerer = await MemberLinks.open(two, { port: 0 })
@@ -186,7 +189,7 @@ describe('a mistake in the arguments', () => {
     expect(printed.join()).not.toContain('hunter2')
   })
 
-  it('of a store names the right option and the consequence, once', async () => {
+  it('of a store causes one warning that names the right option and the consequence', async () => {
     await using store = await openNativeStore({ dir: 'data' })
     await store.put('a', bytes, 50)
     await store.put('a', bytes, { ifAbsent: 'true' })
@@ -203,7 +206,7 @@ describe('a mistake in the arguments', () => {
     )
   })
 
-  it("goes to the toolkit's logger, unless the call refuses it", async () => {
+  it("is reported to the toolkit's logger, unless the call itself rejects it", async () => {
     await using test = createTestNetwork()
     const logger = { info() {}, warn: vi.fn() }
     const map = (await test.join({ logger })).map('a')
@@ -215,7 +218,7 @@ describe('a mistake in the arguments', () => {
     expectPrinted()
   })
 
-  it('is reported for a signal in place of the options, and for a key in a class', async () => {
+  it('is reported for a signal passed as the options, and for a misnamed key in a class instance', async () => {
     const list = await start()
     list.events(new AbortController().signal)
     class Options {
@@ -226,7 +229,7 @@ describe('a mistake in the arguments', () => {
     expectPrinted(/{ signal }/, /secretKey\?/)
   })
 
-  it('is reported for swapped letters in a class', async () => {
+  it('is reported for a class method whose name has swapped letters', async () => {
     class Options {
       bind = { host: '127.0.0.1', port: 0 }
       lbael = 'shop'
@@ -235,7 +238,7 @@ describe('a mistake in the arguments', () => {
     expectPrinted(/label\?/)
   })
 
-  it("names the settings of a profile that keep a member out of Serf's clusters", async () => {
+  it("is reported if a profile's settings would keep a member out of Serf clusters", async () => {
     await start({ ...wan(), ...serfSettings }, Serf)
     expectPrinted()
     const steps = [
@@ -261,7 +264,7 @@ describe('a mistake in the arguments', () => {
   })
 })
 
-describe('the getters and methods of a class take effect', () => {
+describe('options given as getters and methods of a class take effect', () => {
   /** An instance that has the fields only as getters. */
   function instanceWith(fields) {
     class Options {}
@@ -353,8 +356,8 @@ describe('the getters and methods of a class take effect', () => {
   })
 })
 
-describe('nothing is printed for', () => {
-  it('a method that serves as a callback', async () => {
+describe('no argument warning is printed for', () => {
+  it('a method that is passed as a callback', async () => {
     await using store = await openNativeStore()
     await Promise.all(['a', 'b'].map((key) => store.put(key, bytes)))
     await Promise.all(['a', 'b'].map(store.delete, store))
@@ -380,7 +383,7 @@ describe('nothing is printed for', () => {
     expectPrinted()
   })
 
-  it("Node's once and on, which also end at an abort or a break", async () => {
+  it('the once and on helpers of node:events, which still end at an abort or a break', async () => {
     await using store = await openNativeStore()
     const [list, serf] = [await start(), await start({}, Serf)]
     const loops = [on(list, 'join'), on(serf, 'user'), on(store, 'change')]
@@ -394,7 +397,7 @@ describe('nothing is printed for', () => {
     expectPrinted()
   })
 
-  it('an AbortController as options', async () => {
+  it('an AbortController passed as the options', async () => {
     const controller = new AbortController()
     controller.abort()
     await using store = await openNativeStore()
@@ -410,7 +413,7 @@ describe('nothing is printed for', () => {
     expectPrinted()
   })
 
-  it('options that refuse to be listed', async () => {
+  it('an options object whose keys cannot be listed', async () => {
     await using store = await openNativeStore()
     expect(store.list(new Proxy({}, { ownKeys: buggy })).entries).toEqual([])
     expectPrinted()

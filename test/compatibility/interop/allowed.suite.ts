@@ -5,7 +5,7 @@ import { bothWays, NEW_AND_OLD, WITH_LABELS } from './support/kinds.ts'
 
 for (const [first, second] of bothWays(WITH_LABELS)) {
   clusterTest(
-    `${first} with an allow list takes nothing of a ${second} that is not in it`,
+    `${first} with an allow list ignores a ${second} outside that list`,
     async (cluster) => {
       cluster.expectLine(/Rejected node/)
       cluster.expectRejected('address-not-allowed')
@@ -24,7 +24,7 @@ for (const [first, second] of bothWays(WITH_LABELS)) {
 
 for (const [first, second] of bothWays(NEW_AND_OLD)) {
   clusterTest(
-    `${first} and ${second} that send nothing without the receiver's name`,
+    `${first} and ${second} work together when both require node names`,
     async (cluster) => {
       const settings = { requireNodeNames: true }
       const one = await cluster.member(first, 'one', { settings })

@@ -80,7 +80,7 @@ class Churn {
 }
 
 clusterTest(
-  `members of all releases and ours come and go (HEARSAY_SEED=${seed}), and in the end all see all`,
+  `members of all Go releases and of ours converge after random churn (HEARSAY_SEED=${seed})`,
   async (cluster) => {
     cluster.settings = {
       ...hasty,

@@ -4,7 +4,7 @@ import { ALL, bothWays } from './support/kinds.ts'
 
 for (const [first, second] of bothWays(ALL)) {
   clusterTest(
-    `a ${second} member with the name of a ${first} one is a conflict, and the first keeps the name`,
+    `a ${second} member that uses the name of a ${first} member causes a conflict, and the first keeps the name`,
     async (cluster) => {
       cluster.expectLine(/Conflicting address for twin/)
       cluster.expectRejected('name-conflict')

@@ -33,7 +33,7 @@ async function crashes(cluster, kinds, whom) {
 }
 
 for (const [victim, witness] of bothWays(ALL)) {
-  clusterTest(`${witness} alone sees a crash of ${victim} in time`, (cluster) =>
+  clusterTest(`${witness} as the only survivor detects a crash of ${victim} in time`, (cluster) =>
     crashes(cluster, [witness, victim], 1),
   )
 }
@@ -42,7 +42,7 @@ for (const release of NEW_AND_OLD) {
   const kinds = ['node', release, 'node', release, 'node']
   for (const whom of [0, 1]) {
     clusterTest(
-      `a crash of ${kinds[whom]} is seen by four of ${release} and ours in time`,
+      `four members of ${release} and ours detect a crash of ${kinds[whom]} in time`,
       (cluster) => crashes(cluster, kinds, whom),
     )
   }
@@ -50,7 +50,7 @@ for (const release of NEW_AND_OLD) {
 
 for (const release of NEW_AND_OLD) {
   clusterTest(
-    `${release} hears at once of a killed process of ours, and logs nothing`,
+    `${release} learns at once that one of our processes was killed, and logs nothing`,
     async (cluster) => {
       // Probes are so rare that only a watch can find the crash, and nothing else opens a stream.
       cluster.settings = { probeIntervalMs: 60_000, pushPullIntervalMs: 0, tcpTimeoutMs: 1_000 }

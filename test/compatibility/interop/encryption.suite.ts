@@ -38,38 +38,41 @@ for (const [first, second] of bothWays(ALL)) {
 }
 
 for (const release of NEW_AND_OLD) {
-  clusterTest(`the key is rotated while members of ${release} and ours talk`, async (cluster) => {
-    const lengths = [16, 32, 24]
-    const keys = lengths.map((length) => keyOf(length))
-    const members = []
-    for (const [index, kind] of ['node', release, 'node', release].entries()) {
-      members.push(await cluster.member(kind, `${index}`, { keys: [keys[0]] }))
-      if (index > 0) await members[index].join(members[0])
-    }
-    await cluster.converged()
-    for (const [index, next] of keys.entries()) {
-      if (index === 0) continue
-      for (const member of members) await member.changeKey('add', next)
-      // One after the other: meanwhile some encrypt with the new key, and some with the old.
-      for (const [place, member] of members.entries()) {
-        await member.changeKey('use', next)
-        const to = members[(place + 1) % members.length]
-        const text = `after ${place + 1} of ${members.length} for key ${index}`
-        await member.sendReliable(to, text)
-        await to.hears(text)
-        await to.send(member, text)
-        await member.hears(text)
+  clusterTest(
+    `the key can be rotated while members of ${release} and ours exchange messages`,
+    async (cluster) => {
+      const lengths = [16, 32, 24]
+      const keys = lengths.map((length) => keyOf(length))
+      const members = []
+      for (const [index, kind] of ['node', release, 'node', release].entries()) {
+        members.push(await cluster.member(kind, `${index}`, { keys: [keys[0]] }))
+        if (index > 0) await members[index].join(members[0])
       }
-      for (const member of members) await member.changeKey('remove', keys[index - 1])
-    }
-    // Whoever has the last key alone is one of them, and whoever has the first is not.
-    const late = await cluster.node('late', { keys: [keys.at(-1)] })
-    await late.join(members[1])
-    await cluster.converged()
-  })
+      await cluster.converged()
+      for (const [index, next] of keys.entries()) {
+        if (index === 0) continue
+        for (const member of members) await member.changeKey('add', next)
+        // One after the other: meanwhile some encrypt with the new key, and some with the old.
+        for (const [place, member] of members.entries()) {
+          await member.changeKey('use', next)
+          const to = members[(place + 1) % members.length]
+          const text = `after ${place + 1} of ${members.length} for key ${index}`
+          await member.sendReliable(to, text)
+          await to.hears(text)
+          await to.send(member, text)
+          await member.hears(text)
+        }
+        for (const member of members) await member.changeKey('remove', keys[index - 1])
+      }
+      // Whoever has the last key alone is one of them, and whoever has the first is not.
+      const late = await cluster.node('late', { keys: [keys.at(-1)] })
+      await late.join(members[1])
+      await cluster.converged()
+    },
+  )
 
   clusterTest(
-    `a cluster of ${release} and ours gets its first key while it runs`,
+    `encryption can be turned on in a running cluster of ${release} and ours`,
     async (cluster) => {
       const key = keyOf(32)
       const open = { gossipVerifyIncoming: false, gossipVerifyOutgoing: false }
@@ -108,7 +111,7 @@ for (const release of NEW_AND_OLD) {
 
 for (const [first, second] of bothWays(WITH_LABELS)) {
   clusterTest(
-    `a ${second} with another key is refused by ${first}, and both name it`,
+    `${first} refuses a ${second} with another key, and both report the reason`,
     async (cluster) => {
       cluster.expectLine(/decrypt|No installed keys could decrypt/i, /Push\/Pull/)
       cluster.expectRejected('undecryptable')
@@ -126,7 +129,7 @@ for (const [first, second] of bothWays(WITH_LABELS)) {
   )
 
   clusterTest(
-    `a ${second} without a key is refused by ${first} with one, and both name it`,
+    `${first} with a key refuses a ${second} without a key, and both report the reason`,
     async (cluster) => {
       cluster.expectLine(/encrypted|encryption/i)
       cluster.expectRejected('plaintext', 'no-key')
@@ -140,7 +143,7 @@ for (const [first, second] of bothWays(WITH_LABELS)) {
   )
 
   clusterTest(
-    `a ${second} with a key is refused by ${first} without one, and both name it`,
+    `${first} without a key refuses a ${second} with a key, and both report the reason`,
     async (cluster) => {
       cluster.expectLine(/encrypted|encryption/i)
       cluster.expectRejected('plaintext', 'no-key')

@@ -40,7 +40,7 @@ for (const [title, type] of [
   ['death', DEAD],
 ]) {
   clusterTest(
-    `a forged ${title} that could be true is refuted, and all of both kinds believe it`,
+    `a plausible forged ${title} is refuted, and both Go and our members accept the refutation`,
     async (cluster) => {
       cluster.expectLine(/Refuting a (suspect|dead) message/)
       const members = await four(cluster)
@@ -63,7 +63,7 @@ for (const [title, type] of [
 }
 
 clusterTest(
-  'a forged suspicion of ours with the highest incarnation is refused by ours',
+  'our member refutes a forged suspicion with the highest incarnation',
   async (cluster) => {
     cluster.expectRejected('incarnation-jump')
     const [ours, also] = await four(cluster)
@@ -77,7 +77,7 @@ clusterTest(
 )
 
 clusterTest(
-  'a forged suspicion of ours with the highest incarnation, told to Go, evicts it there until Go has forgotten, and not for good',
+  "a forged suspicion with the highest incarnation evicts our member from Go's list only until Go forgets it",
   async (cluster) => {
     cluster.expectFailures()
     cluster.expectRejected('incarnation-jump')

@@ -130,7 +130,7 @@ pairs.push(['the Go example', 'the same in TypeScript'])
 
 for (const [first, second] of pairs) {
   clusterTest(
-    `${second} that joins ${first} gets what is there, and gives what it has`,
+    `${second} and ${first} exchange their existing keys when they join`,
     async (cluster) => {
       const one = await kinds[first].start(cluster, 'one')
       await one.add('before', 'the join')
@@ -147,24 +147,27 @@ for (const [first, second] of pairs) {
     },
   )
 
-  clusterTest(`adds and deletes travel from ${first} to ${second}, and back`, async (cluster) => {
-    const [one, two] = await startPair(cluster, first, second)
-    for (const [writer, reader] of [
-      [one, two],
-      [two, one],
-    ]) {
-      const key = `of ${writer.name}`
-      await writer.add(key, 'first')
-      await reader.comesToHave(key, 'first')
-      await replaces(writer, reader, key, 'second')
-      await replaces(reader, writer, key, 'by the other')
-      await replaces(writer, reader, key, undefined)
-      await writer.add('', 'under the empty key')
-      await reader.comesToHave('', 'under the empty key')
-    }
-  })
+  clusterTest(
+    `adds and deletes replicate from ${first} to ${second}, and back`,
+    async (cluster) => {
+      const [one, two] = await startPair(cluster, first, second)
+      for (const [writer, reader] of [
+        [one, two],
+        [two, one],
+      ]) {
+        const key = `of ${writer.name}`
+        await writer.add(key, 'first')
+        await reader.comesToHave(key, 'first')
+        await replaces(writer, reader, key, 'second')
+        await replaces(reader, writer, key, 'by the other')
+        await replaces(writer, reader, key, undefined)
+        await writer.add('', 'under the empty key')
+        await reader.comesToHave('', 'under the empty key')
+      }
+    },
+  )
 
-  clusterTest(`a hundred keys of ${first} and of ${second} are all at both`, async (cluster) => {
+  clusterTest(`a hundred keys written at ${first} and at ${second} reach both`, async (cluster) => {
     const [one, two] = await startPair(cluster, first, second)
     const numbers = Array.from({ length: 100 }, (_, index) => index)
     const write = (store) =>
@@ -179,25 +182,28 @@ for (const [first, second] of pairs) {
 }
 
 /** Each write is gossiped to members drawn at random, and no more are drawn than these. */
-clusterTest('two of the Go example and two Node agents share their keys', async (cluster) => {
-  const seed = await Example.start(cluster, 'go-0')
-  const node = await Agent.start(cluster, 'node-0', seed)
-  // Each joins all the others: with the local profile, gossip often misses one until the next push/pull.
-  const all = [seed, node, await Example.start(cluster, 'go-1', seed, node)]
-  all.push(await Agent.start(cluster, 'node-1', ...all))
-  // Who is not known to a writer is not told, and gets it at no other time than at a join.
-  await Promise.all([node.knows('go-1'), node.knows('node-1'), all[3].knows('go-1')])
-  await seed.printed(/joined go-1/)
-  await seed.printed(/joined node-1/)
-  await all[2].printed(/joined node-1/)
-  // The draws of the example may leave out a member, which then has it from the next write.
-  for (const writer of all) {
-    for (const reader of all) await replaces(writer, reader, writer.name, `of ${writer.name}`)
-  }
-})
+clusterTest(
+  'two instances of the Go example and two Node agents share their keys',
+  async (cluster) => {
+    const seed = await Example.start(cluster, 'go-0')
+    const node = await Agent.start(cluster, 'node-0', seed)
+    // Each joins all the others: with the local profile, gossip often misses one until the next push/pull.
+    const all = [seed, node, await Example.start(cluster, 'go-1', seed, node)]
+    all.push(await Agent.start(cluster, 'node-1', ...all))
+    // Who is not known to a writer is not told, and gets it at no other time than at a join.
+    await Promise.all([node.knows('go-1'), node.knows('node-1'), all[3].knows('go-1')])
+    await seed.printed(/joined go-1/)
+    await seed.printed(/joined node-1/)
+    await all[2].printed(/joined node-1/)
+    // The draws of the example may leave out a member, which then has it from the next write.
+    for (const writer of all) {
+      for (const reader of all) await replaces(writer, reader, writer.name, `of ${writer.name}`)
+    }
+  },
+)
 
 clusterTest(
-  'a value that fits no packet comes from a Node agent to the Go example',
+  'a value larger than a packet replicates from a Node agent to the Go example',
   async (cluster) => {
     const go = await Example.start(cluster, 'go')
     const node = await Agent.start(cluster, 'node', go)
@@ -212,22 +218,25 @@ clusterTest(
   },
 )
 
-clusterTest('a Node agent says what the example cannot do', async (cluster) => {
-  const node = await Agent.start(cluster, 'node')
-  const put = async (path, body) => {
-    const response = await fetch(`http://${node.http}/v1/kv/${path}`, { method: 'PUT', body })
-    return { status: response.status, ...(await response.json()) }
-  }
-  for (const asked of [put('a?acks=1', 'x'), put('a?ttl=1s', 'x'), put('a', Buffer.of(0xff))]) {
-    const { status, code } = await asked
-    assert.equal(code, 'ERR_KV_UNSUPPORTED')
-    assert.equal(status, 501)
-  }
-  assert.equal(await node.get('a'), '')
-})
+clusterTest(
+  'a Node agent explains which operations the Go example does not support',
+  async (cluster) => {
+    const node = await Agent.start(cluster, 'node')
+    const put = async (path, body) => {
+      const response = await fetch(`http://${node.http}/v1/kv/${path}`, { method: 'PUT', body })
+      return { status: response.status, ...(await response.json()) }
+    }
+    for (const asked of [put('a?acks=1', 'x'), put('a?ttl=1s', 'x'), put('a', Buffer.of(0xff))]) {
+      const { status, code } = await asked
+      assert.equal(code, 'ERR_KV_UNSUPPORTED')
+      assert.equal(status, 501)
+    }
+    assert.equal(await node.get('a'), '')
+  },
+)
 
 clusterTest(
-  'a Node agent keeps its keys across a kill, where it has a directory',
+  'a Node agent with a data directory keeps its keys after being killed',
   async (cluster) => {
     const kept = ['--data-dir', temporaryFolder()]
     const before = await Agent.startWith(cluster, 'before', kept)

@@ -30,7 +30,7 @@ for (const [first, second] of bothWays(ALL)) {
 }
 
 clusterTest(
-  'a member of ours on :: is one of IPv4 to a member on 127.0.0.1',
+  'our member bound to :: appears as an IPv4 member to a member on 127.0.0.1',
   { skip },
   async (cluster) => {
     const go = await cluster.go('go')

@@ -5,7 +5,7 @@ import { bytesOf } from './support/payload.ts'
 
 for (const [first, second] of bothWays(ALL)) {
   clusterTest(
-    `a ${second} member joins a ${first} one, and each sees all of the other`,
+    `a ${second} member joins a ${first} member, and each sees all fields of the other`,
     async (cluster) => {
       const metas = { one: { length: 512, seed: 9 }, two: '' }
       const one = await cluster.member(first, 'one', { meta: metas.one })
@@ -31,7 +31,7 @@ for (const [first, second] of bothWays(ALL)) {
 
 for (const release of NEW_AND_OLD) {
   clusterTest(
-    `five members, ${release} and ours in turn, each joining another kind`,
+    `five members that alternate between ${release} and ours form a cluster by joining the other kind`,
     async (cluster) => {
       const kinds = ['node', release, 'node', release, 'node']
       const members = []
@@ -45,34 +45,34 @@ for (const release of NEW_AND_OLD) {
   )
 }
 
+clusterTest('a single join merges two separate clusters', async (cluster) => {
+  const [a, b, c, d] = [
+    await cluster.node('a'),
+    await cluster.go('b'),
+    await cluster.node('c'),
+    await cluster.go('d'),
+  ]
+  await b.join(a)
+  await d.join(c)
+  await c.join(b)
+  await cluster.converged([a, b, c, d])
+})
+
 clusterTest(
-  'two clusters that know nothing of each other become one by a single join',
+  'join accepts every form of address, and returns an outcome for each',
   async (cluster) => {
-    const [a, b, c, d] = [
-      await cluster.node('a'),
-      await cluster.go('b'),
-      await cluster.node('c'),
-      await cluster.go('d'),
-    ]
-    await b.join(a)
-    await d.join(c)
-    await c.join(b)
-    await cluster.converged([a, b, c, d])
+    const go = await cluster.go('go')
+    const node = await cluster.node('node')
+    const { port } = await go.local()
+    const { joined, outcomes } = await node.join(
+      `127.0.0.1:${port}`,
+      `go/127.0.0.1:${port}`,
+      `localhost:${port}`,
+      '127.0.0.1:1',
+    )
+    assert.ok(joined >= 3)
+    const refused = outcomes.filter(({ error }) => error !== undefined)
+    assert.ok(refused.some(({ address }) => address === '127.0.0.1:1'))
+    await cluster.converged()
   },
 )
-
-clusterTest('every form of address is joined, and each has its outcome', async (cluster) => {
-  const go = await cluster.go('go')
-  const node = await cluster.node('node')
-  const { port } = await go.local()
-  const { joined, outcomes } = await node.join(
-    `127.0.0.1:${port}`,
-    `go/127.0.0.1:${port}`,
-    `localhost:${port}`,
-    '127.0.0.1:1',
-  )
-  assert.ok(joined >= 3)
-  const refused = outcomes.filter(({ error }) => error !== undefined)
-  assert.ok(refused.some(({ address }) => address === '127.0.0.1:1'))
-  await cluster.converged()
-})

@@ -44,7 +44,7 @@ for (const [first, second] of bothWays(WITH_LABELS)) {
       /has a label, and we have none/,
     ],
   ]) {
-    clusterTest(`a ${second} with ${title} is refused by ${first}, and named`, async (cluster) => {
+    clusterTest(`${first} refuses a ${second} with ${title}, and reports it`, async (cluster) => {
       cluster.expectLine(/unacceptable label/)
       cluster.expectRejected(reason, 'empty')
       const one = await cluster.member(first, 'one', { label: ours })
@@ -63,7 +63,7 @@ for (const [first, second] of bothWays(WITH_LABELS)) {
   }
 
   clusterTest(
-    `${first} without the inbound check hears ${second} without a label`,
+    `${first} with skipInboundLabelCheck accepts messages from ${second} without a label`,
     async (cluster) => {
       const settings = { skipInboundLabelCheck: true }
       // As behind a proxy that takes the label off: what goes out has it, what comes in has not.

@@ -23,7 +23,7 @@ for (const [leaving, staying] of bothWays(ALL)) {
 
 for (const [kind, other] of bothWays(NEW_AND_OLD)) {
   clusterTest(
-    `${other} lets ${kind}, who left, come back at once under its name at another address`,
+    `${other} lets ${kind} return right after leaving, under the same name at another address`,
     async (cluster) => {
       const one = await cluster.member(kind, 'one')
       const two = await cluster.member(other, 'two')

@@ -12,7 +12,7 @@ async function pair(cluster, from, to) {
 
 for (const [from, to] of bothWays(ALL)) {
   clusterTest(
-    `${from} to ${to}: a message by packet, small, larger than a packet, and to an address`,
+    `${from} sends ${to} best-effort messages: small, larger than a packet, and to a bare address`,
     async (cluster) => {
       const [sender, receiver] = await pair(cluster, from, to)
       for (const payload of ['x', { length: 1_300, seed: 1 }, { length: 9_000, seed: 2 }]) {
@@ -24,7 +24,7 @@ for (const [from, to] of bothWays(ALL)) {
     },
   )
 
-  clusterTest(`${from} to ${to}: a message by stream, of one byte and of 5 MB`, async (cluster) => {
+  clusterTest(`${from} sends ${to} reliable messages of one byte and of 5 MB`, async (cluster) => {
     const [sender, receiver] = await pair(cluster, from, to)
     for (const payload of ['x', { length: 5_000_000, seed: 4 }]) {
       await sender.sendReliable(receiver, payload)
@@ -35,7 +35,7 @@ for (const [from, to] of bothWays(ALL)) {
 
 for (const release of NEW_AND_OLD) {
   clusterTest(
-    `gossip of ${release} and of ours reaches every member of both kinds`,
+    `broadcasts from ${release} and from ours reach every member of both kinds`,
     async (cluster) => {
       // Only who has a message to say gossips it, to random members: often enough for all.
       cluster.settings = { ...cluster.settings, retransmitMultiplier: 40 }
@@ -55,7 +55,7 @@ for (const release of NEW_AND_OLD) {
   )
 
   clusterTest(
-    `a hundred broadcasts of each of ${release} and ours arrive, many in a packet`,
+    `a hundred broadcasts each from ${release} and ours arrive, packed many to a packet`,
     async (cluster) => {
       const [one, two] = await pair(cluster, 'node', release)
       const payloads = (of) =>
@@ -70,7 +70,7 @@ for (const release of NEW_AND_OLD) {
 }
 
 for (const [from, to] of bothWays(NEW_AND_OLD)) {
-  clusterTest(`${from} to ${to}: forty messages by stream at once`, async (cluster) => {
+  clusterTest(`${from} sends ${to} forty reliable messages at once`, async (cluster) => {
     const [sender, receiver] = await pair(cluster, from, to)
     const payloads = Array.from({ length: 40 }, (_, n) => ({ length: 50_000 + n, seed: n }))
     await Promise.all(payloads.map((payload) => sender.sendReliable(receiver, payload)))
@@ -78,7 +78,7 @@ for (const [from, to] of bothWays(NEW_AND_OLD)) {
   })
 }
 
-clusterTest('a newer broadcast of the same name takes the place of the older', async (cluster) => {
+clusterTest('a newer broadcast replaces a queued broadcast with the same name', async (cluster) => {
   // Nothing goes out before the third: gossip is slow, and probes are slower.
   const settings = { gossipIntervalMs: 1_000, probeIntervalMs: 20_000, probeTimeoutMs: 10_000 }
   const node = await cluster.node('node', { settings })

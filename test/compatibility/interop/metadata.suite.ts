@@ -5,7 +5,7 @@ import { bytesOf } from './support/payload.ts'
 
 for (const [changing, watching] of bothWays(ALL)) {
   clusterTest(
-    `${watching} sees the metadata of ${changing} change, up to 512 bytes and to none`,
+    `${watching} sees the metadata of ${changing} grow to 512 bytes and become empty`,
     async (cluster) => {
       const one = await cluster.member(changing, 'one', { meta: 'v1' })
       const two = await cluster.member(watching, 'two')
@@ -26,7 +26,7 @@ for (const [changing, watching] of bothWays(ALL)) {
 
 for (const [pinging, answering] of bothWays(ALL)) {
   clusterTest(
-    `a ping of ${pinging} to ${answering} brings back what the application puts into acks`,
+    `a ping from ${pinging} to ${answering} returns the application's ack payload`,
     async (cluster) => {
       const ack = 'coordinates'
       const one = await cluster.member(pinging, 'one')
@@ -45,7 +45,7 @@ for (const [pinging, answering] of bothWays(ALL)) {
 }
 
 clusterTest(
-  'Go reads the exact metadata of an agent with --no-links, and one with links warns',
+  'Go reads the exact metadata of an agent with --no-links, and an agent with links warns',
   async (cluster) => {
     const go = await cluster.go('go')
     const flags = ['--meta', 'role=db', '--join', go.address]

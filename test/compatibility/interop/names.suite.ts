@@ -5,7 +5,7 @@ import { NEW_AND_OLD } from './support/kinds.ts'
 
 for (const release of NEW_AND_OLD) {
   clusterTest(
-    `names of bytes that are no UTF-8 pass from ${release} to ${release} through ours unchanged`,
+    `names that are not valid UTF-8 pass unchanged from ${release} through ours to ${release}`,
     async (cluster) => {
       // Two that differ only in such bytes, and would be one if they were read as text.
       const hexes = ['6e6f6465fe', '6e6f6465ff']
@@ -31,7 +31,7 @@ for (const release of NEW_AND_OLD) {
   )
 
   clusterTest(
-    `names of 200 bytes, of ${release} and ours, with everything that names can hold`,
+    `${release} and ours accept names of 200 bytes and names with unusual characters`,
     async (cluster) => {
       const names = ['ü'.repeat(100), '日本'.repeat(33), 'a/b c:7946 "%"', '\u0000\u0001']
       const members = []
@@ -49,7 +49,7 @@ for (const release of NEW_AND_OLD) {
   )
 }
 
-clusterTest('an IPv4 address in sixteen bytes is passed on as it came', async (cluster) => {
+clusterTest('an IPv4 address encoded in sixteen bytes is forwarded unchanged', async (cluster) => {
   // Go on 0.0.0.0 without an advertise address tells it so; in four bytes it would be a conflict.
   const network = await createNetwork()
   const hosts = network.hosts(3)

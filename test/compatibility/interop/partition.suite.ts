@@ -58,7 +58,7 @@ for (const release of NEW_AND_OLD) {
   }
 }
 
-clusterTest('hosts of their own: a partition heals by itself', async (cluster) => {
+clusterTest('a partition between members on separate hosts heals by itself', async (cluster) => {
   cluster.settings = settings
   cluster.expectFailures()
   const network = await createNetwork()

@@ -41,7 +41,7 @@ async function standStill(member, forMs) {
 }
 
 clusterTest(
-  'a member of ours that stood still for 10 s was declared dead, comes back, and gives no false verdict',
+  'our member is declared dead during a 10 s pause, then returns and accuses no healthy member',
   async (cluster) => {
     const { paused, others } = await mixed(cluster, hasty, 'node')
     assert.ok(PAUSE_MS > 2 * suspicionMaxMs(4, hasty))
@@ -73,7 +73,7 @@ clusterTest(
 )
 
 clusterTest(
-  'a member of ours that stood still for 3 s is only suspected, and gives no false verdict',
+  'our member is only suspected during a 3 s pause, and accuses no healthy member',
   async (cluster) => {
     // Suspicions last 4 s at least: it is back in time to refute.
     const settings = { ...quick, probeIntervalMs: 1_000, probeTimeoutMs: 500 }
@@ -101,7 +101,7 @@ clusterTest(
 
 for (const sleeper of NEW_AND_OLD) {
   clusterTest(
-    `a member of ${sleeper} that stood still for 10 s is declared dead, and back when it wakes`,
+    `a member of ${sleeper} is declared dead during a 10 s pause, and returns when it resumes`,
     async (cluster) => {
       const { paused, others } = await mixed(cluster, hasty, sleeper)
       const marks = others.map(({ log }) => log.events.length)

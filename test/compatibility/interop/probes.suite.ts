@@ -49,7 +49,7 @@ for (const [asking, helping] of bothWays(NEW_AND_OLD)) {
   )
 
   clusterTest(
-    `nacks of ${helping} keep the health of ${asking} when a third member fails`,
+    `nacks from ${helping} keep ${asking} healthy when a third member fails`,
     async (cluster) => {
       // A nack comes up to two time-outs into the probe, and counts only until the interval ends.
       // The rest is for a busy machine. That ours also fits Go's defaults is shown in virtual time.
@@ -77,7 +77,7 @@ for (const [asking, helping] of bothWays(NEW_AND_OLD)) {
 
 for (const [one, two] of bothWays(ALL)) {
   clusterTest(
-    `UDP blocked: ${one} and ${two} still reach each other by stream, and say so`,
+    `with UDP blocked, ${one} and ${two} still reach each other over TCP, and warn about it`,
     async (cluster) => {
       cluster.settings = lenient
       cluster.expectLine(OVER_TCP)
@@ -94,7 +94,7 @@ for (const [one, two] of bothWays(ALL)) {
   )
 }
 
-clusterTest('hosts whose firewalls drop UDP reach each other by stream', async (cluster) => {
+clusterTest('hosts whose firewalls drop UDP reach each other over TCP', async (cluster) => {
   cluster.settings = lenient
   cluster.expectLine(OVER_TCP)
   cluster.expectWarning('udp-blocked')
@@ -111,7 +111,7 @@ clusterTest('hosts whose firewalls drop UDP reach each other by stream', async (
 })
 
 clusterTest(
-  'hosts of their own: two that cannot reach each other are kept by a third of the other kind',
+  'two hosts that cannot reach each other stay alive through a third member of the other implementation',
   async (cluster) => {
     cluster.settings = { ...lenient, disableTcpPings: true }
     const network = await createNetwork()

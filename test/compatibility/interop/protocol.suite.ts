@@ -21,50 +21,53 @@ for (const release of ALL) {
     [4, 5],
     [5, 5],
   ]) {
-    clusterTest(`ours speaks protocol ${ours}, ${release} speaks ${theirs}`, async (cluster) => {
-      const node = await cluster.node('node', {
-        bind: bind(),
-        state,
-        keys,
-        settings: { protocolVersion: ours },
-      })
-      const go = await cluster.member(release, 'go', {
-        bind: bind(),
-        state,
-        keys,
-        settings: { protocolVersion: theirs },
-      })
-      const also = await cluster.node('also', {
-        bind: bind(),
-        keys,
-        settings: { protocolVersion: ours },
-      })
-      await node.join(go)
-      await also.join(node)
-      await cluster.converged()
-      await go.mergesState(state)
-      await node.mergesState(state)
-      assert.equal((await go.member('node')).protocol.current, ours)
-      assert.equal((await node.member('go')).protocol.current, theirs)
-      for (const [from, to] of [
-        [node, go],
-        [go, node],
-      ]) {
-        await from.send(to, `${from.name} by packet`)
-        await to.hears(`${from.name} by packet`)
-        await from.sendReliable(to, `${from.name} by stream`)
-        await to.hears(`${from.name} by stream`)
-        await from.ping(to)
-        await from.updateMeta(`${from.name} changed`)
-        await to.sees('update', from.name)
-      }
-    })
+    clusterTest(
+      `our member with protocol version ${ours} works with ${release} with version ${theirs}`,
+      async (cluster) => {
+        const node = await cluster.node('node', {
+          bind: bind(),
+          state,
+          keys,
+          settings: { protocolVersion: ours },
+        })
+        const go = await cluster.member(release, 'go', {
+          bind: bind(),
+          state,
+          keys,
+          settings: { protocolVersion: theirs },
+        })
+        const also = await cluster.node('also', {
+          bind: bind(),
+          keys,
+          settings: { protocolVersion: ours },
+        })
+        await node.join(go)
+        await also.join(node)
+        await cluster.converged()
+        await go.mergesState(state)
+        await node.mergesState(state)
+        assert.equal((await go.member('node')).protocol.current, ours)
+        assert.equal((await node.member('go')).protocol.current, theirs)
+        for (const [from, to] of [
+          [node, go],
+          [go, node],
+        ]) {
+          await from.send(to, `${from.name} by packet`)
+          await to.hears(`${from.name} by packet`)
+          await from.sendReliable(to, `${from.name} by stream`)
+          await to.hears(`${from.name} by stream`)
+          await from.ping(to)
+          await from.updateMeta(`${from.name} changed`)
+          await to.sees('update', from.name)
+        }
+      },
+    )
   }
 }
 
 for (const [first, second] of bothWays(NEW_AND_OLD)) {
   clusterTest(
-    `${second} with application versions that do not fit is refused by ${first}, and named`,
+    `${first} refuses ${second} with incompatible delegate versions, and reports it`,
     async (cluster) => {
       cluster.expectLine(/Push\/Pull|push\/pull/i)
       cluster.expectRejected('version')
@@ -87,7 +90,7 @@ for (const [first, second] of bothWays(NEW_AND_OLD)) {
   )
 
   clusterTest(
-    `application versions of ${first} and ${second} that overlap are understood`,
+    `${first} and ${second} work together if their delegate versions overlap`,
     async (cluster) => {
       const versions = (min, max, current) => ({
         delegateProtocolMin: min,

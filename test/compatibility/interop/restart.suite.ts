@@ -30,7 +30,7 @@ async function isBelieved(cluster, again, others) {
 
 for (const [restarting, staying] of bothWays(ALL)) {
   clusterTest(
-    `${staying} believes a restarted ${restarting} before its crash was noticed`,
+    `${staying} accepts a ${restarting} that restarts before its crash is noticed`,
     async (cluster) => {
       const { one, two, witness, bind } = await three(cluster, restarting, staying)
       await one.crash()
@@ -43,7 +43,7 @@ for (const [restarting, staying] of bothWays(ALL)) {
 
 for (const [restarting, staying] of bothWays(NEW_AND_OLD)) {
   clusterTest(
-    `${staying} believes a restarted ${restarting} after it was declared dead`,
+    `${staying} accepts a ${restarting} that restarts after it was declared dead`,
     async (cluster) => {
       const { one, two, witness, bind } = await three(cluster, restarting, staying)
       await one.crash()
@@ -55,7 +55,7 @@ for (const [restarting, staying] of bothWays(NEW_AND_OLD)) {
   )
 
   clusterTest(
-    `${staying} lets a dead ${restarting} reclaim its name at another address after the set time`,
+    `${staying} lets a dead ${restarting} reclaim its name at another address after the reclaim time`,
     async (cluster) => {
       const settings = { deadNodeReclaimMs: 1 }
       const { one, two, witness } = await three(cluster, restarting, staying, { settings })
@@ -71,7 +71,7 @@ for (const [restarting, staying] of bothWays(NEW_AND_OLD)) {
 }
 
 clusterTest(
-  'a mass restart: all members of both kinds at once, and none stays dead',
+  'no member stays dead after all Go members and ours restart at once',
   async (cluster) => {
     cluster.settings = hasty
     cluster.expectFailures()

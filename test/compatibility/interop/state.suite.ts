@@ -18,7 +18,7 @@ for (const [first, second] of bothWays(ALL)) {
 
 for (const release of ALL) {
   clusterTest(
-    `what ours and ${release} know of others reaches both by push/pulls of ours alone`,
+    `ours and ${release} learn each other's members when only ours starts push/pulls`,
     async (cluster) => {
       const silent = { gossipIntervalMs: 0, probeIntervalMs: 0, pushPullIntervalMs: 0 }
       const node = await cluster.node('node', { settings: silent })
@@ -60,7 +60,7 @@ for (const release of NEW_AND_OLD) {
   )
 
   clusterTest(
-    `ours has its push/pulls with ${release} alone, and ${release} with ours`,
+    `user state goes both ways whether only ours or only ${release} starts push/pulls`,
     async (cluster) => {
       for (const [active, passive] of bothWays([release])) {
         const settings = { pushPullIntervalMs: 200 }

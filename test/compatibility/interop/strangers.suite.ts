@@ -41,7 +41,7 @@ async function reuseAddress(cluster, release, wasSeed) {
 
 for (const release of NEW_AND_OLD) {
   clusterTest(
-    `a cluster of ${release} at a failed member's address stays apart`,
+    `ours does not merge with a ${release} cluster that takes over a failed member's address`,
     async (cluster) => {
       const refusal = /ping for unexpected node/
       cluster.expectLine(refusal)
@@ -52,25 +52,31 @@ for (const release of NEW_AND_OLD) {
     },
   )
 
-  clusterTest(`a cluster of ${release} at a failed seed's address stays apart`, async (cluster) => {
-    cluster.expectLine(/ping for unexpected node/)
-    const { ours, staysApart } = await reuseAddress(cluster, release, true)
-    await ours.log.waitFor('the warning', ({ text }) => /shares no member/.test(text))
-    await staysApart()
-  })
+  clusterTest(
+    `ours does not merge with a ${release} cluster that takes over a failed seed's address`,
+    async (cluster) => {
+      cluster.expectLine(/ping for unexpected node/)
+      const { ours, staysApart } = await reuseAddress(cluster, release, true)
+      await ours.log.waitFor('the warning', ({ text }) => /shares no member/.test(text))
+      await staysApart()
+    },
+  )
 
-  clusterTest(`the merge veto of ${release} sees every retry of ours`, async (cluster) => {
-    cluster.settings = settings
-    cluster.expectLine(/merge/)
-    cluster.expectRejected('vetoed')
-    const veto = (name) => ({ veto: { merge: [name], alive: [] } })
-    const ours = await cluster.node('ours', veto('foreign'))
-    const friend = await cluster.member(release, 'friend')
-    const foreign = await cluster.member(release, 'foreign', veto('ours'))
-    await ours.join(friend, foreign)
-    const merges = () => foreign.log.filter(({ type }) => type === 'merge').length
-    await eventually('ours has tried again', () => assert.ok(merges() >= 3))
-    assert.deepEqual(await cluster.namesSeenBy(foreign), ['foreign'])
-    assert.deepEqual(await cluster.namesSeenBy(ours), ['friend', 'ours'])
-  })
+  clusterTest(
+    `the merge delegate of ${release} is called for every retry of our join`,
+    async (cluster) => {
+      cluster.settings = settings
+      cluster.expectLine(/merge/)
+      cluster.expectRejected('vetoed')
+      const veto = (name) => ({ veto: { merge: [name], alive: [] } })
+      const ours = await cluster.node('ours', veto('foreign'))
+      const friend = await cluster.member(release, 'friend')
+      const foreign = await cluster.member(release, 'foreign', veto('ours'))
+      await ours.join(friend, foreign)
+      const merges = () => foreign.log.filter(({ type }) => type === 'merge').length
+      await eventually('ours has tried again', () => assert.ok(merges() >= 3))
+      assert.deepEqual(await cluster.namesSeenBy(foreign), ['foreign'])
+      assert.deepEqual(await cluster.namesSeenBy(ours), ['friend', 'ours'])
+    },
+  )
 }

@@ -17,7 +17,7 @@ const settings = {
 const CALM_MS = 20_000
 
 clusterTest(
-  'ten members of all releases and ours: all see all, twenty calm seconds, news and a crash reach everybody',
+  'ten members of all Go releases and ours converge, stay stable for 20 s, and spread an update and a crash',
   async (cluster) => {
     cluster.settings = settings
     cluster.expectFailures()

@@ -7,7 +7,7 @@ const nobody = { merge: [], alive: [] }
 
 for (const [vetoing, refused] of bothWays(ALL)) {
   clusterTest(
-    `${vetoing} refuses the merge with ${refused}, and takes nothing of it`,
+    `${vetoing} refuses the merge with ${refused}, and learns none of its members`,
     async (cluster) => {
       // The other takes the merge, and would tell of itself by gossip and with probes.
       const silent = { gossipIntervalMs: 60_000, probeIntervalMs: 60_000, probeTimeoutMs: 500 }
@@ -29,7 +29,7 @@ for (const [vetoing, refused] of bothWays(ALL)) {
     },
   )
 
-  clusterTest(`${vetoing} refuses to believe that ${refused} is alive`, async (cluster) => {
+  clusterTest(`the alive delegate of ${vetoing} keeps ${refused} out`, async (cluster) => {
     cluster.expectLine(/ignoring alive message/)
     cluster.expectRejected('vetoed')
     const one = await cluster.member(vetoing, 'one', { veto: { ...nobody, alive: ['two'] } })
@@ -53,21 +53,24 @@ for (const [vetoing, refused] of bothWays(ALL)) {
 }
 
 for (const release of NEW_AND_OLD) {
-  clusterTest(`${release} and ours show the merge veto the same members`, async (cluster) => {
-    const node = await cluster.node('node', { veto: nobody, meta: 'm' })
-    const go = await cluster.member(release, 'go', { veto: nobody, meta: 'm' })
-    await node.join(go)
-    const atNode = await node.log.waitFor('merge', ({ type }) => type === 'merge')
-    const atGo = await go.log.waitFor('merge', ({ type }) => type === 'merge')
-    assert.deepEqual(
-      atNode.members.map(({ name }) => name),
-      ['go'],
-    )
-    assert.deepEqual(
-      atGo.nodes.map(({ name }) => name),
-      ['node'],
-    )
-    assert.equal(Buffer.from(atGo.nodes[0].meta, 'base64').toString(), 'm')
-    assert.equal(atNode.members[0].meta.toString(), 'm')
-  })
+  clusterTest(
+    `${release} and ours pass the same members to the merge delegate`,
+    async (cluster) => {
+      const node = await cluster.node('node', { veto: nobody, meta: 'm' })
+      const go = await cluster.member(release, 'go', { veto: nobody, meta: 'm' })
+      await node.join(go)
+      const atNode = await node.log.waitFor('merge', ({ type }) => type === 'merge')
+      const atGo = await go.log.waitFor('merge', ({ type }) => type === 'merge')
+      assert.deepEqual(
+        atNode.members.map(({ name }) => name),
+        ['go'],
+      )
+      assert.deepEqual(
+        atGo.nodes.map(({ name }) => name),
+        ['node'],
+      )
+      assert.equal(Buffer.from(atGo.nodes[0].meta, 'base64').toString(), 'm')
+      assert.equal(atNode.members[0].meta.toString(), 'm')
+    },
+  )
 }

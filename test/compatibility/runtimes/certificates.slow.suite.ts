@@ -75,7 +75,7 @@ async function buildForger() {
 }
 
 describe.concurrent.for(RUNTIMES)('a member on %s', (runtime) => {
-  it('talks only to a peer with the certificate of its key and label', async () => {
+  it('links only with a peer whose certificate matches its gossip key and label', async () => {
     const member = await start(runtime)
     const port = await member.call('port')
     const outcomes = {}
@@ -106,7 +106,7 @@ describe.concurrent.for(RUNTIMES)('a member on %s', (runtime) => {
     }
   })
 
-  it('keeps no socket of a peer that was refused, has gone or stalls', async () => {
+  it('closes the socket of a peer that was refused, disconnected or stalls', async () => {
     const member = await start(runtime)
     const port = await member.call('port')
     for (const options of [right, ofOtherKey]) {
@@ -123,7 +123,7 @@ describe.concurrent.for(RUNTIMES)('a member on %s', (runtime) => {
 
   it.for([
     ['refuses the right certificate without its private key', ofOtherKey, false],
-    ['takes it from the same program with that key', right, true],
+    ['accepts that certificate together with its private key', right, true],
   ] as const)('%s', async ([, { key }, isLetIn]) => {
     forger ??= buildForger()
     const member = await start(runtime)
@@ -141,7 +141,7 @@ describe.concurrent.for(RUNTIMES)('a member on %s', (runtime) => {
   })
 })
 
-it('a key is rotated across runtimes, and whoever keeps the removed one is shut out', async () => {
+it('a key can be rotated across runtimes, and a member that keeps the removed key is locked out', async () => {
   const names = ['Node 20', 'Bun', 'Deno'] as const
   const members = await Promise.all(names.map((name) => start(name, name)))
   const behind = await Promise.all(names.map((name) => start(name, `${name} behind`)))

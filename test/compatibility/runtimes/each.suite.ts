@@ -14,17 +14,17 @@ describe.for(RUNTIMES)('on %s', (runtime) => {
     ...{ ownAfterAwait: 'green', caller: 'red', attached: 'green' },
   })
 
-  it('a task sees the context of neither its caller nor an earlier task', async () => {
+  it('a detached task inherits no async context from its caller or an earlier task', async () => {
     expect(JSON.parse(await runFixture('context.mjs', 'early'))).toEqual(contexts(null))
   })
 
   const isNode = runtime.startsWith('Node')
-  it(`the request that loads hearsay is ${isNode ? 'forgotten' : 'kept, as the manual says'}`, async () => {
+  it(`the async context of the request that loads hearsay is ${isNode ? 'forgotten' : 'kept, as the manual says'}`, async () => {
     const seen = JSON.parse(await runFixture('context.mjs', 'late'))
     expect(seen).toEqual(contexts(isNode ? null : 'first'))
   })
 
-  it('a short program works, and ends by itself', async () => {
+  it('a short program works, and exits by itself', async () => {
     expect(await runFixture('short-program.mjs', temporaryFolder())).toBe('done')
   })
 })

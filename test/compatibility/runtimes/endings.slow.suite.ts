@@ -23,13 +23,16 @@ describe('on Deno', () => {
     ['before, removed', 143],
     ['after, removed', 143],
     ['never', 143],
-  ])('SIGTERM with a listener of Deno (%s joining) ends with %i', async ([LISTENING, code]) => {
-    const { goes, verdict } = await pair({ LISTENING })
-    expect([await goes.stop(), await verdict()]).toEqual([code, 'leave'])
-  })
+  ])(
+    'SIGTERM with a Deno signal listener (added relative to joining: %s) exits with code %i',
+    async ([LISTENING, code]) => {
+      const { goes, verdict } = await pair({ LISTENING })
+      expect([await goes.stop(), await verdict()]).toEqual([code, 'leave'])
+    },
+  )
 
   it.for(['Deno.exit', 'an uncaught error', 'an unhandled rejection'])(
-    '%s is a leave, and reaches the exit hooks of the features',
+    "%s makes the process leave, and runs the features' exit hooks",
     async (how) => {
       const { goes, verdict } = await pair()
       await goes.call('openObjects')
@@ -39,14 +42,14 @@ describe('on Deno', () => {
     },
   )
 
-  it('an error that the application handles ends nothing', async () => {
+  it('an error that the application handles does not stop the process', async () => {
     const { stays, goes } = await pair()
     await goes.call('survive')
     expect(await stays.call('ask', 'goes')).toBe(1)
   })
 })
 
-it('on Bun, packets to crashed members do not destroy those to a healthy one', async () => {
+it('on Bun, packets to crashed members do not cause the loss of packets to a healthy member', async () => {
   const [sender, crashed, healthy] = await Promise.all([
     Fixture.start('Bun', 'packets.mjs', 'sender'),
     Fixture.start('Node 20', 'packets.mjs', 'crashed'),

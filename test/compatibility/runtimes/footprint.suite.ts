@@ -9,7 +9,7 @@ async function start(thread: boolean, ...flags: string[]) {
   return JSON.parse(await run([process.execPath, ...flags, program, String(thread)]))
 }
 
-it('the main thread loads the gossip protocol only if it runs it', async () => {
+it('the main thread loads the gossip code only if gossip runs on that thread', async () => {
   const gossip = ['Engine', 'Memberlist', 'UdpTcpTransport']
   expect((await start(false)).classes).toEqual(expect.arrayContaining(gossip))
   const { classes } = await start(true)
@@ -17,7 +17,7 @@ it('the main thread loads the gossip protocol only if it runs it', async () => {
   expect(classes.filter((name) => gossip.includes(name))).toEqual([])
 })
 
-it('a start needs no locale data', async () => {
+it('starting a cluster needs no locale data', async () => {
   // Without a worker, the fixture also sees the calls of the gossip protocol.
   for (const thread of [true, false]) expect((await start(thread)).localeCalls).toEqual([])
 })
@@ -26,7 +26,7 @@ it('the worker starts where code generation from strings is disallowed', async (
   await expect(start(true, '--disallow-code-generation-from-strings')).resolves.toBeDefined()
 })
 
-it('the built JavaScript is ASCII without doc comments, and holds the worker once', () => {
+it("the built JavaScript is ASCII without doc comments, and contains the worker's code only once", () => {
   const folder = join(root, 'packages/toolkit/dist')
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((name) => /\.c?js$/.test(name) && !name.startsWith('types'))

@@ -80,36 +80,44 @@ it('every feature works through a deploy that changes the runtime of each host',
   }
 })
 
-it.for(MIXED)('what %s publishes just before it exits reaches the others', async (runtime) => {
-  const network = await createNetwork()
-  const replicas = await startAll(network.publish(network.hosts(3)))
-  const [leaving] = replicas.splice(MIXED.indexOf(runtime), 1)
-  await leaving.call('publish', 0)
-  for (const each of replicas) await each.event({ type: 'heard', data: 0 })
-  await expect(leaving.call('publishAndExit', 100)).rejects.toThrow('ended (0)')
-  for (const each of replicas) {
-    expect(await each.event(({ type, data }) => type === 'gap' || data === 100)).toMatchObject({
-      data: 100,
-    })
-  }
-})
+it.for(MIXED)(
+  'a message that %s publishes just before it exits reaches the other processes',
+  async (runtime) => {
+    const network = await createNetwork()
+    const replicas = await startAll(network.publish(network.hosts(3)))
+    const [leaving] = replicas.splice(MIXED.indexOf(runtime), 1)
+    await leaving.call('publish', 0)
+    for (const each of replicas) await each.event({ type: 'heard', data: 0 })
+    await expect(leaving.call('publishAndExit', 100)).rejects.toThrow('ended (0)')
+    for (const each of replicas) {
+      expect(await each.event(({ type, data }) => type === 'gap' || data === 100)).toMatchObject({
+        data: 100,
+      })
+    }
+  },
+)
 
-it.for(MIXED)('%s alone notices at once that the others were killed', async (runtime) => {
-  const network = await createNetwork()
-  const hosts = network.publish(network.hosts(3))
-  // A suspicion lasts so long that only a watch can find a crash.
-  const env = { HEARSAY_SET: 'suspicionMultiplier=100' }
-  const all = await Promise.all(MIXED.map((each, index) => start(each, hosts[index], env)))
-  await everywhere(all, 'ready', 3)
-  const survivor = all[MIXED.indexOf(runtime)]
-  for (const [killed, victim] of all.filter((each) => each !== survivor).entries()) {
-    await untilWatched(hosts[all.indexOf(victim)], 2 - killed)
-    await victim.kill()
-    await expect.poll(async () => (await survivor.call('view')).members).not.toContain(victim.name)
-  }
-})
+it.for(MIXED)(
+  'a lone survivor on %s notices at once that the other processes were killed',
+  async (runtime) => {
+    const network = await createNetwork()
+    const hosts = network.publish(network.hosts(3))
+    // A suspicion lasts so long that only a watch can find a crash.
+    const env = { HEARSAY_SET: 'suspicionMultiplier=100' }
+    const all = await Promise.all(MIXED.map((each, index) => start(each, hosts[index], env)))
+    await everywhere(all, 'ready', 3)
+    const survivor = all[MIXED.indexOf(runtime)]
+    for (const [killed, victim] of all.filter((each) => each !== survivor).entries()) {
+      await untilWatched(hosts[all.indexOf(victim)], 2 - killed)
+      await victim.kill()
+      await expect
+        .poll(async () => (await survivor.call('view')).members)
+        .not.toContain(victim.name)
+    }
+  },
+)
 
-it('Bun and Deno name a member of an earlier release that they cannot link with', async () => {
+it('Bun and Deno warn about a member of an earlier release that they cannot link with', async () => {
   const checkout = await buildRelease(RELEASES['0.2'])
   const network = await createNetwork()
   const [oldHost, ...hosts] = network.publish(network.hosts(4))
@@ -128,7 +136,7 @@ it('Bun and Deno name a member of an earlier release that they cannot link with'
   await expect(node.call('ask', 'old', 1)).rejects.toThrow('Nothing handles "size" at old')
 })
 
-it('a process with another key gets nothing, on any runtime', async () => {
+it('a process with another key receives no data, on any runtime', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(6))
   const replicas = await startAll(hosts)

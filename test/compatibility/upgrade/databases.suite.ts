@@ -11,14 +11,14 @@ const releases = ['0.4', '0.5', '0.6', '0.7', '0.8', '0.9']
 // MariaDB has the format of MySQL.
 const chosen = engines.filter(({ engine }) => IS_ALL || engine !== 'MariaDB')
 
-describe.each(chosen)('On $engine, the release', ({ file, start }) => {
+describe.each(chosen)('On $engine, release', ({ file, start }) => {
   let newDatabase: () => Promise<Database>
   beforeAll(async () => {
     newDatabase = await start()
   })
 
   it.each(releases)(
-    '%s has stored claims, jobs, leases, tokens and an identity that are kept',
+    '%s stores claims, jobs, leases, tokens and an identity that the current release keeps',
     async (release) => {
       const checkout = await buildReader(release)
       const database = await newDatabase()

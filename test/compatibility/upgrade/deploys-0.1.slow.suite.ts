@@ -2,7 +2,7 @@
 import { it } from 'vitest'
 import { agents, applications, deploy, inEveryOrder, thereAndBack } from './deploy.ts'
 
-it.concurrent('deploys an application, also with three releases at once', () =>
+it.concurrent('an application survives a rolling deploy from 0.1, even with three releases at once', () =>
   deploy(applications(), '0.1', [
     ...inEveryOrder('0.1'),
     { to: '0.2', slots: 'a' },
@@ -10,6 +10,7 @@ it.concurrent('deploys an application, also with three releases at once', () =>
     { to: 'head', slots: 'cab' },
   ]))
 
-it.concurrent.each([true, false])('deploys agents (with disks: %s)', (hasDisks) =>
-  deploy(agents({ hasDisks }), '0.1', thereAndBack('0.1')),
+it.concurrent.each([true, false])(
+  'agents survive a rolling deploy from 0.1 (with disks: %s)',
+  (hasDisks) => deploy(agents({ hasDisks }), '0.1', thereAndBack('0.1')),
 )

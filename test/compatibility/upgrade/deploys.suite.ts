@@ -15,16 +15,16 @@ describe.concurrent.each(
     ['0.3', { locks: true, objects: true }],
     ['0.2', { locks: true }],
   ),
-)('From %s, it', (release, features) => {
-  it('deploys an application whose peers decide', () =>
+)('A rolling deploy from %s', (release, features) => {
+  it('works for an application whose processes grant leases themselves', () =>
     deploy(applications(features), release, inEveryOrder(release)))
 
-  it('deploys an application whose coordinator decides', async () => {
+  it('works for an application with a coordinator', async () => {
     const { url } = await startPostgres()
     await deploy(applications({ ...features, postgresUrl: url }), release, thereAndBack(release))
   })
 
-  it.each([true, false])('deploys agents (with disks: %s)', (hasDisks) =>
+  it.each([true, false])('works for agents (with disks: %s)', (hasDisks) =>
     deploy(agents({ hasDisks }), release, thereAndBack(release)),
   )
 })

@@ -14,7 +14,7 @@ async function viewOf(agent) {
 }
 
 it.for(variants(LAST_RELEASE, '0.6', '0.3'))(
-  'doctor works across the release %s',
+  'doctor works in a cluster with members of release %s',
   async (release) => {
     const [older, current] = [hearsayOf(await buildRelease(RELEASES[release])), hearsayOf()]
     const [old, withNotice, withVerdict] = await Promise.all([

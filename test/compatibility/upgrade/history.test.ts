@@ -16,14 +16,14 @@ describe('the rolling deploy check', () => {
     expect(doubledClaims([claim('a', 'x'), claim('b', 'y'), claim('b', 'x')])).toHaveLength(1)
   })
 
-  it('finds a job that nobody won, unless only leaving processes asked for it', () => {
+  it('finds a job that no process won, unless only leaving processes asked for it', () => {
     const event = (type, by) => ({ type, by, key: 'x' })
     expect(lostJobs([event('refused', 'a'), event('claimed', 'b')])).toEqual([])
     expect(lostJobs([event('stopping', 'a'), event('refused', 'a')])).toEqual([])
     expect(lostJobs([event('refused', 'a'), event('stopping', 'a')])).toHaveLength(1)
   })
 
-  it.each(['singleton', 'locked'])('finds holders that overlap (%s)', (type) => {
+  it.each(['singleton', 'locked'])('finds lease holders that overlap in time (%s)', (type) => {
     const run = (by, sinceMs, untilMs) => ({ type, by, sinceMs, untilMs })
     expect(overlaps([run('a', 0, 1), run('a', 0, 5), run('b', 6, 7)], type)).toEqual([])
     expect(overlaps([run('a', 0, 1), run('b', 2, 3), run('a', 0, 5)], type)).toHaveLength(1)
@@ -42,7 +42,7 @@ describe('the rolling deploy check', () => {
     expect(wrongCalls(events('called'))).toEqual(['the call x ran 0 times'])
   })
 
-  it('finds keys that are lost or came back', () => {
+  it('finds keys that were lost, or reappeared after deletion', () => {
     const history = [
       { type: 'stored', key: 'x' },
       ...['stored', 'deleting', 'deleted'].map((type) => ({ type, key: 'y' })),
@@ -60,7 +60,7 @@ describe('the rolling deploy check', () => {
     [[1, 2], 1],
     [['gap', 1, 3], 1],
     [[1, 2, 'gap', 2, 3], 1],
-  ])('finds in %j of three messages %i faults', (heard, faults) => {
+  ])('given the deliveries %j of three messages, finds %i faults', (heard, faults) => {
     const history = [
       { by: 'a', type: 'started' },
       { by: 'a', type: 'subscribed' },
@@ -77,7 +77,7 @@ describe('the rolling deploy check', () => {
     expect(silentHoles(history)).toHaveLength(faults)
   })
 
-  it('fails when the release is not in the history', () => {
+  it('fails if the old release is missing from the git history', () => {
     return expect(buildRelease('0'.repeat(40))).rejects.toThrow('git fetch --unshallow')
   })
 })

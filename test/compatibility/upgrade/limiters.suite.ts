@@ -47,7 +47,7 @@ function countInTime(member, call: 'take' | 'hit', keys: { round: number; count:
 }
 
 it.each(variants('0.9', '0.8', '0.7', '0.6', '0.5', '0.3'))(
-  'keeps counts and blocks in a rolling deploy from %s, and back',
+  'a rate limiter keeps its counts and blocks in a rolling deploy from %s, and back',
   async (release) => {
     const [network, old] = await Promise.all([createNetwork(), buildRelease(RELEASES[release])])
     const start = async (checkout: string) => {
@@ -94,7 +94,7 @@ function prepareFlexible(cluster, checkout) {
 }
 
 it.each(variants('0.9', '0.8', '0.7', '0.6', '0.5'))(
-  'resets and blocks keys beside %s',
+  'a rate limiter resets and blocks keys in a cluster with a process of %s',
   async (release) => {
     const [network, checkout] = await Promise.all([
       createNetwork(),

@@ -29,7 +29,7 @@ async function readAnswer(cluster) {
   return chunks
 }
 
-it('keeps objects and streams at the newer processes, beside the oldest and youngest of 0.2', async () => {
+it('objects and streams stay on the newer processes if the oldest and youngest processes run 0.2', async () => {
   const [network, checkout] = await Promise.all([createNetwork(), buildRelease(RELEASES['0.2'])])
   const start = (from?: string) =>
     startMember({ host: network.publish(network.hosts(1))[0], checkout: from })
@@ -54,7 +54,7 @@ it('keeps objects and streams at the newer processes, beside the oldest and youn
   expect(await staying.run(readAnswer)).toEqual(['one', 'two'])
 })
 
-it('moves objects and streams from 0.3 and back, with callers of both releases', async () => {
+it('objects and streams move from 0.3 processes and back, with callers of both releases', async () => {
   const [network, checkout] = await Promise.all([createNetwork(), buildRelease(RELEASES['0.3'])])
   const hosts = network.publish(network.hosts(5))
   const all = await Promise.all(

@@ -16,22 +16,25 @@ async function serve(cluster, checkout, room) {
   return server.httpServer.address().port
 }
 
-it.each(variants('0.9', '0.1'))('lists all rooms beside a server of %s', async (release) => {
-  const checkouts = [root, root, await buildRelease(RELEASES[release])]
-  const members = []
-  const rooms = ['everyone']
-  for (const [index, checkout] of checkouts.entries()) {
-    const member = await startMember({ checkout })
-    const port = await member.run(serve, checkout, `room ${index}`)
-    const client = io(`http://127.0.0.1:${port}`, { transports: ['websocket'] })
-    defer(() => client.close())
-    await new Promise<void>((resolve) => client.once('connect', resolve))
-    members.push(member)
-    rooms.push(`room ${index}`, client.id)
-  }
-  // Only an upgraded server can tell of a room that none of its sockets is in.
-  await members[1].run(() => globalThis.adapter.addAll('no socket', new Set(['empty'])))
-  const allRooms = () =>
-    members[0].run(async () => [...(await globalThis.adapter.allRooms())].sort())
-  await expect.poll(allRooms).toEqual([...rooms, 'empty'].sort())
-})
+it.each(variants('0.9', '0.1'))(
+  'the Socket.IO adapter lists all rooms in a cluster with a server of %s',
+  async (release) => {
+    const checkouts = [root, root, await buildRelease(RELEASES[release])]
+    const members = []
+    const rooms = ['everyone']
+    for (const [index, checkout] of checkouts.entries()) {
+      const member = await startMember({ checkout })
+      const port = await member.run(serve, checkout, `room ${index}`)
+      const client = io(`http://127.0.0.1:${port}`, { transports: ['websocket'] })
+      defer(() => client.close())
+      await new Promise<void>((resolve) => client.once('connect', resolve))
+      members.push(member)
+      rooms.push(`room ${index}`, client.id)
+    }
+    // Only an upgraded server can tell of a room that none of its sockets is in.
+    await members[1].run(() => globalThis.adapter.addAll('no socket', new Set(['empty'])))
+    const allRooms = () =>
+      members[0].run(async () => [...(await globalThis.adapter.allRooms())].sort())
+    await expect.poll(allRooms).toEqual([...rooms, 'empty'].sort())
+  },
+)

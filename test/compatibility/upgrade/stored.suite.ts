@@ -18,7 +18,7 @@ import { type Access, CLAIMS, KEYS, LEASES_PATH, readRecord, startHolder } from 
 const releases = ['0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8', '0.9']
 
 // The releases take turns, since the fixtures and the servers have fixed ports.
-describe.each(releases)('Of the release %s,', (release) => {
+describe.each(releases)('With data written by release %s,', (release) => {
   const fixture = (name: string) => join(import.meta.dirname, 'fixtures', `${release}.0`, name)
   const read = (name: string) => readFileSync(fixture(name), 'utf8')
 

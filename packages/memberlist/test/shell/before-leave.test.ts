@@ -10,7 +10,7 @@ async function pair() {
   return { cluster, stays, goes }
 }
 
-test('A task runs while the member is still present, unless it was removed', async () => {
+test('beforeLeave runs a task before the member leaves, unless the task was removed', async () => {
   const { cluster, stays, goes } = await pair()
   const seen: string[] = []
   stays.on('message', () => seen.push('message')).on('leave', () => seen.push('leave'))
@@ -23,7 +23,7 @@ test('A task runs while the member is still present, unless it was removed', asy
   expect(seen).toEqual(['message', 'leave'])
 })
 
-test('Tasks that hang or throw do not keep the member from leaving in time', async () => {
+test('leave() finishes in time although beforeLeave tasks hang or throw', async () => {
   const { cluster, stays, goes } = await pair()
   const told: unknown[] = []
   goes.on('warning', ({ text }) => told.push(text))
@@ -36,7 +36,7 @@ test('Tasks that hang or throw do not keep the member from leaving in time', asy
   expect(stays.member('goes')?.state).toBe('left')
 })
 
-test('Every call works in a task, also after it has waited', async () => {
+test('a beforeLeave task can use every method of the member, even after an await', async () => {
   const { cluster, stays, goes } = await pair()
   const other = await cluster.start('other')
   const seen: string[] = []

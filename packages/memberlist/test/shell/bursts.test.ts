@@ -59,8 +59,8 @@ async function sendAsGo(
   await settle()
 }
 
-describe('a burst of messages by stream', () => {
-  it('arrives before its sender leaves, although nobody awaits it', async () => {
+describe('a burst of sendReliable messages', () => {
+  it('is delivered before the sender leaves, even if the calls are not awaited', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], quiet)
     const heard = sendersAt(a)
@@ -73,16 +73,19 @@ describe('a burst of messages by stream', () => {
   it.each([
     [1, 1_000],
     [200, 5_000],
-  ])('of %i to a frozen peer lets its sender leave within %i ms', async (count, ms) => {
-    await using cluster = new VirtualCluster()
-    const [a] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 10_000 })
-    await using frozen = await barePort(cluster)
-    void Promise.allSettled(times(count, () => a.sendReliable(frozen.local, ONE)))
-    const left = vi.fn()
-    void a.leave({ timeoutMs: 8_000 }).then(left)
-    await cluster.elapse(ms)
-    expect(left).toHaveBeenCalled()
-  })
+  ])(
+    'of %i messages to a frozen peer still lets the sender leave within %i ms',
+    async (count, ms) => {
+      await using cluster = new VirtualCluster()
+      const [a] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 10_000 })
+      await using frozen = await barePort(cluster)
+      void Promise.allSettled(times(count, () => a.sendReliable(frozen.local, ONE)))
+      const left = vi.fn()
+      void a.leave({ timeoutMs: 8_000 }).then(left)
+      await cluster.elapse(ms)
+      expect(left).toHaveBeenCalled()
+    },
+  )
 
   it('arrives exactly once from several senders, although the receiver refuses streams', async () => {
     await using cluster = new VirtualCluster()
@@ -99,7 +102,7 @@ describe('a burst of messages by stream', () => {
   it.each([
     ['more streams than maxStreams', 300, 1],
     ['more bytes than all streams may hold', 600, 300_000],
-  ])('arrives whole from Go, with %s', async (_what, count, length) => {
+  ])('from a Go sender arrives completely, even with %s', async (_what, count, length) => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 10_000 })
     const heard = sendersAt(a)
@@ -108,7 +111,7 @@ describe('a burst of messages by stream', () => {
     expect(heard).toHaveLength(count)
   })
 
-  it('from Go lets a message from another host overtake it', async () => {
+  it('from a Go sender does not hold up a message from another host', async () => {
     await using cluster = new VirtualCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], quiet)
     const heard = sendersAt(a)
@@ -118,7 +121,7 @@ describe('a burst of messages by stream', () => {
     expect(heard.indexOf('c')).toBeLessThan(50)
   })
 
-  it('to a frozen peer opens few streams, delays no other peer, and fails in time', async () => {
+  it('to a frozen peer opens few streams, delays no other peer, and times out', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 200 })
     await using frozen = await barePort(cluster)
@@ -192,7 +195,7 @@ describe('a burst of messages by stream', () => {
     expect(far.accepted).toHaveLength(streams)
   })
 
-  it('stops waiting at an abort and at a shutdown', async () => {
+  it('stops waiting when the signal fires or the member shuts down', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', quiet)
     await using frozen = await barePort(cluster)
@@ -207,7 +210,7 @@ describe('a burst of messages by stream', () => {
   })
 })
 
-describe('a steady flow of messages by stream', () => {
+describe('a steady flow of sendReliable messages', () => {
   /** In each round of 100 ms, the peer finishes up to `reads` of its open streams. */
   async function flow(cluster: VirtualCluster, reads = Number.POSITIVE_INFINITY) {
     const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 1_000 })
@@ -230,7 +233,7 @@ describe('a steady flow of messages by stream', () => {
     return { seen, send, run, [Symbol.asyncDispose]: () => peer[Symbol.asyncDispose]() }
   }
 
-  it('gets up to 128 streams if twelve cannot carry it', async () => {
+  it('uses up to 128 streams if twelve are not enough', async () => {
     await using cluster = new VirtualCluster()
     await using sender = await flow(cluster)
     await sender.run(14, 110)
@@ -238,7 +241,7 @@ describe('a steady flow of messages by stream', () => {
     expect(sender.seen).toEqual({ sent: 1_540, errors: [], mostStreams: 128 })
   })
 
-  it('gets more streams if it begins with a full queue', async () => {
+  it('uses more streams if the queue is full from the start', async () => {
     await using cluster = new VirtualCluster()
     await using sender = await flow(cluster)
     await sender.run(1, limits.userStreams + 1)
@@ -248,7 +251,7 @@ describe('a steady flow of messages by stream', () => {
     expect(sender.seen.errors).toEqual([])
   })
 
-  it('keeps to twelve streams if its callers await their messages', async () => {
+  it('uses at most twelve streams if the callers await their messages', async () => {
     await using cluster = new VirtualCluster()
     await using sender = await flow(cluster)
     void times(40, () => sender.send().then(sender.send).then(sender.send))
@@ -266,7 +269,7 @@ describe('a steady flow of messages by stream', () => {
   })
 })
 
-describe('one message by stream', () => {
+describe('a single sendReliable message', () => {
   it('fails if the receiver cannot decrypt it', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', quiet)
@@ -274,7 +277,7 @@ describe('one message by stream', () => {
     await failure('ERR_PROTOCOL', b.sendReliable(a.bound, ONE))
   })
 
-  it('fails if the receiver stays full', async () => {
+  it('fails if the receiver stays overloaded', async () => {
     await using cluster = new VirtualCluster()
     const delegate = {
       localState: () => new Promise<Uint8Array>((done) => setTimeout(done, 400, ONE)),
@@ -288,14 +291,14 @@ describe('one message by stream', () => {
     await cluster.elapse(400)
   })
 
-  it('succeeds if it makes the receiver shut down', async () => {
+  it('counts as delivered if the receiver shuts down in response to it', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], quiet)
     a.on('message', () => void a.shutdown())
     await expect(b.sendReliable('a', ONE)).resolves.toBeUndefined()
   })
 
-  it('gets past large streams from its host that never finish', async () => {
+  it('is delivered although large streams from the same host never finish', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 3_000 })
     const heard = sendersAt(a)
@@ -312,7 +315,7 @@ describe('one message by stream', () => {
     ['is from the only member on its host', ['10.9.0.1', '10.9.0.2', '10.9.0.3'], 'm1'],
     ['has no sender if two share that host', ['10.9.0.1', '10.9.0.2', '10.9.0.2'], undefined],
     ['has no sender if two share this machine', ['127.0.0.3', '127.0.0.1', '127.0.0.2'], undefined],
-  ])('that gives no name %s', async (_what, hosts, sender) => {
+  ])("without a sender's name %s", async (_what, hosts, sender) => {
     await using cluster = new VirtualCluster()
     for (const [index, host] of hosts.entries()) {
       const list = await cluster.start(`m${index}`, { ...quiet, at: { host, port: 7_000 + index } })

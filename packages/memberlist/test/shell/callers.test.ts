@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { bytes, text } from './bytes.ts'
 import { VirtualCluster } from './virtual-cluster.ts'
 
-it('a buffer can be reused right after any call that takes it', async () => {
+it('the caller may overwrite a buffer right after passing it to any Memberlist method', async () => {
   await using cluster = new VirtualCluster()
   const [a, b] = await cluster.startAll(['a', 'b'])
   const received = new Set<string>()
@@ -21,7 +21,7 @@ it('a buffer can be reused right after any call that takes it', async () => {
   expect([...received, text(a.local.meta)]).toEqual(['hello', 'hello'])
 })
 
-it('listeners and hooks run outside the async context of whoever caused them', async () => {
+it('listeners and hooks run outside the async context of the call that triggered them', async () => {
   const request = new AsyncLocalStorage<string>()
   const seen = {}
   const note = (where: string, answer?) => () => {

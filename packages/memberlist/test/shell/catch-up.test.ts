@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { bytes } from './bytes.ts'
 import { VirtualCluster } from './virtual-cluster.ts'
 
-it('the repeats of a mass join carry no user state in either direction', {
+it('the extra push/pulls after a mass join carry no user state in either direction', {
   tags: 'slow',
 }, async () => {
   await using cluster = new VirtualCluster()

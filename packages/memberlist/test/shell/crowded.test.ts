@@ -19,8 +19,8 @@ async function sitIn(cluster: VirtualCluster, { local }: Memberlist, count: numb
 describe.each([
   ['in the clear', {}],
   ['with a key and a label', { secretKey: noise(32), label: 'blue' }],
-])('a member whose places are all taken by silent streams, %s', (_how, security) => {
-  it('still lets others join and takes large values, and warns of who sits there', async () => {
+])('a member whose maxStreams is used up by idle streams, %s', (_how, security) => {
+  it('still accepts joins and large messages, and warns about the idle host', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { maxStreams: 8, ...security, ...quiet })
     const warnings: (string | undefined)[] = []
@@ -39,8 +39,8 @@ describe.each([
   })
 })
 
-describe('a member that has no place left', () => {
-  it('says so to who joins', async () => {
+describe('a member whose maxStreams is used up by active streams', () => {
+  it('refuses a join with an error that says so', async () => {
     await using cluster = new VirtualCluster()
     let answer = (): void => undefined
     const localState = () =>
@@ -58,8 +58,8 @@ describe('a member that has no place left', () => {
   })
 })
 
-describe('who gets no answer when it joins', () => {
-  it('is told all that it may be', async () => {
+describe('a join whose stream is closed without a reply', () => {
+  it('fails with an error that lists the possible causes', async () => {
     await using cluster = new VirtualCluster()
     const mute = await cluster.network.transport({ host: '10.6.6.6', port: 7946 })
     mute.start({

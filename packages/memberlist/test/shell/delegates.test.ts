@@ -25,7 +25,7 @@ function warningsOf(list: Memberlist): string[] {
   return warnings
 }
 
-describe('state of the application', () => {
+describe("the delegate's user state", () => {
   it('is exchanged both ways when a member joins, and in every push/pull after', async () => {
     await using cluster = new VirtualCluster()
     const got: string[] = []
@@ -50,7 +50,7 @@ describe('state of the application', () => {
     await cluster.until(() => got.includes("b got a's, join false, join false"))
   })
 
-  it('may be large', async () => {
+  it('is exchanged even if it is large', async () => {
     await using cluster = new VirtualCluster()
     const state = noise(3_000_000)
     let got: Uint8Array | undefined
@@ -66,7 +66,7 @@ describe('state of the application', () => {
     expect(got && Buffer.compare(got, state)).toBe(0)
   })
 
-  it('is left out where there is none', async () => {
+  it('is not merged if it is empty', async () => {
     await using cluster = new VirtualCluster()
     let merges = 0
     const delegate = { mergeRemoteState: () => void merges++ }
@@ -77,8 +77,8 @@ describe('state of the application', () => {
 
   it.each([
     ['throws', () => Promise.reject(new Error('no state'))],
-    ['is too large', () => new Uint8Array(20 * 1024 * 1024 + 1)],
-  ])('is left out when it %s, and that is told', async (_what, localState) => {
+    ['returns too much', () => new Uint8Array(20 * 1024 * 1024 + 1)],
+  ])('is left out, with a warning, if localState %s', async (_what, localState) => {
     await using cluster = new VirtualCluster()
     const [a, b] = [
       await cluster.start('a', { delegate: { localState } }),
@@ -91,7 +91,7 @@ describe('state of the application', () => {
     expect(warnings[0]).toMatch(/^callback-failed: The delegate's localState failed: /)
   })
 
-  it('that cannot be merged does not undo the join', async () => {
+  it('does not undo the join if mergeRemoteState fails', async () => {
     await using cluster = new VirtualCluster()
     const delegate = {
       mergeRemoteState: () => {
@@ -117,8 +117,8 @@ const quiet = {
   reconnectIntervalMs: 0,
 }
 
-describe('the merge veto', () => {
-  it('is shown what a join would bring, and may agree by a promise', async () => {
+describe('the merge delegate', () => {
+  it("receives the peer's members, and can accept them asynchronously", async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'x'], { meta: bytes('m') })
     const shown: Member[][] = []
@@ -142,16 +142,16 @@ describe('the merge veto', () => {
   })
 
   it.each([
-    ['false', () => false],
-    ['a promise of false', () => Promise.resolve(false)],
+    ['returning false', () => false],
+    ['resolving with false', () => Promise.resolve(false)],
     [
-      'a throw',
+      'throwing',
       () => {
         throw new Error('never')
       },
     ],
-    ['a rejection', () => Promise.reject(new Error('never'))],
-  ])('refuses all of it by %s', async (_how, merge) => {
+    ['rejecting', () => Promise.reject(new Error('never'))],
+  ])('refuses the whole join by %s', async (_how, merge) => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', quiet)
     const b = await cluster.start('b', { delegate: { merge }, ...quiet })
@@ -161,7 +161,7 @@ describe('the merge veto', () => {
     expect(b.stats().rejected.vetoed).toBe(1)
   })
 
-  it('holds for the side that is joined, too', async () => {
+  it('can also refuse an incoming join', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { delegate: { merge: () => false }, ...quiet })
     const b = await cluster.start('b', quiet)
@@ -174,7 +174,7 @@ describe('the merge veto', () => {
     expect(a.stats().rejected.vetoed).toBe(1)
   })
 
-  it('is asked on joins alone, or always', async () => {
+  it('is called only for joins, unless mergeWhen is "always"', async () => {
     await using cluster = new VirtualCluster()
     const asked: Record<string, boolean[]> = { a: [], b: [] }
     const delegate = (name: string, mergeWhen: 'join' | 'always'): Delegate => ({
@@ -193,8 +193,8 @@ describe('the merge veto', () => {
   })
 })
 
-describe('the alive veto', () => {
-  it('keeps members out, by answer or by throwing', async () => {
+describe('the alive delegate', () => {
+  it('keeps a member out by returning false or by throwing', async () => {
     await using cluster = new VirtualCluster()
     const delegate: Delegate = {
       alive: (member) => {
@@ -215,7 +215,7 @@ describe('the alive veto', () => {
     ])
   })
 
-  it('may answer later, and nothing else waits for it', async () => {
+  it('can answer asynchronously without blocking other members', async () => {
     await using cluster = new VirtualCluster()
     const answers = new Map<string, ReturnType<typeof deferred<boolean>>>()
     const delegate: Delegate = {
@@ -236,7 +236,7 @@ describe('the alive veto', () => {
     expect(view(a)).toEqual({ a: 'alive', c: 'alive', d: 'alive' })
   })
 
-  it('is not needed any more when its answer comes after shutdown', async () => {
+  it('has no effect if it answers after shutdown', async () => {
     await using cluster = new VirtualCluster()
     const answer = deferred<boolean>()
     const delegate: Delegate = { alive: ({ name }) => (name === 'a' ? true : answer.promise) }
@@ -248,7 +248,7 @@ describe('the alive veto', () => {
     expect(view(a)).toEqual({ a: 'alive' })
   })
 
-  it('is not asked while as many answers are waited for as may be', async () => {
+  it('is not called while the maximum number of its answers is pending', async () => {
     await using cluster = new VirtualCluster()
     const answer = deferred<boolean>()
     const asked: string[] = []
@@ -273,7 +273,7 @@ describe('the alive veto', () => {
     expect(view(a)).toMatchObject({ a: 'alive', b: 'alive', d: 'alive' })
   })
 
-  it('refuses by an answer that is none', async () => {
+  it('refuses a member if it returns a string instead of a boolean', async () => {
     await using cluster = new VirtualCluster()
     const delegate = { alive: ({ name }: Member) => (name === 'a' ? true : 'no') } as object
     const a = await cluster.start('a', { delegate })
@@ -284,7 +284,7 @@ describe('the alive veto', () => {
 })
 
 describe('the ping delegate', () => {
-  it('puts bytes into acks, and is told of round trips with them', async () => {
+  it('adds a payload to acks, and receives the payload with the round-trip time', async () => {
     await using cluster = new VirtualCluster()
     const told: [string, number, string][] = []
     const delegate = (name: string): Delegate => ({
@@ -300,7 +300,7 @@ describe('the ping delegate', () => {
     expect(told.at(-1)).toEqual(['b', 10, 'load of b'])
   })
 
-  it('that throws still leaves an ack, without bytes', async () => {
+  it('does not prevent the ack if ackPayload throws', async () => {
     await using cluster = new VirtualCluster()
     const delegate: Delegate = {
       ackPayload: () => {
@@ -323,7 +323,7 @@ describe('the ping delegate', () => {
     ])
   })
 
-  it('turns the fallback ping off for some members', async () => {
+  it('can turn off the TCP fallback ping for individual members', async () => {
     await using cluster = new VirtualCluster()
     const asked: string[] = []
     const disableTcpPingsFor = (name: string): boolean => {
@@ -347,7 +347,7 @@ describe('the ping delegate', () => {
   })
 })
 
-describe('metadata from the delegate', () => {
+describe('the nodeMeta delegate', () => {
   const create = (delegate: Delegate, meta?: Uint8Array): Promise<Memberlist> =>
     new MemoryNetwork()
       .transport({ host: '10.0.0.1', port: 1 })
@@ -355,7 +355,7 @@ describe('metadata from the delegate', () => {
         Memberlist.create({ name: 'a', transport, delegate, ...(meta && { meta }) }),
       )
 
-  it('is asked for when the member starts, by a promise too', async () => {
+  it('supplies the metadata at startup, and may return a promise', async () => {
     for (const nodeMeta of [
       (limit: number) => bytes(`up to ${limit}`),
       async (limit: number) => bytes(`up to ${limit}`),
@@ -365,12 +365,12 @@ describe('metadata from the delegate', () => {
     }
   })
 
-  it('is not asked for where the options have it', async () => {
+  it('is not called if the option meta is given', async () => {
     await using list = await create({ nodeMeta: () => bytes('asked') }, bytes('given'))
     expect(text(list.local.meta)).toBe('given')
   })
 
-  it('ends the start when it cannot be had or used', async () => {
+  it('makes create() fail if it throws or returns invalid metadata', async () => {
     const thrown = await failure(
       'ERR_DELEGATE',
       create({ nodeMeta: () => Promise.reject(Error('x')) }),

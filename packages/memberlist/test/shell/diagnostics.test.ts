@@ -24,7 +24,7 @@ async function published(
 }
 
 describe('the diagnostics channels', () => {
-  it('have the names that are declared', () => {
+  it('have the documented names', () => {
     expect(Object.values(channels).map(({ name }) => name)).toEqual([
       'hearsay:memberlist:event',
       'hearsay:memberlist:rejected',
@@ -35,7 +35,7 @@ describe('the diagnostics channels', () => {
     ])
   })
 
-  it('tell every event of every member, also where nobody listens to that member', async () => {
+  it('publish every event, even of a member without listeners', async () => {
     await using cluster = new VirtualCluster()
     const messages = await published('event', async () => {
       await cluster.startAll(['a', 'b'])
@@ -51,7 +51,7 @@ describe('the diagnostics channels', () => {
     })
   })
 
-  it('tell each packet, out and in, with its bytes and the other side', async () => {
+  it("publish each sent and received packet, with its bytes and the peer's address", async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { probeIntervalMs: 0, gossipIntervalMs: 0 })
     const packet = Uint8Array.from([8, ...bytes('hi')])
@@ -66,7 +66,7 @@ describe('the diagnostics channels', () => {
     expect((out.bytes as Uint8Array).slice(-packet.length)).toEqual(packet)
   })
 
-  it('tell what a packet is for, and how many messages are in it', async () => {
+  it("publish each sent packet's kind and number of messages", async () => {
     await using cluster = new VirtualCluster()
     const off = { probeIntervalMs: 0, gossipIntervalMs: 0, pushPullIntervalMs: 0 }
     const [a] = await cluster.startAll(['a', 'b'], off)
@@ -83,7 +83,7 @@ describe('the diagnostics channels', () => {
     expect(messages[1].messages).toBeGreaterThanOrEqual(1)
   })
 
-  it('tell the ack of each probe, with its round trip', async () => {
+  it("publish each probe's ack with its round-trip time", async () => {
     await using cluster = new VirtualCluster()
     await cluster.startAll(['a', 'b'])
     const messages = await published('probe', () => cluster.elapse(2_500))
@@ -94,7 +94,7 @@ describe('the diagnostics channels', () => {
     }
   })
 
-  it('tell each refusal with its reason', async () => {
+  it('publish each rejected message with its reason', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const evil = await cluster.network.transport({ host: '10.6.6.6', port: 666 })
@@ -106,7 +106,7 @@ describe('the diagnostics channels', () => {
     await evil.close()
   })
 
-  it('tell each stream that we open: its kind, how long it took, and how it failed', async () => {
+  it('publish each outgoing stream with its kind, duration and error', async () => {
     await using cluster = new VirtualCluster()
     const off = { pushPullIntervalMs: 0, reconnectIntervalMs: 0 }
     const a = await cluster.start('a', off)
@@ -136,8 +136,8 @@ describe('the diagnostics channels', () => {
   })
 })
 
-describe('statistics', () => {
-  it('are plain numbers, a copy that does not change, and JSON as they stand', async () => {
+describe('stats()', () => {
+  it('returns a snapshot of plain numbers that survives a JSON round trip', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const before = a.stats()

@@ -58,7 +58,7 @@ describe.each([
 ])('members that join by a DNS name, on %s', (_, network) => {
   const [first, second, third] = ['1', '2', '3'].map((end) => network + end)
 
-  it('find each other while its answers grow and shrink', async () => {
+  it('find each other while addresses are added to and removed from the name', async () => {
     await using cluster = new NamedCluster()
     const answer: string[] = []
     await cluster.serve(answer)

@@ -7,8 +7,8 @@ function metaOf(event: MemberlistEvent | undefined): string | undefined {
   return event?.type === 'update' ? text(event.member.meta) : undefined
 }
 
-describe('events', () => {
-  it('tell a life from join to forget, in order, each with the member as it was then', {
+describe('membership events', () => {
+  it('report a member from join to forget, in order, each with a snapshot from that time', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -36,7 +36,7 @@ describe('events', () => {
     ])
   })
 
-  it('tell a member that left apart from one that failed', async () => {
+  it('distinguish a member that left from a member that failed', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const seen: string[] = []
@@ -48,7 +48,7 @@ describe('events', () => {
     expect(seen.filter((type) => type !== 'forget')).toEqual(['leave'])
   })
 
-  it('carry what was before an update', async () => {
+  it('include the previous snapshot in an update', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const updates: string[][] = []
@@ -58,7 +58,7 @@ describe('events', () => {
     expect(updates).toEqual([['', 'new']])
   })
 
-  it('tell suspicion and its refutation', async () => {
+  it('report a suspicion and its refutation', async () => {
     await using cluster = new VirtualCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'])
     const seen: string[] = []
@@ -74,7 +74,7 @@ describe('events', () => {
     expect(seen[1]).toBe('alive')
   })
 
-  it('come after the call that brought them about, when the members already show it', async () => {
+  it('are emitted after the triggering call returns, when the member list is already updated', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const sizes: number[] = []
@@ -93,7 +93,7 @@ describe('events', () => {
     expect(sizes).toEqual([2])
   })
 
-  it('stop for a listener that is taken off, or that asked for one only', async () => {
+  it('stop reaching a listener after off(), or after the first event with once()', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     let once = 0
@@ -109,8 +109,8 @@ describe('events', () => {
   })
 })
 
-describe('a listener that misbehaves', () => {
-  it('harms neither the next listener nor the engine, and is told of when it throws', async () => {
+describe('an event listener', () => {
+  it('that throws causes a warning, and affects neither other listeners nor the engine', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const warnings: string[] = []
@@ -128,7 +128,7 @@ describe('a listener that misbehaves', () => {
     expect(a.members).toHaveLength(2)
   })
 
-  it('is told of when its promise rejects', async () => {
+  it('whose promise rejects causes a warning', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const warnings: string[] = []
@@ -141,7 +141,9 @@ describe('a listener that misbehaves', () => {
     expect(warnings).toEqual(['A listener for "update" failed: later. The member goes on.'])
   })
 
-  it('is told of once in an interval, not for each event', { tags: 'slow' }, async () => {
+  it('that keeps throwing causes one warning per interval, not one per event', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const warnings: string[] = []
@@ -158,7 +160,7 @@ describe('a listener that misbehaves', () => {
     expect(warnings).toHaveLength(2)
   })
 
-  it('does not go round in circles when it fails over warnings', async () => {
+  it('that throws on warning events does not cause an endless loop', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     let calls = 0
@@ -174,7 +176,7 @@ describe('a listener that misbehaves', () => {
     expect(calls).toBe(1)
   })
 
-  it('may take for ever without holding anything up', async () => {
+  it('whose promise never settles does not block later events', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     let calls = 0
@@ -188,7 +190,7 @@ describe('a listener that misbehaves', () => {
     expect(calls).toBe(2)
   })
 
-  it('may shut the member down in the middle of what it is told', async () => {
+  it('can shut the member down while it handles an event', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     let stopped = false
@@ -202,8 +204,8 @@ describe('a listener that misbehaves', () => {
   })
 })
 
-describe('iterating over events', () => {
-  it('gives those from the call on, in order, and ends when the member is shut down', async () => {
+describe('the events() iterator', () => {
+  it('yields later events in order, and ends at shutdown', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     await a.updateMeta(bytes('before'))
@@ -217,7 +219,7 @@ describe('iterating over events', () => {
     expect(metas).toEqual(['1', '2', '3'])
   })
 
-  it('gives each event to every iterator', async () => {
+  it('gets every event, even if there are several iterators', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const iterators = [a.events(), a.events()]
@@ -227,7 +229,7 @@ describe('iterating over events', () => {
     }
   })
 
-  it('serves reads that wait in the order in which they were asked', async () => {
+  it('resolves pending next() calls in order', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const events = a.events()
@@ -244,7 +246,7 @@ describe('iterating over events', () => {
     expect(results[2].done).toBe(true)
   })
 
-  it('ends with the signal, after what had come before', async () => {
+  it('yields its buffered events and then ends when the signal fires', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const stop = new AbortController()
@@ -260,7 +262,7 @@ describe('iterating over events', () => {
     expect(await ended.next()).toEqual({ done: true, value: undefined })
   })
 
-  it('ends with the loop that reads them', async () => {
+  it('ends when the for-await loop exits', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const events = a.events()
@@ -273,7 +275,7 @@ describe('iterating over events', () => {
     expect(await events.next()).toEqual({ done: true, value: undefined })
   })
 
-  it('drops the oldest for a reader that is too far behind, and tells it how many', {
+  it('drops the oldest events for a slow reader, and reports how many', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -293,7 +295,7 @@ describe('iterating over events', () => {
     expect(metaOf(second.value as MemberlistEvent | undefined)).toBe('3')
   })
 
-  it('ends at once for a member that was shut down', async () => {
+  it('ends at once if the member is already shut down', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     await a.shutdown()

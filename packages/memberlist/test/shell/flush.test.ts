@@ -23,7 +23,7 @@ function warningsOf(list: Memberlist): string[] {
 }
 
 describe('leaving with queued broadcasts', () => {
-  it('sends all of them before the goodbye', { tags: 'slow' }, async () => {
+  it('sends all broadcasts before the leave message', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const { a, b, heard, outcomes, warnings } = await withBacklog(cluster, 500)
     let heardAtGoodbye = 0
@@ -34,7 +34,7 @@ describe('leaving with queued broadcasts', () => {
     expect(warnings).toEqual([])
   })
 
-  it('keeps its deadline, still says goodbye, and reports what is left', {
+  it('keeps the timeout, still sends the leave message, and warns about unsent broadcasts', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -52,7 +52,7 @@ describe('leaving with queued broadcasts', () => {
     expect(new Set(await outcomes)).toEqual(new Set(['shed']))
   })
 
-  it('takes no time and gives no warning if nobody else is there', async () => {
+  it('returns at once, without a warning, if the member is alone', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const warnings = warningsOf(a)
@@ -63,8 +63,8 @@ describe('leaving with queued broadcasts', () => {
   })
 })
 
-describe('flush', () => {
-  it('empties the queue, and the member stays', async () => {
+describe('flush()', () => {
+  it('empties the broadcast queue without leaving the cluster', async () => {
     await using cluster = new VirtualCluster()
     const { a, b, heard } = await withBacklog(cluster, 100)
     expect(await cluster.finish(a.flush({ timeoutMs: 500 }))).toBe(0)
@@ -72,7 +72,7 @@ describe('flush', () => {
     expect(b.member('a')?.state).toBe('alive')
   })
 
-  it('keeps one pace for any number of callers, and tells each what is left', async () => {
+  it('sends at the same rate for any number of callers, and returns the remaining count to each', async () => {
     await using cluster = new VirtualCluster()
     const { a, heard } = await withBacklog(cluster, 1_000)
     const calls = Array.from({ length: 10 }, () => a.flush({ timeoutMs: 100 }))
@@ -91,7 +91,7 @@ describe('flush', () => {
     expect(heard).toBeLessThan(160)
   })
 
-  it('ends with its signal, and with the member', async () => {
+  it('stops when its signal fires or the member shuts down', async () => {
     await using cluster = new VirtualCluster()
     const { a } = await withBacklog(cluster, 1_000)
     const stop = new AbortController()

@@ -39,7 +39,7 @@ describe.each([
     ])
   })
 
-  it('blames the port when an HTTP server answers its join', async () => {
+  it('suggests that the port is wrong when an HTTP server answers its join', async () => {
     const server = createServer()
     await new Promise((resolve) => server.listen(0, host, resolve))
     onTestFinished(() => void server.close())

@@ -30,8 +30,8 @@ function summary({ outcomes }: JoinResult): [string, string | undefined, string 
   return outcomes.map(({ address, resolved, error }) => [address, resolved?.host, error?.code])
 }
 
-describe('joining', () => {
-  it('reads only the beginning of the reason for which a peer refuses', async () => {
+describe('join()', () => {
+  it("truncates a peer's overlong reason for refusing", async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { reconnectIntervalMs: 0 })
     const refusing = await cluster.network.transport({ host: '10.0.0.9', port: 7946 })
@@ -45,7 +45,7 @@ describe('joining', () => {
     await refusing.close()
   })
 
-  it('tries every address and tells what became of each, in the order given', async () => {
+  it('tries every address, and returns the outcomes in the given order', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const b = await cluster.start('b')
@@ -71,7 +71,7 @@ describe('joining', () => {
     await cluster.until(() => [a, b, c].every((list) => list.members.length === 3))
   })
 
-  it('does not wait for an address that does not answer before it tries the next', async () => {
+  it('tries the next address without waiting for a silent address', async () => {
     await using cluster = new VirtualCluster()
     await cluster.start('a')
     const b = await cluster.start('b', { tcpTimeoutMs: 5_000 })
@@ -90,7 +90,7 @@ describe('joining', () => {
     [64, 64],
     [500, 500],
   ])(
-    'finds a member at place %i among %i silent addresses in seconds',
+    'finds a member at position %i among %i silent addresses within seconds',
     { tags: 'slow' },
     async (place, count) => {
       await using cluster = new VirtualCluster()
@@ -132,7 +132,7 @@ describe('joining', () => {
     await joining
   })
 
-  it('has at most 16 addresses under way at a time', async () => {
+  it('tries at most 16 addresses at a time while they answer', async () => {
     await using cluster = new VirtualCluster()
     let underWay = 0
     let most = 0
@@ -153,7 +153,7 @@ describe('joining', () => {
     expect(result.outcomes.map(({ address }) => address)).toEqual(names)
   })
 
-  it('fails with each outcome when nobody was reached', async () => {
+  it('rejects with the outcome of each address if no member was reached', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const error = await failure('ERR_JOIN', cluster.finish(a.join(['10.0.0.8', '10.0.0.9:1'])))
@@ -164,7 +164,7 @@ describe('joining', () => {
     ])
   })
 
-  it('does not count its own address in the list, which needs no stream', async () => {
+  it("neither dials nor counts the member's own address", async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const result = await cluster.finish(a.join(['10.0.0.1:7946']))
@@ -172,7 +172,7 @@ describe('joining', () => {
     expect(a.stats().streams.opened).toBe(0)
   })
 
-  it('is no failure for the first of several that each have the same list', async () => {
+  it('succeeds for the first member to start when all share one address list', async () => {
     await using cluster = new VirtualCluster()
     const seeds = ['10.0.0.1', '10.0.0.2']
     const a = await cluster.start('a')
@@ -193,7 +193,7 @@ describe('joining', () => {
     },
   )
 
-  it.each([-1, 0.5, Number.NaN, 2 ** 31, '5'])('refuses a time-out of %s', async (given) => {
+  it.each([-1, 0.5, Number.NaN, 2 ** 31, '5'])('refuses a timeoutMs of %s', async (given) => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const timeoutMs = given as number
@@ -201,7 +201,7 @@ describe('joining', () => {
     expect(error.data).toMatchObject({ name: 'timeoutMs', value: given })
   })
 
-  it('insists on names where they are required', async () => {
+  it('refuses an address without a member name if requireNodeNames is set', async () => {
     await using cluster = new VirtualCluster()
     await cluster.start('a')
     const b = await cluster.start('b', { requireNodeNames: true })
@@ -214,8 +214,8 @@ describe('joining', () => {
   })
 })
 
-describe('names in addresses to join', () => {
-  it('stand for every address that they resolve to, each with its outcome', async () => {
+describe('DNS names in join addresses', () => {
+  it('are joined at every IP address that they resolve to, with an outcome for each', async () => {
     await using cluster = new VirtualCluster()
     const resolver = tableResolver({ seeds: ['10.0.0.1', '10.0.0.9', '10.0.0.2'] })
     await cluster.start('a')
@@ -230,7 +230,7 @@ describe('names in addresses to join', () => {
     expect(c.members).toHaveLength(3)
   })
 
-  it('may be services, whose records have the port', async () => {
+  it('can be SRV names, whose records supply the port', async () => {
     await using cluster = new VirtualCluster()
     await cluster.start('a', { at: { host: '10.0.0.50', port: 9_000 } })
     const resolver = tableResolver({ '_gossip._tcp.x': ['host-1:9000'], 'host-1': ['10.0.0.50'] })
@@ -239,7 +239,7 @@ describe('names in addresses to join', () => {
     expect(result.outcomes[0].resolved).toEqual({ host: '10.0.0.50', port: 9_000 })
   })
 
-  it('that do not resolve are an outcome among the others', async () => {
+  it('that do not resolve get an error outcome, and do not stop the join', async () => {
     await using cluster = new VirtualCluster()
     await cluster.start('a')
     const resolver = tableResolver({ seed: ['10.0.0.1'] })
@@ -251,7 +251,7 @@ describe('names in addresses to join', () => {
     ])
   })
 
-  it('are resolved anew for each attempt', async () => {
+  it('are resolved again for each attempt', async () => {
     await using cluster = new VirtualCluster()
     const table: Record<string, string[]> = { seed: ['10.0.0.9'] }
     const resolver = tableResolver(table)
@@ -264,8 +264,8 @@ describe('names in addresses to join', () => {
   })
 })
 
-describe('trying again in the background', () => {
-  it('brings two together whose name answered only themselves at first', async () => {
+describe('retrying a join in the background', () => {
+  it('connects two members whose DNS name at first resolved only to themselves', async () => {
     await using cluster = new VirtualCluster()
     const start = async (name: string, host: string) => {
       const table: Record<string, string[]> = { pods: [host] }
@@ -286,7 +286,7 @@ describe('trying again in the background', () => {
     await cluster.until(() => b.list.members.length === 2, 6_000)
   })
 
-  it('tells each new outcome once, and that somebody was reached', { tags: 'slow' }, async () => {
+  it('emits a joined event only when the outcome changes', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const table: Record<string, string[]> = { seed: ['10.0.0.9'] }
     const a = await cluster.start('a', { resolver: tableResolver(table) })
@@ -304,7 +304,7 @@ describe('trying again in the background', () => {
     expect(told[1]).toEqual([1, undefined])
   })
 
-  it('is left out where it is not wanted', { tags: 'slow' }, async () => {
+  it('does not happen with retry: false', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     await failure('ERR_JOIN', cluster.finish(a.join(['10.0.0.9'], { retry: false })))
@@ -313,7 +313,7 @@ describe('trying again in the background', () => {
     expect(a.stats().streams.opened).toBe(opened)
   })
 
-  it('goes on until somebody was reached, when it was asked for', async () => {
+  it('continues until a member is reached with retry: true', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     await failure('ERR_JOIN', cluster.finish(a.join(['10.0.0.9'], { retry: true })))
@@ -322,7 +322,7 @@ describe('trying again in the background', () => {
     await cluster.until(() => a.members.length === 2 && b.members.length === 2, 10_000)
   })
 
-  it('does not happen by itself where reconnecting is turned off', { tags: 'slow' }, async () => {
+  it('is off by default if reconnectIntervalMs is 0', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { reconnectIntervalMs: 0 })
     await failure('ERR_JOIN', cluster.finish(a.join(['10.0.0.9'])))
@@ -331,7 +331,7 @@ describe('trying again in the background', () => {
     expect(a.stats().streams.opened).toBe(opened)
   })
 
-  it('ends with the member', async () => {
+  it('stops when the member shuts down', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     await failure('ERR_JOIN', cluster.finish(a.join(['10.0.0.9'], { retry: true })))
@@ -343,7 +343,7 @@ describe('trying again in the background', () => {
 })
 
 describe('joining under a name that another process has', () => {
-  it('fails, says where that one is, and comes about once it is gone', async () => {
+  it("fails with that process's address, and succeeds once the process is gone", async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const other = await cluster.start('b')
@@ -358,7 +358,7 @@ describe('joining under a name that another process has', () => {
     expect((await cluster.finish(other.join([addressOf(a)]))).joined).toBe(1)
   })
 
-  it('comes about at once where that one crashed, though nobody noticed yet', async () => {
+  it('succeeds at once if that process has crashed unnoticed', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { probeIntervalMs: 60_000 })
     await b.shutdown()
@@ -369,8 +369,8 @@ describe('joining under a name that another process has', () => {
   })
 })
 
-describe('giving up on joining', () => {
-  it('does nothing when the signal has fired already', async () => {
+describe('an interrupted join()', () => {
+  it('dials no address if the signal has already fired', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const signal = AbortSignal.abort(new Error('changed my mind'))
@@ -379,7 +379,7 @@ describe('giving up on joining', () => {
     expect(a.stats().streams.opened).toBe(0)
   })
 
-  it('ends the wait for a connection at once', async () => {
+  it('stops connecting as soon as the signal fires', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     cluster.network.partition([{ host: '10.0.0.9', port: 7946 }], [a.local])
@@ -390,7 +390,7 @@ describe('giving up on joining', () => {
     await joining
   })
 
-  it('ends the wait for a reply at once', async () => {
+  it('stops waiting for a reply as soon as the signal fires', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { reconnectIntervalMs: 0 })
     const silent = await cluster.network.transport({ host: '10.0.0.9', port: 7946 })
@@ -406,7 +406,7 @@ describe('giving up on joining', () => {
     await silent.close()
   })
 
-  it('keeps what was reached until then', async () => {
+  it('keeps the members that it reached before the signal fired', async () => {
     await using cluster = new VirtualCluster()
     await cluster.start('a')
     const b = await cluster.start('b')
@@ -421,7 +421,7 @@ describe('giving up on joining', () => {
     ])
   })
 
-  it('happens by itself after the time given', async () => {
+  it('fails when timeoutMs has passed', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     cluster.network.partition([{ host: '10.0.0.9', port: 7946 }], [a.local])
@@ -429,7 +429,7 @@ describe('giving up on joining', () => {
     expect(error.data.outcomes).toMatchObject([{ error: { code: 'ERR_TIMEOUT' } }])
   })
 
-  it('happens when the member is shut down', async () => {
+  it('fails when the member is shut down', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     cluster.network.partition([{ host: '10.0.0.9', port: 7946 }], [a.local])
@@ -440,7 +440,7 @@ describe('giving up on joining', () => {
     await failure('ERR_CLOSED', () => a.join(['10.0.0.9']))
   })
 
-  it('is all that there is to do for a member that has left', async () => {
+  it('fails with ERR_CLOSED if the member has already left', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     await cluster.finish(a.leave())

@@ -73,7 +73,7 @@ describe.each([
   ['encrypted, with a label', { secretKey: noise(32), label: 'blue' }],
   ['uncompressed', { enableCompression: false }],
 ] as const)('on real sockets, %s', (_what, options) => {
-  it('a cluster forms, talks in packets and streams, and tells a crash from a leave', async () => {
+  it('members form a cluster, exchange packets and streams, and distinguish a crash from a leave', async () => {
     const [a, b, c] = await cluster(['a', 'b', 'c'], options)
     const heard: string[] = []
     a.on('message', (event) =>
@@ -113,7 +113,7 @@ describe('on real sockets', () => {
     expect((await a.ping('b')).roundTripMs).toBeGreaterThan(0)
   })
 
-  it('a member bound to :: is reached by IPv4, too', async () => {
+  it('a member bound to :: is reachable over IPv4 too', async () => {
     needs('IPv6')
     const advertise = { host: '127.0.0.1' }
     const a = await start('a', { bind: { host: '::', port: 0 }, advertise })
@@ -124,7 +124,7 @@ describe('on real sockets', () => {
     expect((await a.ping('b')).roundTripMs).toBeGreaterThan(0)
   })
 
-  it('a member answers from another address of its host than the one that was asked', async () => {
+  it('a member can reply from a different address of its host than the one contacted', async () => {
     needs('Linux routing')
     const a = await start('a', { bind: { host: '127.0.0.2', port: 0 } })
     // To 127.0.0.2 the kernel sends from 127.0.0.1.
@@ -135,7 +135,7 @@ describe('on real sockets', () => {
     expect(a.stats().rejected['unexpected-ack']).toBe(0)
   })
 
-  it('names with several addresses are joined at all of them', async () => {
+  it('a DNS name with several addresses is joined at all of them', async () => {
     needs('loopback addresses')
     const a = await start('a')
     const resolver = {
@@ -150,13 +150,13 @@ describe('on real sockets', () => {
     ])
   })
 
-  it('localhost resolves by the system', async () => {
+  it("a join resolves localhost through the system's resolver", async () => {
     const a = await start('a')
     const b = await start('b')
     expect((await b.join([`localhost:${a.bound.port}`])).joined).toBe(1)
   })
 
-  it('a member whose UDP is blocked is still told as alive, and named', async () => {
+  it('a member whose UDP is blocked stays alive, and a warning names it', async () => {
     const [a] = await cluster(['a'])
     const transport = await UdpTcpTransport.open({ host: '127.0.0.1', port: 0 })
     transport.sendPacket = () => true
@@ -167,7 +167,7 @@ describe('on real sockets', () => {
     expect(a.member('mute')?.state).toBe('alive')
   })
 
-  it('a member is found under its old port by the same name after a restart', async () => {
+  it('a member that restarts with the same name and port is found again', async () => {
     const [a, b] = await cluster(['a', 'b'])
     const { bound } = b
     const seen = until(a, (event) => event?.type === 'fail')

@@ -31,8 +31,8 @@ async function seen(list: Memberlist, name: string): Promise<void> {
   while (!isThere()) await new Promise((resolve) => list.once('event', resolve))
 }
 
-describe('links of members', () => {
-  it('release their port if the metadata has no room for them', async () => {
+describe('MemberLinks', () => {
+  it('release their port if the metadata has no room for the link record', async () => {
     const list = await member('a', { meta: new Uint8Array(512) })
     const probe = await MemberLinks.open(await member('b'))
     const { port } = probe
@@ -44,7 +44,7 @@ describe('links of members', () => {
     expect(links.port).toBe(port)
   })
 
-  it('carry a question to a member, and its answer back', async () => {
+  it('carry a request to a member, and its response back', async () => {
     const key = new Uint8Array(32).fill(7)
     const [a, b] = [await member('a', { secretKey: key }), await member('b', { secretKey: key })]
     const [fromA] = [await linked(a), await linked(b)]
@@ -54,7 +54,7 @@ describe('links of members', () => {
     expect(await fromA.ask('b', 'unknown', bytes('x'))).toBeUndefined()
   })
 
-  it('answer the questions behind one whose answer throws, and keep the bytes of each', async () => {
+  it("keep answering requests after a handler throws, and keep each request's bytes intact", async () => {
     const [a, b] = [await member('a'), await member('b')]
     const [fromA, atB] = [await linked(a), await linked(b)]
     const kept: Uint8Array[] = []
@@ -76,7 +76,7 @@ describe('links of members', () => {
     expect(uncaught[0]).toThrow('of the application')
   })
 
-  it('carry messages that must arrive: thousands at once in order, and large ones', {
+  it('carry sendReliable messages: thousands at once in order, and large ones', {
     tags: 'slow',
   }, async () => {
     const [a, b] = [await member('a'), await member('b')]
@@ -93,7 +93,7 @@ describe('links of members', () => {
     expect(a.stats().streams.opened).toBeLessThan(100)
   })
 
-  it('are passed by when a member has them and cannot be reached there', {
+  it("are bypassed by sendReliable if the peer's link port is unreachable", {
     tags: 'slow',
   }, async () => {
     const [a, b] = [await member('a'), await member('b')]
@@ -109,7 +109,7 @@ describe('links of members', () => {
     expect(await heard).toBe('hello')
   })
 
-  it('know nobody who has none, and nobody who is gone', async () => {
+  it('get no response from a member that has no links or is gone', async () => {
     const [a, b] = [await member('a'), await member('b')]
     const fromA = await linked(a)
     await a.join([`127.0.0.1:${b.bound.port}`])
@@ -124,7 +124,7 @@ describe('links of members', () => {
     expect(await fromA.ask('b', 'echo', bytes('x'))).toBeUndefined()
   })
 
-  it('take the port beside that of gossip, and another when that is taken', async () => {
+  it('use the gossip port + 1000, or another port if that is taken', async () => {
     const a = await member('a')
     const beside = a.bound.port + 1_000
     const first = await linked(a)

@@ -6,7 +6,7 @@ import { failure } from './errors.ts'
 import { addressOf, settle, VirtualCluster, view } from './virtual-cluster.ts'
 
 describe('a cluster', () => {
-  it('forms when each member joins one that is in it', async () => {
+  it('forms when each new member joins any existing member', async () => {
     await using cluster = new VirtualCluster()
     const lists = await cluster.startAll(['a', 'b', 'c', 'd'])
     for (const list of lists) {
@@ -25,7 +25,7 @@ describe('a cluster', () => {
     expect((await cluster.finish(a.ping('b'))).payload).toHaveLength(0)
   })
 
-  it('tells a member that stopped without a word as failed, everywhere', async () => {
+  it('reports a member that stops without leaving as failed, at every member', async () => {
     await using cluster = new VirtualCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'])
     await c.shutdown()
@@ -33,7 +33,7 @@ describe('a cluster', () => {
     expect(a.members).toHaveLength(2)
   })
 
-  it('warns of nothing when one has crashed: that it failed says it all', async () => {
+  it('reports a crash with a fail event, and without any warning', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const warnings: string[] = []
@@ -46,7 +46,7 @@ describe('a cluster', () => {
     expect(a.stats().streams.blocked).toBe(0)
   })
 
-  it('says what to do about a member that answers by UDP alone', async () => {
+  it('warns with advice about a member that answers over UDP but not TCP', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const warnings: string[] = []
@@ -63,7 +63,7 @@ describe('a cluster', () => {
     ])
   })
 
-  it('does without failure detection where the probe interval is 0', async () => {
+  it('detects no failures if probeIntervalMs is 0', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], {
       probeIntervalMs: 0,
@@ -74,7 +74,7 @@ describe('a cluster', () => {
     expect(view(a).b).toBe('alive')
   })
 
-  it('learns by push/pulls alone what either side knows, and then has nothing more to tell', {
+  it('converges by push/pulls alone, after which each push/pull is tiny', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -99,7 +99,7 @@ describe('a cluster', () => {
     expect((streams.bytesReceived - spent.bytesReceived) / 20).toBeLessThan(100)
   })
 
-  it('finds together by itself when a partition heals, also long after', {
+  it('reconnects by itself when a partition heals, even after a long time', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -112,7 +112,7 @@ describe('a cluster', () => {
     await cluster.until(() => lists.every((list) => list.members.length === 4), 20_000)
   })
 
-  it('does not heal by itself where reconnecting is turned off, as in Go', {
+  it('stays split after a partition if reconnecting is turned off, as in Go', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -125,7 +125,7 @@ describe('a cluster', () => {
     expect([a.members.length, b.members.length]).toEqual([1, 1])
   })
 
-  it('finds a seed again that came back under another address of the same name', async () => {
+  it('finds a seed again whose DNS name now resolves to a new address', async () => {
     await using cluster = new VirtualCluster()
     let seed = '10.0.0.1'
     const resolver = { addresses: async () => [seed], services: async () => [] }
@@ -142,7 +142,7 @@ describe('a cluster', () => {
 })
 
 describe('a restarted member', () => {
-  it('is believed at once, under the same name and address', async () => {
+  it('is accepted at once under the same name and address', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const at = { host: b.local.host, port: b.local.port }
@@ -156,7 +156,7 @@ describe('a restarted member', () => {
     expect(view(a)).toEqual({ a: 'alive', b: 'alive' })
   })
 
-  it('is believed when all of them were restarted at once', async () => {
+  it('is accepted when all members restart at the same time', async () => {
     await using cluster = new VirtualCluster()
     const names = ['a', 'b', 'c', 'd']
     const lists = await cluster.startAll(names)
@@ -172,7 +172,7 @@ describe('a restarted member', () => {
     for (const list of again) expect(list.stats().members.failed).toBe(0)
   })
 
-  it('may come back at another address after it left, but not while it is thought alive', async () => {
+  it('can return at another address after leaving, but not while it is listed as alive', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const conflicts: MemberlistEvent[] = []
@@ -196,7 +196,7 @@ describe('a restarted member', () => {
     await cluster.until(() => a.member('b')?.host === moved.local.host, 1_000)
   })
 
-  it('may come back at another address after it failed, where that is allowed', async () => {
+  it('can return at another address after failing, if deadNodeReclaimMs allows it', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { deadNodeReclaimMs: 60_000 })
     await b.shutdown()
@@ -209,8 +209,8 @@ describe('a restarted member', () => {
   })
 })
 
-describe('new metadata', () => {
-  it('is told to all, and the call waits for that', async () => {
+describe('updateMeta()', () => {
+  it('resolves after the new metadata has been gossiped to all members', async () => {
     await using cluster = new VirtualCluster()
     const lists = await cluster.startAll(['a', 'b', 'c'])
     const { incarnation } = lists[1].local
@@ -221,14 +221,14 @@ describe('new metadata', () => {
     expect(lists[1].local.incarnation).toBeGreaterThan(incarnation)
   })
 
-  it('holds at once for a member that is alone', async () => {
+  it('takes effect at once if the member is alone', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     await a.updateMeta(bytes('alone'))
     expect(text(a.local.meta)).toBe('alone')
   })
 
-  it('is refused over 512 bytes, and the former is kept', async () => {
+  it('refuses more than 512 bytes, and keeps the old metadata', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'], { meta: bytes('former') })
     const error = await failure('ERR_TOO_LARGE', () => a.updateMeta(new Uint8Array(513)))
@@ -238,7 +238,7 @@ describe('new metadata', () => {
     expect(a.local.meta).toHaveLength(512)
   })
 
-  it('holds also where it could not be told to all in time', async () => {
+  it('keeps the new metadata even if gossiping it times out', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { gossipIntervalMs: 0, probeIntervalMs: 0 })
     const told = a.updateMeta(bytes('slow'), { timeoutMs: 100 })
@@ -247,7 +247,7 @@ describe('new metadata', () => {
     await failure('ERR_CONFIG', () => a.updateMeta(bytes(''), { timeoutMs: -1 }))
   })
 
-  it('is no longer waited for once the signal fires, and goes on being told', async () => {
+  it('stops waiting when the signal fires, while the change keeps spreading', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { gossipIntervalMs: 0, probeIntervalMs: 0 })
     const stop = new AbortController()
@@ -260,7 +260,7 @@ describe('new metadata', () => {
     expect(text(a.local.meta)).toBe('slow')
   })
 
-  it('is refused from one that has left or was shut down, also while it waits', async () => {
+  it('fails if the member has left or is shut down, even during the call', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const waiting = failure('ERR_CLOSED', a.updateMeta(bytes('1')))
@@ -272,8 +272,8 @@ describe('new metadata', () => {
   })
 })
 
-describe('leaving', () => {
-  it('is told to all, and nobody takes it for a failure', async () => {
+describe('leave()', () => {
+  it('makes all members report a leave and not a failure', async () => {
     await using cluster = new VirtualCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'])
     const events: string[] = []
@@ -285,7 +285,7 @@ describe('leaving', () => {
     expect([view(a).c, view(b).c]).toEqual(['left', 'left'])
   })
 
-  it('is done once, however often it is asked for, and the member runs on until shutdown', async () => {
+  it('runs only once for repeated calls, and keeps the member running until shutdown', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const seen: string[] = []
@@ -299,21 +299,21 @@ describe('leaving', () => {
     expect(b.stats().protocol.deadMessages).toBe(1)
   })
 
-  it('does not wait to be heard by others that leave, too', async () => {
+  it('does not wait for members that are leaving at the same time', async () => {
     await using cluster = new VirtualCluster()
     const lists = await cluster.startAll(['a', 'b', 'c'])
     await cluster.finish(Promise.all(lists.map((list) => list.leave())))
     expect(lists.map((list) => list.local.state)).toEqual(['left', 'left', 'left'])
   })
 
-  it('takes no time where nobody else is there', async () => {
+  it('returns at once if the member is alone', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     await a.leave({ timeoutMs: 0 })
     expect(a.local.state).toBe('left')
   })
 
-  it('fails when it could not be told in time, and has left all the same', async () => {
+  it('rejects if gossiping times out, although the member has left', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { gossipIntervalMs: 0, probeIntervalMs: 0 })
     const error = await failure('ERR_TIMEOUT', cluster.finish(a.leave({ timeoutMs: 50 })))
@@ -321,7 +321,7 @@ describe('leaving', () => {
     expect(a.local.state).toBe('left')
   })
 
-  it('is no longer waited for once the signal fires, and has happened all the same', async () => {
+  it('stops waiting when the signal fires, although the member has left', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     await failure('ERR_ABORTED', () => a.leave({ signal: AbortSignal.abort() }))
@@ -335,7 +335,7 @@ describe('leaving', () => {
     expect(view(b).a).toBe('left')
   })
 
-  it('waits for members that are only suspected', async () => {
+  it('waits to notify members that are suspected', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     cluster.network.partition([a.local], [b.local])
@@ -345,7 +345,7 @@ describe('leaving', () => {
     await cluster.until(() => view(b).a === 'left', 100)
   })
 
-  it('is refused with a time-out that is none, and after shutdown', async () => {
+  it('rejects an invalid timeout, and a call after shutdown', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     await failure('ERR_CONFIG', () => a.leave({ timeoutMs: 1.5 }))
@@ -355,8 +355,8 @@ describe('leaving', () => {
   })
 })
 
-describe('the end of a scope', () => {
-  it('is a farewell to the others, no crash', async () => {
+describe('disposing of a member with `await using`', () => {
+  it('makes the other members report a leave and not a failure', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     await cluster.finish(b[Symbol.asyncDispose]())
@@ -364,7 +364,7 @@ describe('the end of a scope', () => {
     expect(cluster.network.at(b.bound.host, b.bound.port)).toBeUndefined()
   })
 
-  it('is heard also by one that is being joined at that moment', async () => {
+  it('also notifies a member that it is just joining', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const b = await cluster.start('b')
@@ -375,7 +375,7 @@ describe('the end of a scope', () => {
   })
 
   it.each([
-    ['nobody was ever joined', async () => undefined, 50],
+    ['it never joined a cluster', async () => undefined, 50],
     [
       'the seed does not answer',
       async (a: Memberlist) => void a.join(['10.0.0.9']).catch(() => undefined),
@@ -383,7 +383,7 @@ describe('the end of a scope', () => {
     ],
     ['it has left already', (a: Memberlist) => a.leave(), 50],
     ['it was shut down already', (a: Memberlist) => a.shutdown(), 50],
-  ])('takes little time where %s', async (_what, before, limitMs) => {
+  ])('finishes quickly if %s', async (_what, before, limitMs) => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     cluster.network.partition([{ host: '10.0.0.9', port: 7946 }], [a.local])
@@ -396,7 +396,7 @@ describe('the end of a scope', () => {
     await cluster.until(() => isOver, limitMs)
   })
 
-  it('comes within five seconds also where nobody can be told', async () => {
+  it('finishes within five seconds even if no member can be reached', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { gossipIntervalMs: 0, probeIntervalMs: 0 })
     const leaving = a.leave({ timeoutMs: 3_600_000 }).catch(() => undefined)
@@ -409,8 +409,8 @@ describe('the end of a scope', () => {
   })
 })
 
-describe('shutdown', () => {
-  it('is done once, and releases the network', async () => {
+describe('shutdown()', () => {
+  it('runs only once, and closes the transport', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const { host, port } = a.bound
@@ -418,7 +418,7 @@ describe('shutdown', () => {
     expect(cluster.network.at(host, port)).toBeUndefined()
   })
 
-  it('ends everything that waits', async () => {
+  it('ends all pending calls', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { gossipIntervalMs: 0, probeIntervalMs: 0 })
     const waiting = [a.updateMeta(bytes('x')), a.leave(), a.ping('b')]
@@ -427,7 +427,7 @@ describe('shutdown', () => {
     await Promise.all(failed)
   })
 
-  it('is the last that is heard of a member', async () => {
+  it('stops all events from the member', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     let events = 0

@@ -24,7 +24,7 @@ function inbox(list: Memberlist): Received[] {
 }
 
 describe('a broadcast', () => {
-  it('reaches all where one round of gossip does, and tells when it was sent often enough', async () => {
+  it('reaches all members of a small cluster, and reports when all copies are sent', async () => {
     await using cluster = new VirtualCluster()
     const lists = await cluster.startAll(['a', 'b', 'c', 'd'], { probeIntervalMs: 0 })
     const inboxes = lists.map(inbox)
@@ -37,7 +37,7 @@ describe('a broadcast', () => {
     }
   })
 
-  it('is sent a number of times, by its origin alone: receivers do not pass it on', async () => {
+  it('is sent a fixed number of times by its sender, and receivers do not forward it', async () => {
     await using cluster = new VirtualCluster()
     const names = Array.from({ length: 9 }, (_, index) => `member-${index}`)
     const lists = await cluster.startAll(names)
@@ -48,7 +48,7 @@ describe('a broadcast', () => {
     expect(copies).toBe(lists[0].settings.retransmitMultiplier)
   })
 
-  it('that is shed by a full queue is warned of once in an interval, with how many there were', async () => {
+  it('dropped from a full queue causes one warning per interval, with the number dropped', async () => {
     await using cluster = new VirtualCluster()
     const queueCheckIntervalMs = 5_000
     const [a] = await cluster.startAll(['a', 'b'], {
@@ -78,7 +78,7 @@ describe('a broadcast', () => {
     expect(a.stats().queue.shed).toBe(5)
   })
 
-  it('is replaced by a newer one of the same name', async () => {
+  it('is replaced by a newer broadcast with the same name', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const received = inbox(b)
@@ -92,7 +92,7 @@ describe('a broadcast', () => {
     expect(new Set(received.map(({ word }) => word))).toEqual(new Set(['new', 'other']))
   })
 
-  it('is shed as the oldest when too many wait, and counted', async () => {
+  it('is dropped and counted if it is the oldest in a full queue', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { maxQueuedBroadcasts: 16 })
     const first = a.broadcast(bytes('first'))
@@ -101,7 +101,7 @@ describe('a broadcast', () => {
     expect(a.stats().queue).toMatchObject({ user: 16, shed: 1 })
   })
 
-  it('is shed when the member is shut down', async () => {
+  it('is dropped when the member shuts down', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const { finished } = a.broadcast(bytes('too late'))
@@ -109,7 +109,7 @@ describe('a broadcast', () => {
     expect(await finished).toBe('shed')
   })
 
-  it('has room for a whole packet and not a byte more', async () => {
+  it('can be as long as packetBudget, and not one byte longer', async () => {
     await using cluster = new VirtualCluster()
     for (const secretKey of [undefined, new Uint8Array(32)]) {
       const key = secretKey && { secretKey }
@@ -130,7 +130,7 @@ describe('a broadcast', () => {
     }
   })
 
-  it('may be written over by the caller at once', async () => {
+  it('is copied, so the caller may overwrite its buffer at once', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const received = inbox(b)
@@ -144,7 +144,7 @@ describe('a broadcast', () => {
 })
 
 describe('a message to one member', () => {
-  it('goes by packet to a member, its name, or an address', async () => {
+  it('is sent in a packet to a Member, a name or an address', async () => {
     await using cluster = new VirtualCluster()
     const quiet = { pushPullIntervalMs: 0, reconnectIntervalMs: 0 }
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], quiet)
@@ -165,7 +165,7 @@ describe('a message to one member', () => {
     expect(a.stats().streams.opened).toBe(0)
   })
 
-  it('goes by stream as soon as it fits no packet', { tags: 'slow' }, async () => {
+  it('is sent on a stream if it does not fit into a packet', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { secretKey: new Uint8Array(16) })
     const received = inbox(b)
@@ -180,7 +180,7 @@ describe('a message to one member', () => {
     ])
   })
 
-  it('goes to oneself, too', async () => {
+  it('can be sent to the local member', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const received = inbox(a)
@@ -190,7 +190,7 @@ describe('a message to one member', () => {
     expect(received.map(({ word }) => word).sort()).toEqual(['packet', 'stream'])
   })
 
-  it('may be up to the limit by stream', { tags: 'slow' }, async () => {
+  it('can be as large as the size limit of a stream', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { enableCompression: false })
     const received = inbox(b)
@@ -203,7 +203,9 @@ describe('a message to one member', () => {
     expect(error.data).toEqual({ bytes: more.length, limit: limits.userMessageBytes })
   })
 
-  it('is refused while as many as may be are under way', { tags: 'slow' }, async () => {
+  it('is refused while the maximum number of messages is unfinished', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const to = { host: '10.0.0.99', port: 7946 }
@@ -219,7 +221,7 @@ describe('a message to one member', () => {
     await a.sendReliable('a', bytes('again'))
   })
 
-  it('is refused for a name that nobody has', async () => {
+  it('is refused for an unknown member name', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     for (const act of [() => a.send('x', bytes('?')), () => a.sendReliable('x', bytes('?'))]) {
@@ -229,7 +231,7 @@ describe('a message to one member', () => {
     }
   })
 
-  it('is refused for a bare address where names are required', async () => {
+  it('is refused for an address without a name if requireNodeNames is set', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { requireNodeNames: true })
     const to = { host: '10.0.0.9', port: 1 }
@@ -238,7 +240,7 @@ describe('a message to one member', () => {
     await a.send('a', bytes('fine'))
   })
 
-  it('fails where it is known at once that there is no way', async () => {
+  it('fails at once if the transport has no route to the address', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const error = await failure('ERR_UNREACHABLE', () =>
@@ -247,7 +249,7 @@ describe('a message to one member', () => {
     expect(error.data).toEqual({ host: '::1', port: 1 })
   })
 
-  it('fails by stream where nobody listens, or nobody answers in time', async () => {
+  it('fails on a stream if the connection is refused or times out', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { tcpTimeoutMs: 500 })
     const to = { host: '10.0.0.9', port: 7946 }
@@ -256,7 +258,7 @@ describe('a message to one member', () => {
     await failure('ERR_TIMEOUT', cluster.finish(a.sendReliable(to, bytes('?'))))
   })
 
-  it('is given up at once when the signal fires, while dialling or while writing', async () => {
+  it('is aborted as soon as the signal fires, while dialling or while writing', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'], { enableCompression: false })
     const silent = await cluster.network.transport({ host: '10.0.0.9', port: 7946 })
@@ -277,7 +279,7 @@ describe('a message to one member', () => {
     await silent.close()
   })
 
-  it('is given up with the signal by `send`, too, however it goes', async () => {
+  it('sent with send() is aborted by the signal, whether it uses a packet or a stream', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const silent = await cluster.network.transport({ host: '10.0.0.9', port: 7946 })
@@ -294,7 +296,7 @@ describe('a message to one member', () => {
     await silent.close()
   })
 
-  it('is refused unless it is bytes or a string, and so is an invalid address', async () => {
+  it('is refused if it is neither bytes nor a string, or its address is invalid', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const wrongs: unknown[] = [7, new Uint16Array(2), new ArrayBuffer(2), undefined]
@@ -314,7 +316,7 @@ describe('a message to one member', () => {
     }
   })
 
-  it('is not sent by a member that was shut down', async () => {
+  it('is refused after shutdown', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     await a.shutdown()
@@ -324,8 +326,8 @@ describe('a message to one member', () => {
   })
 })
 
-describe('a ping', () => {
-  it('gives the round trip and what the other puts into its acks', async () => {
+describe('ping()', () => {
+  it("returns the round-trip time and the peer's ack payload", async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], {
       delegate: { ackPayload: () => bytes('load') },
@@ -338,7 +340,7 @@ describe('a ping', () => {
     if (b !== undefined) expect((await cluster.finish(a.ping(b))).roundTripMs).toBe(10)
   })
 
-  it('has an empty payload where the other adds none', async () => {
+  it('returns an empty payload if the peer adds none', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'])
     expect((await cluster.finish(a.ping('b'))).payload).toEqual(new Uint8Array(0))
@@ -352,13 +354,13 @@ describe('a ping', () => {
     expect(error.message).toBe('b did not answer within 100 ms.')
   })
 
-  it('fails for a name that nobody has', async () => {
+  it('fails for an unknown member name', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     await failure('ERR_UNKNOWN_MEMBER', () => a.ping('x'))
   })
 
-  it('is given up when the signal fires or the member is shut down', async () => {
+  it('rejects when the signal fires or the member is shut down', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     await b.shutdown()
@@ -373,7 +375,7 @@ describe('a ping', () => {
     await failure('ERR_CLOSED', () => a.ping('b'))
   })
 
-  it('is refused while as many as may be wait for an answer', { tags: 'slow' }, async () => {
+  it('is refused while the maximum number of pings is unanswered', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     cluster.network.partition([a.local], [b.local])
@@ -401,7 +403,7 @@ describe('the sender of a message', () => {
     return heard
   }
 
-  it('is the member at the address that it came from', async () => {
+  it("is the member at the message's source address", async () => {
     await using cluster = new VirtualCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'])
     const heard = senders(a)
@@ -412,7 +414,7 @@ describe('the sender of a message', () => {
     expect(heard).toEqual(['packet from b', 'stream from b', 'packet from c'])
   })
 
-  it('is found without going through all members, however much they change', async () => {
+  it('is found without scanning the member list, however often the list changes', async () => {
     await using cluster = new VirtualCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'])
     const heard = senders(a)
@@ -430,7 +432,7 @@ describe('the sender of a message', () => {
     expect(walks).not.toHaveBeenCalled()
   })
 
-  it('is known by stream too where several members are on one host', async () => {
+  it('is identified on a stream even if several members share a host', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     for (const port of [1, 2]) {
@@ -443,7 +445,7 @@ describe('the sender of a message', () => {
     expect(heard).toEqual(['packet from b2', 'stream from b2'])
   })
 
-  it('is unknown where it is no member, and another one once the address has another owner', async () => {
+  it('is undefined for a non-member, and changes when another member takes over the address', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const b = await cluster.start('b')

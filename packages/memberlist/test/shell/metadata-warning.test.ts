@@ -5,13 +5,13 @@ const meta = Buffer.from('{"role":"db"}')
 const serf = { delegateProtocolMin: 2, delegateProtocolMax: 5, delegateProtocolVersion: 5 }
 
 it.each([
-  ['once beside foreign members', { meta }, 1, 1],
+  ['once if peers lack the record', { meta }, 1, 1],
   ['never without metadata', {}, 1, 0],
   ['never without the record', { meta }, 0, 0],
-  ['never among its own kind', { meta }, 3, 0],
-  ['never beside Serf', { meta, ...serf }, 1, 0],
+  ['never among members that all have links', { meta }, 3, 0],
+  ['never if the peers run Serf', { meta, ...serf }, 1, 0],
 ])(
-  'a member warns of the record in its metadata %s',
+  'the warning about the link record in the metadata is given %s',
   { tags: 'slow' },
   async (_when, options, withRecord, expected) => {
     const cluster = new VirtualCluster()

@@ -25,7 +25,7 @@ it.each([
   ['no label', {}, { label: 'a' }, 'label'],
   ['our key and no label', one, { ...one, label: 'a' }, 'label'],
   ['another key and no label', one, { ...two, label: 'a' }, 'label'],
-])('a seed with %s is a mismatch until it stops', async (_, theirs, ours, kind) => {
+])('findMismatch reports a seed with %s until that seed stops', async (_, theirs, ours, kind) => {
   const [seed, list] = [await member(theirs), await member(ours)]
   const outcome = await failedJoin(list, seed.local)
   expect(wasTurnedAway(outcome)).toBe(true)
@@ -39,7 +39,7 @@ it.each([
 })
 
 it.each([{ label: 'b' }, {}])(
-  'a seed with a label is a mismatch for %j only once it has called',
+  "findMismatch detects a seed's label, for a member with %j, only after the seed has connected",
   async (ours) => {
     const [seed, list] = [await member({ ...one, label: 'a' }), await member({ ...one, ...ours })]
     const outcome = await failedJoin(list, seed.local)
@@ -55,7 +55,7 @@ it.each([
   ['answers in HTTP', (socket) => socket.end('HTTP/1.1 503 Service Unavailable\r\n\r\n')],
   ['begins like an encrypted stream', (socket) => socket.end('\nNo backend\n')],
 ])(
-  'a server that %s is no mismatch, even if another cluster calls from its host',
+  'findMismatch ignores a server that %s, even if another cluster connects from its host',
   async (_, serve) => {
     const server = createServer((socket) => serve(socket.on('error', () => {}).resume()))
     onTestFinished(() => void server.close())

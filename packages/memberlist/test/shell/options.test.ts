@@ -47,9 +47,9 @@ function rangeOf({ default: value, min, max }: SettingDefinition): string {
   return typeof value === 'boolean' ? 'true or false' : `a whole number from ${min} to ${max}`
 }
 
-describe('settings are checked before a socket is opened', () => {
+describe('validating settings in Memberlist.create', () => {
   it.each(Object.entries(settingDefinitions))(
-    '%s out of its range is refused with name, value and range',
+    'refuses %s outside its range, and reports the name, value and range',
     async (name, definition) => {
       for (const value of unusable(definition)) {
         const error = await refusal({ [name]: value })
@@ -62,18 +62,18 @@ describe('settings are checked before a socket is opened', () => {
     },
   )
 
-  it('a probe timeout that is not below the probe interval is refused', async () => {
+  it('refuses a probe timeout that is not below the probe interval', async () => {
     const error = await refusal({ probeIntervalMs: 500, probeTimeoutMs: 500 })
     expect(error.message).toBe('probeTimeoutMs is 500; it must be less than probeIntervalMs (500).')
   })
 
-  it('a version of the application outside its own range is refused', async () => {
+  it('refuses a delegateProtocolVersion outside its own minimum and maximum', async () => {
     const error = await refusal({ delegateProtocolMin: 2, delegateProtocolMax: 3 })
     expect(error.data).toMatchObject({ name: 'delegateProtocolVersion', value: 0 })
     expect(error.message).toContain('delegateProtocolMin (2) and delegateProtocolMax (3)')
   })
 
-  it('packets too small for an alive message with this label and key are refused', async () => {
+  it('refuses a packet size too small for an alive message with this label and key', async () => {
     const label = 'x'.repeat(255)
     const error = await refusal({ udpBufferSize: 900, label, secretKey: new Uint8Array(16) })
     expect(error.data).toMatchObject({ name: 'udpBufferSize', value: 900 })
@@ -84,7 +84,7 @@ describe('settings are checked before a socket is opened', () => {
   })
 })
 
-describe('options are checked before a socket is opened', () => {
+describe('validating options in Memberlist.create', () => {
   const cases: readonly [what: string, options: object, code: string, words: string][] = [
     ['an empty name', { name: '' }, 'ERR_CONFIG', 'name is ""; it must be 1 to 255 bytes'],
     ['a name of 256 bytes', { name: 'é'.repeat(128) }, 'ERR_CONFIG', '1 to 255 bytes of text'],
@@ -114,26 +114,26 @@ describe('options are checked before a socket is opened', () => {
     ['networks that are no list', { cidrsAllowed: '10.0.0.0/8' }, 'ERR_CONFIG', 'cidrsAllowed'],
   ]
 
-  it.each(cases)('%s is refused', async (_what, options, code, words) => {
+  it.each(cases)('refuses %s', async (_what, options, code, words) => {
     const error = await refusal(options)
     expect(error.message).toContain(words)
     expect(error.code).toBe(code)
   })
 
-  it('a bad option closes the transport that was given along', async () => {
+  it('closes the given transport if an option is invalid', async () => {
     const transport = await UdpTcpTransport.open({ host: '127.0.0.1', port: 0 })
     open.mockClear()
     await refusal({ probeTimeoutMs: 0, transport })
     expect(transport.sendPacket(new Uint8Array(1), '127.0.0.1', transport.local.port)).toBe(false)
   })
 
-  it('settings that were checked stay as they are', async () => {
+  it('freezes the validated settings', async () => {
     await using list = await Memberlist.create({ bind: { host: '127.0.0.1', port: 0 } })
     expect(() => Object.assign(list.settings, { probeIntervalMs: -5 })).toThrow(TypeError)
     expect(list.settings.probeIntervalMs).toBe(1_000)
   })
 
-  it('the secret key becomes the primary one of the keyring that is given along', async () => {
+  it('makes secretKey the primary key of the given keyring', async () => {
     const other = new Uint8Array(16).fill(1)
     const secretKey = new Uint8Array(32).fill(2)
     await using list = await Memberlist.create({

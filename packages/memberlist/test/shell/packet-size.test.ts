@@ -35,7 +35,7 @@ const sizes = (list: Memberlist): string[] => {
   return received
 }
 
-describe('on a transport that takes packets of 600 bytes', () => {
+describe('on a transport whose packets are limited to 600 bytes', () => {
   it('a broadcast that fits arrives, and a larger one is refused', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await pair(cluster)
@@ -48,7 +48,7 @@ describe('on a transport that takes packets of 600 bytes', () => {
     expect(a.stats().transport.sendFailures).toEqual({})
   })
 
-  it('a message to one member that fits no packet goes by stream', async () => {
+  it('a direct message that does not fit into a packet is sent on a stream', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await pair(cluster)
     const received = sizes(b)
@@ -57,7 +57,7 @@ describe('on a transport that takes packets of 600 bytes', () => {
     expect(received).toEqual(['1000 stream'])
   })
 
-  it('an ack goes without a payload that does not fit, and the application is told', async () => {
+  it('an oversized ack payload is left out, with a warning', async () => {
     await using cluster = new VirtualCluster()
     let size = 500
     const [a, b] = await pair(cluster, { delegate: { ackPayload: () => noise(size) } })
@@ -69,7 +69,7 @@ describe('on a transport that takes packets of 600 bytes', () => {
     expect(warnings[0]).toContain('and was given 1000')
   })
 
-  it('metadata that no packet could tell is refused', async () => {
+  it('metadata that would not fit into a packet is refused', async () => {
     await using cluster = new VirtualCluster()
     const name = 'n'.repeat(100)
     await failure('ERR_TOO_LARGE', start(cluster, name, { meta: noise(500) }))
@@ -78,7 +78,7 @@ describe('on a transport that takes packets of 600 bytes', () => {
     expect(list.local.meta).toHaveLength(400)
   })
 
-  it('a member does not start whose name alone fits no packet', async () => {
+  it('a member whose name does not fit into a packet fails to start', async () => {
     await using cluster = new VirtualCluster()
     const error = await failure('ERR_CONFIG', start(cluster, 'n'.repeat(200), {}, 250))
     const least = Number(/at least (\d+)/.exec(error.message)?.[1])

@@ -5,8 +5,8 @@ import { bytes, text } from './bytes.ts'
 import { failure } from './errors.ts'
 import { VirtualCluster } from './virtual-cluster.ts'
 
-describe('the delegate that chooses partners', () => {
-  it('decides who gets gossip and push/pulls', async () => {
+describe('the choosePartners delegate', () => {
+  it('decides which members get gossip and push/pulls', async () => {
     await using cluster = new VirtualCluster()
     const got: string[] = []
     const asked = new Set<string>()
@@ -34,7 +34,7 @@ describe('the delegate that chooses partners', () => {
     expect([...asked].sort()).toEqual(['gossip a b,c,d,e 3', 'push-pull a b,c,d,e 1'])
   })
 
-  it('has no say in probes', async () => {
+  it('does not affect which members are probed', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { delegate: { choosePartners: () => [] } })
     await b.shutdown()
@@ -47,7 +47,7 @@ describe('the delegate that chooses partners', () => {
     ['rejects', () => Promise.reject(new Error('late')), 1],
     ['returns no members', () => [null], 1],
     ['returns undefined', () => undefined, 0],
-  ])('leaves the choice to chance if it %s', async (_, choosePartners, warned) => {
+  ])('falls back to random partners if it %s', async (_, choosePartners, warned) => {
     await using cluster = new VirtualCluster()
     const b = await cluster.start('b')
     const a = await cluster.start('a', { probeIntervalMs: 0, delegate: { choosePartners } })
@@ -81,7 +81,7 @@ describe('preferOwnZone', () => {
 
   const about = (share: number) => expect.closeTo(share, share < 5 ? 0 : -0.6)
 
-  it('sends each other zone the share of one member, whatever its size', () => {
+  it("sends each other zone as much gossip as one local member, whatever the zone's size", () => {
     expect(shares([...members('a', 49), ...members('b', 50), ...members('c', 1)])).toEqual({
       a: about(96),
       b: about(2),
@@ -89,13 +89,13 @@ describe('preferOwnZone', () => {
     })
   })
 
-  it('crosses more often when the rest of its zone has failed, and always when it is alone', () => {
+  it('picks other zones more often as local members fail, and always when none is left', () => {
     const others = [...members('b', 25), ...members('c', 25)]
     expect(shares([...members('a', 50, 'failed'), ...others]).a).toEqual(about(50))
     expect(shares(others)).toEqual({ b: about(50), c: about(50) })
   })
 
-  it('treats members without a zone as its own', () => {
+  it('treats members without a zone as part of the local zone', () => {
     expect(shares([...members('a', 24), ...members('', 24), ...members('b', 25)])).toEqual({
       a: about(48),
       '': about(48),
@@ -103,7 +103,7 @@ describe('preferOwnZone', () => {
     })
   })
 
-  it('spreads a change across zones, and follows a member into another one', async () => {
+  it('spreads a change across zones, and notices when a member changes its zone', async () => {
     await using cluster = new VirtualCluster()
     const seen = new Set<string>()
     const choosePartners = preferOwnZone((member) => {
@@ -119,7 +119,7 @@ describe('preferOwnZone', () => {
     expect([...seen]).toEqual(expect.arrayContaining(['d ', 'd west']))
   })
 
-  it('refuses what is no function', async () => {
+  it('refuses an argument that is not a function', async () => {
     const error = await failure('ERR_CONFIG', () => preferOwnZone('eu-west-1a'))
     expect(error.data.name).toBe('zoneOf')
   })

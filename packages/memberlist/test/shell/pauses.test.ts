@@ -48,7 +48,7 @@ describe.concurrent.each([
   ['whose loop was blocked', 'block'],
   ['that was stopped by SIGSTOP and woken by SIGCONT', 'stop'],
 ] as const)('a process %s for three seconds', (_what, how) => {
-  it('gives no verdict on others when it wakes, and lowers its own health', async ({
+  it('accuses no other member when it resumes, and worsens its own health score', async ({
     expect,
     skip,
   }) => {

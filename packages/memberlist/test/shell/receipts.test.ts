@@ -44,7 +44,7 @@ describe('a stream whose message is not delivered is reset', () => {
     expect(await ended).toBe('ECONNRESET')
   })
 
-  it('if the receiver gives up waiting for it', async () => {
+  it('if the receiver times out while waiting for the message', async () => {
     await using list = await Memberlist.create({ bind, tcpTimeoutMs: 20 })
     expect(await open(list.bound, UNFINISHED).ended).toBe('ECONNRESET')
   })
@@ -59,14 +59,14 @@ describe('a stream whose message is not delivered is reset', () => {
 })
 
 describe('a receiver that shuts down', () => {
-  it('confirms the message that made it do so', async () => {
+  it('confirms the message that triggered the shutdown', async () => {
     await using list = await Memberlist.create({ bind })
     await using sender = await Memberlist.create({ bind })
     list.on('message', () => list.shutdown())
     await expect(sender.sendReliable(list.bound, Uint8Array.of(1))).resolves.toBeUndefined()
   })
 
-  it('releases a watch, and closes it in order', async () => {
+  it("releases a peer's crash watch, and closes its stream without a reset", async () => {
     await using list = await Memberlist.create({ name: 'watched', bind })
     const { socket, received, ended } = open(list.bound, encodeWatch(Buffer.from('watched')))
     await once(socket, 'data')

@@ -44,7 +44,7 @@ describe('a retried join', () => {
     expect([names(shop[0]), names(billing)]).toEqual([['shop-1', 'shop-2'], ['billing']])
   })
 
-  it('brings the state of a join, also to a member that has company', async () => {
+  it('exchanges user state as a join, even if the member is no longer alone', async () => {
     await using cluster = new VirtualCluster()
     const [here, there] = [[], []]
     const a = await cluster.start('a')
@@ -61,29 +61,32 @@ describe('the address of a failed member', () => {
     ['an ordinary member', 2, ['billing-1']],
     ['an ordinary member', 2, ['billing-1', 'billing-2']],
     ['the seed', 0, ['billing-1', 'billing-2']],
-  ])('that was %s (%i) is left to %j', async (_, index, strangers) => {
-    await using cluster = new VirtualCluster()
-    const [here, there] = [[], []]
-    const shop = await cluster.startAll(['shop-1', 'shop-2', 'shop-3'], {
-      ...hasty,
-      delegate: noting('shop', here),
-    })
-    const [gone] = shop.splice(index, 1)
-    const at = await crash(cluster, gone, shop)
-    const options = { ...hasty, pushPullIntervalMs: 0, delegate: noting('billing', there) }
-    const [first] = await cluster.startAll(strangers.slice(1), options)
-    const heir = await cluster.start(strangers[0], { ...options, at })
-    if (first !== undefined) await cluster.join(heir, first)
-    await cluster.until(() => heir.stats().streams.accepted >= 5)
-    expect(names(heir)).toEqual(strangers)
-    expect(shop.map((list) => list.members.length)).toEqual([2, 2])
-    expect([here.join(), there.join()]).toEqual([
-      expect.not.stringContaining('billing'),
-      expect.not.stringContaining('shop'),
-    ])
-  })
+  ])(
+    'that was %s (number %i) is not joined once the cluster %j has taken it over',
+    async (_, index, strangers) => {
+      await using cluster = new VirtualCluster()
+      const [here, there] = [[], []]
+      const shop = await cluster.startAll(['shop-1', 'shop-2', 'shop-3'], {
+        ...hasty,
+        delegate: noting('shop', here),
+      })
+      const [gone] = shop.splice(index, 1)
+      const at = await crash(cluster, gone, shop)
+      const options = { ...hasty, pushPullIntervalMs: 0, delegate: noting('billing', there) }
+      const [first] = await cluster.startAll(strangers.slice(1), options)
+      const heir = await cluster.start(strangers[0], { ...options, at })
+      if (first !== undefined) await cluster.join(heir, first)
+      await cluster.until(() => heir.stats().streams.accepted >= 5)
+      expect(names(heir)).toEqual(strangers)
+      expect(shop.map((list) => list.members.length)).toEqual([2, 2])
+      expect([here.join(), there.join()]).toEqual([
+        expect.not.stringContaining('billing'),
+        expect.not.stringContaining('shop'),
+      ])
+    },
+  )
 
-  it('that was the seed and went to strangers is warned of, and can be joined on purpose', async () => {
+  it('causes a warning if it is a seed that another cluster took over, and can be joined explicitly', async () => {
     await using cluster = new VirtualCluster()
     const [seed, ...rest] = await cluster.startAll(['seed', 'a', 'b'], hasty)
     const warnings: string[] = []
@@ -112,7 +115,7 @@ describe('the address of a failed member', () => {
     expect([names(a), names(again)]).toEqual([['a'], ['b']])
   })
 
-  it('heals a split through the seed after the failed members were given up', async () => {
+  it('heals a partition through the seed, after reconnecting to the failed members has ended', async () => {
     await using cluster = new VirtualCluster()
     const options = { ...hasty, reconnectTimeoutMs: 0 }
     const lists = await cluster.startAll(['seed', 'a', 'b', 'c'], options)
@@ -154,13 +157,13 @@ describe('seeds that are re-created under new names', () => {
     return workers[0]
   }
 
-  it('are joined, since they all sit at our join addresses', async () => {
+  it('are joined if they are all at our join addresses', async () => {
     await using cluster = new VirtualCluster()
     const worker = await recreate(cluster, hasty, [])
     await cluster.until(() => worker.members.length === 5, 5_000)
   })
 
-  it('are taken for another cluster if a member elsewhere is with them', async () => {
+  it('are treated as another cluster if they know a member at an unlisted address', async () => {
     await using cluster = new VirtualCluster()
     const worker = await recreate(cluster, hasty, ['c'])
     const warning = await cluster.finish(new Promise((resolve) => worker.on('warning', resolve)))
@@ -168,14 +171,14 @@ describe('seeds that are re-created under new names', () => {
     expect(names(worker)).toEqual(['a', 'b'])
   })
 
-  it('are joined in any company if they have our label', async () => {
+  it('are joined if they have our label, whichever other members they know', async () => {
     await using cluster = new VirtualCluster()
     const worker = await recreate(cluster, { ...hasty, label: 'shop' }, ['c'])
     await cluster.until(() => worker.members.length === 6, 5_000)
   })
 })
 
-describe('a silent address in the list', () => {
+describe('a join address that never answers', () => {
   const seedAt = { host: '10.0.9.1', port: 7946 }
   const silent = { host: '10.0.9.2', port: 7946 }
   const rare = { ...lan(), pushPullIntervalMs: 3_600_000 }
@@ -198,7 +201,7 @@ describe('a silent address in the list', () => {
     expect((await cluster.finish(joining)).joined).toBe(1)
   })
 
-  it('is dialled once at a time, while its neighbour is retried', async () => {
+  it('is dialled only once at a time, while another address is retried', async () => {
     await using cluster = new VirtualCluster()
     const worker = await cluster.start('worker', rare)
     const transport = await cluster.network.transport(silent)

@@ -23,7 +23,7 @@ async function atAddressOfB(cluster, [first, ...others]) {
   return list
 }
 
-describe('a whole cluster that restarts from saved members is one again', () => {
+describe('a cluster whose members all restart from saved addresses forms again', () => {
   it.each([
     ['as it was', ['a', 'b', 'c'], [0, 1, 2]],
     ['at swapped addresses', ['a', 'b', 'c'], [1, 2, 0]],
@@ -32,7 +32,7 @@ describe('a whole cluster that restarts from saved members is one again', () => 
     ['under new names, with one address left', ['x', 'y', 'z'], [7, 8, 2]],
     ['under swapped names', ['b', 'c', 'a'], [1, 2, 0]],
     ['with one name left', ['a', 'y', 'z'], [0, 1, 2]],
-  ])('%s, and its join address is dead', { tags: 'slow' }, async (_, after, places) => {
+  ])('%s, although its join address is dead', { tags: 'slow' }, async (_, after, places) => {
     await using cluster = new VirtualCluster()
     const lists = []
     for (const [index, name] of after.entries()) {
@@ -43,7 +43,7 @@ describe('a whole cluster that restarts from saved members is one again', () => 
   })
 })
 
-describe('a member that restarts from saved members', () => {
+describe('a member that restarts from saved addresses', () => {
   it('joins its cluster, which has grown meanwhile', async () => {
     await using cluster = new VirtualCluster()
     await atAddressOfB(cluster, ['b', 'x'])
@@ -51,7 +51,7 @@ describe('a member that restarts from saved members', () => {
   })
 
   it.each([[['x']], [['x', 'y']]])(
-    'leaves %j alone, also later and at its end',
+    'never joins the strangers %j at a saved address, not even in a search',
     { tags: 'slow' },
     async (others) => {
       await using cluster = new VirtualCluster()
@@ -67,7 +67,7 @@ describe('a member that restarts from saved members', () => {
     ['renamed', ['x']],
     ['a', ['c', 'x']],
   ])(
-    'as %s leaves %j alone if a join address leads to its cluster',
+    'under the name %s does not join %j at a saved address if a join address reaches its cluster',
     { tags: 'slow' },
     async (name, others) => {
       await using cluster = new VirtualCluster()
@@ -79,14 +79,14 @@ describe('a member that restarts from saved members', () => {
     },
   )
 
-  it('joins whoever is at a saved address that is a join address too', async () => {
+  it('joins any member at a saved address that is also a join address', async () => {
     await using cluster = new VirtualCluster()
     const list = await atAddressOfB(cluster, ['x'])
     expect(names(await restart(cluster, 0, 'a', { join: [addressOf(list)] }))).toEqual(['a', 'x'])
   })
 })
 
-describe('a member that starts from the saved members of a, which b lists as alive,', () => {
+describe('a member that starts from a copy of the addresses that member a saved', () => {
   async function running(cluster) {
     const b = await atAddressOfB(cluster, ['b'])
     const a = await cluster.start('a', { at: place(0) })
@@ -94,7 +94,7 @@ describe('a member that starts from the saved members of a, which b lists as ali
     return { a, b }
   }
 
-  it.each(['copy', 'a'])('stays alone as %s, also once the original has left', async (name) => {
+  it.each(['copy', 'a'])('stays alone under the name %s, even after a has left', async (name) => {
     await using cluster = new VirtualCluster()
     const { a, b } = await running(cluster)
     const originals = []
@@ -105,7 +105,7 @@ describe('a member that starts from the saved members of a, which b lists as ali
     expect([names(copy), names(b), originals]).toEqual([[name], ['b'], ['a at 10.0.7.0:7946']])
   })
 
-  it('joins by a join address', async () => {
+  it('still joins through a join address', async () => {
     await using cluster = new VirtualCluster()
     const { b } = await running(cluster)
     const copy = await restart(cluster, 0, 'copy', { at: 9, join: [addressOf(b)] })
@@ -123,7 +123,7 @@ describe('a member that starts from the saved members of a, which b lists as ali
     ['renamed', 9],
     ['a', 0],
     ['a', 9],
-  ])('joins as %s at place %i if a has just been killed', async (name, at) => {
+  ])('joins under the name %s at address number %i if a has just been killed', async (name, at) => {
     await using cluster = new VirtualCluster()
     await (await running(cluster)).a.shutdown()
     expect(names(await restart(cluster, 0, name, { at }))).toContain('b')

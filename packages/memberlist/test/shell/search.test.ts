@@ -23,16 +23,19 @@ async function replaced(cluster: VirtualCluster, heirs: string[], options = {}) 
   return { a, heir: lists[0] }
 }
 
-describe.each([{}, { label: 'shop' }])('a search with %j', (options) => {
-  it.each([[['b']], [['b', 'c']]])('joins %j, who are back at their addresses', async (heirs) => {
-    await using cluster = new VirtualCluster()
-    const { a } = await replaced(cluster, heirs, options)
-    await cluster.finish(a.internal.search())
-    expect(names(a)).toEqual(['a', ...heirs])
-  })
+describe.each([{}, { label: 'shop' }])('a search for members, with the options %j,', (options) => {
+  it.each([[['b']], [['b', 'c']]])(
+    'joins the members %j that restarted at their old addresses',
+    async (heirs) => {
+      await using cluster = new VirtualCluster()
+      const { a } = await replaced(cluster, heirs, options)
+      await cluster.finish(a.internal.search())
+      expect(names(a)).toEqual(['a', ...heirs])
+    },
+  )
 
   it.each([[['x']], [['x', 'y']], [['b', 'x']], [['c', 'b']], [['b', 'c', 'x']]])(
-    'leaves %j alone at the addresses of b and c',
+    'does not join the cluster %j that has taken over the addresses of b and c',
     { tags: 'slow' },
     async (heirs) => {
       await using cluster = new VirtualCluster()
@@ -43,7 +46,7 @@ describe.each([{}, { label: 'shop' }])('a search with %j', (options) => {
     },
   )
 
-  it('joins whoever is at a join address', async () => {
+  it('joins any member at a join address', async () => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, ['x', 'y'], options)
     a.internal.addSeeds(await a.internal.resolve([addressOf(heir)]), 1_000)
@@ -52,8 +55,8 @@ describe.each([{}, { label: 'shop' }])('a search with %j', (options) => {
   })
 })
 
-describe('a search', () => {
-  it('leaves a stranger alone at an address that is no longer listed', async () => {
+describe('a search for members', () => {
+  it('does not join a stranger at an address that is no longer listed', async () => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, ['x'])
     a.internal.addSeeds(await a.internal.resolve([addressOf(heir)]), 100)
@@ -88,18 +91,21 @@ describe('a search', () => {
   it.each([
     ['b', ['a', 'b']],
     ['x', ['x']],
-  ])('finds %s in the place of b, whose crash nobody has noticed', async (name, expected) => {
-    await using cluster = new VirtualCluster()
-    const options = { ...passive, crashWatch: false, probeIntervalMs: 60_000 }
-    const [a, b] = await cluster.startAll(['a', 'b'], options)
-    await cluster.elapse(1_000)
-    const at = placeOf(b)
-    await b.shutdown()
-    const heir = await cluster.start(name, { ...options, at })
-    await cluster.finish(a.internal.search([a.member('b')]))
-    await cluster.elapse(100)
-    expect(names(heir)).toEqual(expected)
-  })
+  ])(
+    'joins %s at the address of the crashed member b only if it has the same name',
+    async (name, expected) => {
+      await using cluster = new VirtualCluster()
+      const options = { ...passive, crashWatch: false, probeIntervalMs: 60_000 }
+      const [a, b] = await cluster.startAll(['a', 'b'], options)
+      await cluster.elapse(1_000)
+      const at = placeOf(b)
+      await b.shutdown()
+      const heir = await cluster.start(name, { ...options, at })
+      await cluster.finish(a.internal.search([a.member('b')]))
+      await cluster.elapse(100)
+      expect(names(heir)).toEqual(expected)
+    },
+  )
 
   it('joins a renamed member at an address that was joined without retries', async () => {
     await using cluster = new VirtualCluster()
@@ -121,12 +127,12 @@ describe('a search', () => {
   })
 })
 
-describe('reconnecting to a former member', () => {
+describe('reconnecting to the address of the former member b', () => {
   it.each([
     [['b'], true],
     [['x'], false],
     [['x', 'y'], false],
-  ])('finds %j, and joins: %s', async (heirs, isJoined) => {
+  ])('with %j running there, resolves with %s', async (heirs, isJoined) => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, heirs)
     expect(await cluster.finish(a.internal.reconnect({ name: 'b', ...placeOf(heir) }, 1_000))).toBe(

@@ -39,7 +39,7 @@ describe('encryption', () => {
     },
   )
 
-  it('rotates its key while the cluster runs, without losing anybody', {
+  it('allows rotating the key in a running cluster without losing a member', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -69,7 +69,7 @@ describe('encryption', () => {
     await failure('ERR_JOIN', cluster.finish(old.join([addressOf(lists[0])])))
   })
 
-  it('may share a keyring that the application keeps', async () => {
+  it('can use a keyring that the application owns', async () => {
     await using cluster = new VirtualCluster()
     const keyring = new Keyring([key(1)])
     const [a] = await cluster.startAll(['a', 'b'], { keyring })
@@ -77,7 +77,7 @@ describe('encryption', () => {
     expect((await cluster.startAll(['c']))[0].keyring).toBeUndefined()
   })
 
-  it('names a wrong key once per peer and interval, and counts each packet', {
+  it('warns about a wrong key once per peer and interval, and counts each packet', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -107,7 +107,7 @@ describe('encryption', () => {
     expect(warnings).toHaveLength(3)
   })
 
-  it('tells who joins with a wrong key why it is not let in', async () => {
+  it('explains the failure to a member that joins with a wrong key', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { secretKey: key(1), ...quiet })
     const warnings = warningsOf(a)
@@ -120,7 +120,7 @@ describe('encryption', () => {
     expect(view(a)).toEqual({ a: 'alive' })
   })
 
-  it('refuses plaintext, and ciphertext where there is no key', async () => {
+  it('rejects plaintext if there is a key, and ciphertext if there is none', async () => {
     await using cluster = new VirtualCluster()
     const secret = await cluster.start('secret', { secretKey: key(1), ...quiet })
     const open = await cluster.start('open', quiet)
@@ -148,7 +148,7 @@ describe('encryption', () => {
 })
 
 describe('labels', () => {
-  it('keep clusters apart, and say so on both sides', async () => {
+  it('keep clusters apart, with a warning on both sides', async () => {
     await using cluster = new VirtualCluster()
     const blue = await cluster.start('blue-1', { label: 'blue', ...quiet })
     const green = await cluster.start('green-1', { label: 'green', ...quiet })
@@ -170,7 +170,7 @@ describe('labels', () => {
     for (const list of [blue, green, none]) expect(list.members).toHaveLength(1)
   })
 
-  it('let members of one label form a cluster, encrypted or not', async () => {
+  it('let members with the same label form a cluster, encrypted or not', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { label: 'blå', secretKey: key(1) })
     await cluster.startAll(['c', 'd'], { label: 'blå' })
@@ -178,7 +178,7 @@ describe('labels', () => {
     expect(Object.values(a.stats().rejected).every((count) => count === 0)).toBe(true)
   })
 
-  it('may be missing on what comes in, where a proxy takes them off', async () => {
+  it('may be missing from incoming messages with skipInboundLabelCheck', async () => {
     await using cluster = new VirtualCluster()
     const relaxed = { label: 'blue', skipInboundLabelCheck: true, ...quiet }
     const a = await cluster.start('a', relaxed)
@@ -192,7 +192,7 @@ describe('labels', () => {
 })
 
 describe('compression', () => {
-  it('may be on with one member and off with the other', async () => {
+  it('can be on at one member and off at its peer', async () => {
     await using cluster = new VirtualCluster()
     const on = await cluster.start('on', { enableCompression: true })
     const off = await cluster.start('off', { enableCompression: false })
@@ -229,7 +229,7 @@ describe('an allow list', () => {
 })
 
 describe('hostile packets', () => {
-  it('are counted by reason and dropped, and the member goes on', async () => {
+  it('are dropped and counted by reason, and the member keeps running', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const evil = await cluster.network.transport({ host: '10.6.6.6', port: 666 })
@@ -251,7 +251,7 @@ describe('hostile packets', () => {
     await evil.close()
   })
 
-  it('cannot evict a member for good by one suspicion with the highest incarnation', async () => {
+  it('cannot evict a member permanently with a suspicion at the highest incarnation', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const evil = await cluster.network.transport({ host: '10.6.6.6', port: 666 })
@@ -269,7 +269,7 @@ describe('hostile packets', () => {
     await evil.close()
   })
 
-  it('do not make warnings without bound: further peers share one', async () => {
+  it('from very many hosts cause only a bounded number of warnings', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { secretKey: key(1), ...quiet })
     const warnings = warningsOf(a)

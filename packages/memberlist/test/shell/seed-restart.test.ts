@@ -23,21 +23,24 @@ describe.each([
     { how: 'left', end: leave, downMs: 100, name: 'renamed', others: ['a', 'b'], withinMs: 1_000 },
     { how: 'crashed', end: kill, downMs: 100, name: 'seed', others: ['a', 'b'], withinMs: 2_500 },
     { how: 'crashed', end: kill, downMs: 12_000, name: 'seed', others: ['a'], withinMs: 1_000 },
-  ])('is back in $withinMs ms as $name, $downMs ms after it $how', async (given) => {
-    await using cluster = new VirtualCluster()
-    const [seed] = await cluster.startAll(['seed', ...given.others], rare)
-    await cluster.elapse(2_000)
-    const at = placeOf(seed)
-    await cluster.finish(given.end(seed))
-    await cluster.elapse(given.downMs)
-    const again = await cluster.start(given.name, { ...rare, at })
-    if (joinsItself) await cluster.join(again, again)
-    await cluster.until(() => again.members.length > given.others.length, given.withinMs)
-    expect(names(again)).toEqual([...given.others, given.name])
-  })
+  ])(
+    'rejoins within $withinMs ms as $name when it starts $downMs ms after it $how',
+    async (given) => {
+      await using cluster = new VirtualCluster()
+      const [seed] = await cluster.startAll(['seed', ...given.others], rare)
+      await cluster.elapse(2_000)
+      const at = placeOf(seed)
+      await cluster.finish(given.end(seed))
+      await cluster.elapse(given.downMs)
+      const again = await cluster.start(given.name, { ...rare, at })
+      if (joinsItself) await cluster.join(again, again)
+      await cluster.until(() => again.members.length > given.others.length, given.withinMs)
+      expect(names(again)).toEqual([...given.others, given.name])
+    },
+  )
 })
 
-describe('a seed that restarts before anybody has noticed', () => {
+describe('a seed that restarts before its failure is detected', () => {
   const unwatched = { ...rare, crashWatch: false }
 
   async function crashed(cluster: VirtualCluster) {
@@ -49,7 +52,7 @@ describe('a seed that restarts before anybody has noticed', () => {
     return { at, others }
   }
 
-  it('finds the others, and replaces metadata that has a higher incarnation', async () => {
+  it('finds the other members, and replaces its old metadata that has a higher incarnation', async () => {
     await using cluster = new VirtualCluster()
     const { at, others } = await crashed(cluster)
     const again = await cluster.start('seed', { ...unwatched, at, meta: bytes('new') })
@@ -58,7 +61,7 @@ describe('a seed that restarts before anybody has noticed', () => {
     expect(names(again)).toEqual(['a', 'b', 'seed'])
   })
 
-  it('finds them although a newcomer has joined it first', async () => {
+  it('finds the other members although a new member has joined it first', async () => {
     await using cluster = new VirtualCluster()
     const { at } = await crashed(cluster)
     const again = await cluster.start('seed', { ...unwatched, at })
@@ -67,7 +70,7 @@ describe('a seed that restarts before anybody has noticed', () => {
   })
 })
 
-it('finds a seed whose name now resolves to another address', async () => {
+it('members find a restarted seed whose DNS name now resolves to another address', async () => {
   await using cluster = new VirtualCluster()
   const seed = await cluster.start('seed', rare)
   let hosts = [seed.local.host]
@@ -86,7 +89,7 @@ it('finds a seed whose name now resolves to another address', async () => {
   expect(a.stats().streams.opened).toBe(opened)
 })
 
-it('does not join a seed that has left and still runs', async () => {
+it('members do not rejoin a seed that has left but is still running', async () => {
   await using cluster = new VirtualCluster()
   let merges = 0
   const delegate = { merge: () => ++merges > 0 }
@@ -97,7 +100,7 @@ it('does not join a seed that has left and still runs', async () => {
   expect(merges).toBe(0)
 })
 
-it('looks for a departed seed about six times a second, however large the cluster is', async () => {
+it('a cluster of any size dials a departed seed about six times a second in total', async () => {
   await using cluster = new VirtualCluster()
   const workers = Array.from({ length: 15 }, (_, index) => `worker-${index}`)
   const options = { ...rare, crashWatch: false, retransmitMultiplier: 8 }
@@ -110,7 +113,7 @@ it('looks for a departed seed about six times a second, however large the cluste
   expect(opened() - before).toBeLessThan(90)
 })
 
-it('stops looking at an endpoint that is no longer listed', async () => {
+it('a member stops dialling a departed seed that is no longer listed', async () => {
   await using cluster = new VirtualCluster()
   const [seed, a] = [await cluster.start('seed', rare), await cluster.start('a', rare)]
   const { outcomes } = await cluster.finish(a.join([addressOf(seed)], { retry: false }))
@@ -136,7 +139,7 @@ describe('a seed that has left but keeps running', () => {
     return { calls, again: await start() }
   }
 
-  it('is called less and less often if it is a Go program, and is found after a restart', async () => {
+  it('is dialled less and less often if it is a Go program, and is found after a restart', async () => {
     await using cluster = new VirtualCluster()
     const { calls, again } = await leftSeed(cluster, true)
     expect(calls).toBeLessThan(8)
@@ -150,7 +153,7 @@ describe('a seed that has left but keeps running', () => {
   })
 })
 
-it('listens for join events only while a seed is vacant', async () => {
+it('the seed tracker listens for join events only while a seed has no member', async () => {
   await using cluster = new VirtualCluster()
   const [seed, a] = await cluster.startAll(['seed', 'a'], rare)
   const isListening = () => a['node'].events.wants('join')

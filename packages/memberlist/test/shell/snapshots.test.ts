@@ -4,8 +4,8 @@ import { bytes, text } from './bytes.ts'
 import { failure } from './errors.ts'
 import { VirtualCluster, view } from './virtual-cluster.ts'
 
-describe('a snapshot of a member', () => {
-  it('says all that is known of it', async () => {
+describe('a Member snapshot', () => {
+  it('has all the known fields of the member', async () => {
     await using cluster = new VirtualCluster()
     cluster.network.packetFate = () => 5
     const before = Date.now()
@@ -34,7 +34,7 @@ describe('a snapshot of a member', () => {
     expect(a.member('nobody')).toBeUndefined()
   })
 
-  it('says who suspects it and until when', async () => {
+  it('lists the accusers and the deadline of a suspicion', async () => {
     await using cluster = new VirtualCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'])
     await c.shutdown()
@@ -64,7 +64,7 @@ describe('a snapshot of a member', () => {
     }
   })
 
-  it('has metadata of its own: writing to it changes nothing here', async () => {
+  it('has its own copy of the metadata, which the caller may modify', async () => {
     await using cluster = new VirtualCluster()
     const meta = bytes('mine')
     const [a] = await cluster.startAll(['a'], { meta })
@@ -81,7 +81,7 @@ describe('a snapshot of a member', () => {
 })
 
 describe('the list of members', () => {
-  it('is the same array until something changes, and then another', async () => {
+  it('is the same array until a member changes', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     await cluster.elapse(1_000)
@@ -106,7 +106,7 @@ describe('the list of members', () => {
     expect(accusers()).toBe(a.member('f')?.suspicion?.from.length)
   })
 
-  it('has alive and suspect members by name; all of them also failed and left ones', async () => {
+  it('has alive and suspected members sorted by name, and allMembers adds failed and left members', async () => {
     await using cluster = new VirtualCluster()
     const [c, a, b, d] = await cluster.startAll(['c', 'a', 'b', 'd'])
     await cluster.finish(b.leave())
@@ -120,7 +120,7 @@ describe('the list of members', () => {
     expect(c.stats().members).toEqual({ alive: 2, suspect: 0, failed: 1, left: 1 })
   })
 
-  it('forgets who is gone for longer than gossip reaches the dead', async () => {
+  it('forgets a departed member after gossipToTheDeadMs', async () => {
     await using cluster = new VirtualCluster()
     const [a, , c] = await cluster.startAll(['a', 'b', 'c'])
     await c.shutdown()
@@ -130,7 +130,7 @@ describe('the list of members', () => {
     await cluster.until(() => view(a).c === undefined)
   })
 
-  it('is after shutdown what it was before', async () => {
+  it('stays unchanged after shutdown', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'])
     const { members, local } = a
@@ -143,8 +143,8 @@ describe('the list of members', () => {
   })
 })
 
-describe('what a member speaks beyond memberlist', () => {
-  it('is known to all, and no part of the metadata that applications see', async () => {
+describe("a member's announced capabilities", () => {
+  it('reach all members, and are hidden from the metadata that applications see', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { meta: bytes('role=db') })
     expect(b.member('a')?.speaks).toBeUndefined()
@@ -157,7 +157,7 @@ describe('what a member speaks beyond memberlist', () => {
     expect(a.local).toMatchObject({ meta: bytes(''), speaks: { map: true } })
   })
 
-  it('leaves 504 bytes for the metadata', async () => {
+  it('leave 504 bytes for the metadata', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'], { meta: new Uint8Array(505) })
     const error = await failure('ERR_TOO_LARGE', async () => a.announce({ map: true }))

@@ -18,12 +18,12 @@ function create(options: MemberlistOptions = {}): Promise<Memberlist> {
   return Memberlist.create({ name: 'a', bind: loopback, ...options })
 }
 
-describe('a member that starts', () => {
-  it('names the right call if it is constructed with new', () => {
+describe('a new member', () => {
+  it('cannot be created with new, and the error points to Memberlist.create', () => {
     expect(() => new Memberlist({ bind: loopback })).toThrow('Memberlist.create')
   })
 
-  it('is bound to one port for packets and streams, and says which', async () => {
+  it('binds one port for packets and streams, and reports that port', async () => {
     await using list = await create()
     expect(list.bound).toEqual({ host: '127.0.0.1', port: list.local.port })
     expect(list.bound.port).toBeGreaterThan(0)
@@ -32,7 +32,7 @@ describe('a member that starts', () => {
     expect(list.health).toBe(0)
   })
 
-  it('has the settings that were given, and the defaults for the others', async () => {
+  it('uses the given settings, and defaults for the rest', async () => {
     await using list = await create({ probeIntervalMs: 700 })
     expect(list.settings).toMatchObject({
       probeIntervalMs: 700,
@@ -41,14 +41,14 @@ describe('a member that starts', () => {
     })
   })
 
-  it('is called by host name and port: several on one host have different names', async () => {
+  it('is named after the host and port by default, so that names on one host differ', async () => {
     await using one = await Memberlist.create({ bind: loopback })
     await using other = await Memberlist.create({ bind: loopback })
     expect(one.local.name).toBe(`${hostname()}-${one.bound.port}`)
     expect(other.local.name).not.toBe(one.local.name)
   })
 
-  it('takes the next free port where none is given, and joins the first one there', {
+  it('takes the next free port by default, and joins addresses at the default port', {
     tags: 'slow',
   }, async () => {
     const bind = { host: '127.0.0.1' }
@@ -63,14 +63,14 @@ describe('a member that starts', () => {
     expect(outcomes[0].resolved).toEqual({ host: '127.0.0.1', port: 7946 })
   })
 
-  it('tells others the address that it was given for that', async () => {
+  it('advertises the address in the option advertise', async () => {
     await using list = await create({ advertise: { host: '192.0.2.7', port: 4_000 } })
     expect(list.local).toMatchObject({ host: '192.0.2.7', port: 4_000 })
     await using half = await create({ advertise: { host: '2001:DB8::7' } })
     expect(half.local).toMatchObject({ host: '2001:db8::7', port: half.bound.port })
   })
 
-  it('begins a life above any earlier one of the same name', async () => {
+  it('starts with a higher incarnation than any earlier member of the same name', async () => {
     const lives: number[] = []
     for (const seconds of [0, 1]) {
       vi.useFakeTimers({ toFake: ['Date'], now: Date.UTC(2030, 0, 1, 0, 0, seconds) })
@@ -82,7 +82,7 @@ describe('a member that starts', () => {
     expect(lives[1]).toBeLessThan(2 ** 31)
   })
 
-  it('is let go at the end of its scope', async () => {
+  it('is shut down at the end of an `await using` scope', async () => {
     let port = 0
     {
       await using list = await create()
@@ -94,17 +94,17 @@ describe('a member that starts', () => {
 })
 
 describe('a member that cannot start', () => {
-  it('says that its port is taken', async () => {
+  it('reports that its port is taken', async () => {
     await using list = await create()
     const error = await failure('ERR_ADDRESS_IN_USE', create({ bind: list.bound }))
     expect(error.data).toMatchObject({ host: '127.0.0.1', port: list.bound.port })
   })
 
-  it('says that its address is none of this machine', async () => {
+  it('reports that its bind address does not belong to this machine', async () => {
     await failure('ERR_BIND', create({ bind: { host: '192.0.2.1', port: 0 } }))
   })
 
-  it('leaves nothing open: the process ends by itself', async () => {
+  it('leaves no handle open, so the process exits by itself', async () => {
     const program = runProgram('failed-starts.ts')
     expect(await program.ended).toBe(0)
     expect(program.lines).toEqual([
@@ -121,7 +121,7 @@ describe('a member that cannot start', () => {
   })
 
   it.each([
-    ['cannot be had', () => Promise.reject(new Error('x')), 'ERR_DELEGATE'],
+    ['hook fails', () => Promise.reject(new Error('x')), 'ERR_DELEGATE'],
     ['is too large', () => new Uint8Array(513), 'ERR_TOO_LARGE'],
   ] as const)('because its metadata %s opens no socket', async (_why, nodeMeta, code) => {
     const open = vi.spyOn(UdpTcpTransport, 'open')
@@ -130,7 +130,7 @@ describe('a member that cannot start', () => {
     open.mockRestore()
   })
 
-  it('lets go of sockets and timers when the last step fails', async () => {
+  it('releases its sockets and timers if the last step of startup fails', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     const transport = await new MemoryNetwork().transport({ host: '10.0.0.1', port: 1 })
     const disposed = vi.spyOn(transport, 'close')
@@ -143,7 +143,7 @@ describe('a member that cannot start', () => {
     vi.useRealTimers()
   })
 
-  it('does not keep what went wrong from the caller when letting go fails, too', async () => {
+  it('reports the original error even if the cleanup fails too', async () => {
     const transport = await new MemoryNetwork().transport({ host: '10.0.0.1', port: 1 })
     transport[Symbol.asyncDispose] = () => Promise.reject(new Error('cannot close'))
     await failure('ERR_CONFIG', create({ transport, probeTimeoutMs: 0 }))
@@ -151,7 +151,7 @@ describe('a member that cannot start', () => {
 })
 
 describe('a member that is bound to all addresses', () => {
-  it('does not take itself for somebody else, by whatever address it reaches itself', async () => {
+  it('recognizes itself at any of its addresses', async () => {
     // A machine with only loopback has no address that the member would choose by itself.
     const advertise = { host: '127.0.0.2' }
     await using list = await create({ bind: { host: '0.0.0.0', port: 0 }, advertise })
@@ -162,7 +162,7 @@ describe('a member that is bound to all addresses', () => {
 })
 
 describe('two members on real sockets', () => {
-  it('join, talk, and part', { tags: 'slow' }, async () => {
+  it('join, exchange messages and leave', { tags: 'slow' }, async () => {
     await using a = await create({ name: 'a' })
     await using b = await create({ name: 'b' })
     const heard = new Promise<string>((resolve) => {

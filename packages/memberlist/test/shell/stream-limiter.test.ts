@@ -31,8 +31,8 @@ function party(maxPlaces = 4) {
   }
 }
 
-describe('a place among the streams of peers', () => {
-  it('is taken from the one that was silent for longest', () => {
+describe('the limit on incoming streams', () => {
+  it('evicts the stream that has been idle longest', () => {
     const { limiter, enter, gone } = party()
     const [first, second] = ['a', 'a', 'a', 'a'].map((host) => enter(host))
     limiter.reserve(first, 0)
@@ -40,7 +40,7 @@ describe('a place among the streams of peers', () => {
     expect(gone()).toEqual([second])
   })
 
-  it('is taken from the host that has most, though others are silent for longer', () => {
+  it('evicts a stream of the host with the most streams, even if others are idle longer', () => {
     const { enter, gone, evicted } = party()
     enter('honest')
     const [first] = ['flood', 'flood', 'flood'].map((host) => enter(host))
@@ -49,7 +49,7 @@ describe('a place among the streams of peers', () => {
     expect(gone()).toEqual([first])
   })
 
-  it('is not taken from who has proved itself, but when that is silent for a second', () => {
+  it('evicts a trusted stream only after it has been idle for a second', () => {
     const { clock, enter, gone } = party(2)
     const proved = [enter('a'), enter('a')]
     for (const each of proved) each.isTrusted = true
@@ -60,7 +60,7 @@ describe('a place among the streams of peers', () => {
     expect(gone()).toEqual([proved[0]])
   })
 
-  it('is not had by a flood at the cost of others', () => {
+  it("evicts a flooding host's new stream instead of another host's stream", () => {
     const { enter, gone } = party(3)
     for (const each of [enter('flood'), enter('flood')]) each.isTrusted = true
     enter('honest')
@@ -68,7 +68,7 @@ describe('a place among the streams of peers', () => {
     expect(gone()).toEqual([late])
   })
 
-  it("is shared by streams from a member's host, which are bounded too", () => {
+  it("counts streams from a member's host as fractions, and still bounds them", () => {
     const { enter, gone } = party(256)
     for (let count = 0; count < 4_000; count++) enter('member')
     expect(gone()).toEqual([])
@@ -76,13 +76,13 @@ describe('a place among the streams of peers', () => {
     expect(4_200 - gone().length).toBeLessThanOrEqual(256 * limits.streamsPerPlace)
   })
 
-  it("is taken from idle strangers for a member's burst, which they cannot push out", () => {
+  it("evicts idle streams of unknown hosts for a member's burst, but not the reverse", () => {
     const { enter, gone } = party(256)
     for (let count = 0; count < 1_000; count++) for (const host of ['flood', 'member']) enter(host)
     expect(new Set(gone().map(({ host }) => host))).toEqual(new Set(['flood']))
   })
 
-  it('is not needed by streams that we opened, and free again after each leave', () => {
+  it('ignores outgoing streams, and frees a slot whenever a stream is removed', () => {
     const { limiter, enter, gone } = party(1)
     enter('a', false)
     for (let count = 0; count < 3; count++) limiter.remove(enter('a'))
@@ -90,10 +90,10 @@ describe('a place among the streams of peers', () => {
   })
 })
 
-describe('the memory of all streams', () => {
+describe('the memory limit of streams', () => {
   const full = limits.streamBytes
 
-  it('is never more than its bound', () => {
+  it('is never exceeded', () => {
     const { limiter, enter } = party(200)
     const held = new Map<LimitedStream, number>()
     for (let index = 0; index < 200; index++) held.set(enter(`host ${index % 7}`), 0)
@@ -108,7 +108,7 @@ describe('the memory of all streams', () => {
     }
   })
 
-  it('has room for a small message however much others hold', () => {
+  it('makes room for a small message however much other streams hold', () => {
     const { limiter, enter, gone } = party()
     const large = enter('flood')
     expect(limiter.reserve(large, full)).toBe(true)
@@ -116,14 +116,14 @@ describe('the memory of all streams', () => {
     expect(gone()).toEqual([large])
   })
 
-  it('has room for another host when many small streams that are silent hold all of it', () => {
+  it('makes room for another host when many small idle streams hold all memory', () => {
     const { limiter, clock, enter } = party(256)
     for (let count = 0; count < 512; count++) limiter.reserve(enter('member'), full / 512)
     clock.now += 1_000
     expect(limiter.reserve(enter('honest'), 100)).toBe(true)
   })
 
-  it('has room for a large message where another host holds more', () => {
+  it('makes room for a large message if another host holds more memory', () => {
     const { limiter, enter, gone } = party()
     const flood = [enter('flood'), enter('flood'), enter('flood')]
     for (const each of flood) limiter.reserve(each, full / 3)
@@ -131,7 +131,7 @@ describe('the memory of all streams', () => {
     expect(gone()).toEqual([flood[0]])
   })
 
-  it('is waited for while others of the host make progress, and taken from who does not', () => {
+  it("makes a stream wait while its host's other streams progress, and evicts a stalled stream", () => {
     const { limiter, clock, enter, gone } = party()
     const [stuck, busy] = [enter('a'), enter('a')]
     for (const each of [stuck, busy]) limiter.reserve(each, full / 2)
@@ -143,7 +143,7 @@ describe('the memory of all streams', () => {
     expect(gone()).toEqual([stuck])
   })
 
-  it('is not had by a flood at the cost of a slow stream of somebody else', () => {
+  it("does not let a flooding host evict another host's slow stream", () => {
     const { limiter, clock, enter, gone } = party()
     const slow = enter('honest')
     limiter.reserve(slow, full / 4)
@@ -155,7 +155,7 @@ describe('the memory of all streams', () => {
     expect(gone()).toEqual([])
   })
 
-  it('is not taken from a stream that waits for us alone', () => {
+  it('does not evict a stream that has already been answered', () => {
     const { limiter, clock, enter, gone } = party()
     const served = enter('a')
     limiter.reserve(served, full)
@@ -167,7 +167,7 @@ describe('the memory of all streams', () => {
     expect(gone()).toEqual([])
   })
 
-  it('is not held by who gave way', () => {
+  it('grants no more memory to an evicted stream', () => {
     const { limiter, enter } = party()
     const large = enter('a')
     limiter.reserve(large, full)

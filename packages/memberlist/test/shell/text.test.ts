@@ -97,7 +97,7 @@ describe('A member that advertises an IPv6 address', () => {
     [{ port: 7000 }, ['::', '0.0.0.0']],
     [{ host: '0.0.0.0' }, ['0.0.0.0']],
     [{ host: '::' }, ['::', 'ERR_BIND']],
-  ])('with bind %j tries %j on a machine without IPv6', async (bind, hosts) => {
+  ])('with bind %j tries to bind %j on a machine without IPv6', async (bind, hosts) => {
     expect(await hostsTried(bind)).toEqual(hosts)
   })
 })

@@ -58,8 +58,8 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-describe('timers', () => {
-  it('fire when they are due, without any ado', () => {
+describe("a member's timers", () => {
+  it('fire in order when they are due', () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 200)
     bench.timers.set(GOSSIP, 100)
@@ -78,7 +78,7 @@ describe('timers', () => {
     expect(bench.log).toEqual(['drain', 'probe'])
   })
 
-  it('tell of a pause, before any of them fires, when they are later than the threshold', async () => {
+  it('report a pause before firing if they are later than the threshold', async () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 100)
     bench.stall(3_100)
@@ -86,7 +86,7 @@ describe('timers', () => {
     expect(bench.log).toEqual(['drain', 'stalled 3000', 'probe'])
   })
 
-  it('all wait while the sockets are read once, and fire in their order', async () => {
+  it('share one drain of the sockets when several are late, and fire in order', async () => {
     const bench = new Bench()
     bench.timers.set(SYNC, 300)
     bench.timers.set(PROBE, 100)
@@ -99,7 +99,7 @@ describe('timers', () => {
     expect(bench.log).toEqual(['drain', 'stalled 2900', 'probe', 'gossip', 'sync', 'gossip'])
   })
 
-  it('set while late ones fire wait for their own time', async () => {
+  it('that are set by a late timer wait for their own delay', async () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 100)
     bench.onFire = ({ kind }) => {
@@ -112,7 +112,7 @@ describe('timers', () => {
     expect(bench.log.at(-1)).toBe('gossip')
   })
 
-  it('fire also when the sockets could not be read', async () => {
+  it('fire even if draining the sockets fails', async () => {
     const bench = new Bench()
     const fired: string[] = []
     const timers = new Timers({
@@ -128,7 +128,7 @@ describe('timers', () => {
     expect(fired).toEqual(['probe'])
   })
 
-  it('do nothing after they were closed, not even those that are late', async () => {
+  it('do not fire after close(), even if they were already late', async () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 100)
     bench.timers.set(GOSSIP, 10_000)
@@ -141,7 +141,7 @@ describe('timers', () => {
     expect(vi.getTimerCount()).toBe(0)
   })
 
-  it('stop in the middle when one of them closes the others', async () => {
+  it("stop firing when one timer's callback calls close()", async () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 100)
     bench.timers.set(GOSSIP, 200)
@@ -151,7 +151,7 @@ describe('timers', () => {
     expect(bench.log).toEqual(['drain', 'stalled 900', 'probe'])
   })
 
-  it('may be further off than the timers of Node reach', () => {
+  it("support delays beyond the maximum of Node's timers", () => {
     const bench = new Bench()
     const months = 2 ** 31 + 5_000
     bench.timers.set(PROBE, months)

@@ -11,8 +11,10 @@ function withoutUdp() {
   return cluster
 }
 
-describe('without UDP', () => {
-  it('a leave is known within a second, and a crash within 15', { tags: 'slow' }, async () => {
+describe('with UDP blocked', () => {
+  it('a leave is noticed within a second, and a crash within 15 seconds', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = withoutUdp()
     const [a, b, c, d, e] = await cluster.startAll(['a', 'b', 'c', 'd', 'e'], options)
     void e[Symbol.asyncDispose]()
@@ -29,7 +31,7 @@ describe('without UDP', () => {
     expect(view(a).b).toBe('left')
   })
 
-  it('a name that is taken is refused', async () => {
+  it('a join under a name that is taken is refused', async () => {
     await using cluster = withoutUdp()
     const [a] = await cluster.startAll(['a', 'b'], options)
     const joining = cluster.join(await cluster.start('b', options), a)
@@ -50,7 +52,7 @@ describe('without UDP', () => {
   })
 })
 
-describe('an advertised address that leads nowhere', () => {
+describe('an unreachable advertised address', () => {
   const wrong = (host) => ({ ...options, advertise: { host } })
 
   it.each([
@@ -58,7 +60,7 @@ describe('an advertised address that leads nowhere', () => {
     ['the seed', wrong('10.9.9.1'), options, ['a']],
     ['both', wrong('10.9.9.1'), wrong('10.9.9.2'), ['b']],
   ])(
-    'at %s is reported within 10 s, with the setting',
+    'at %s causes a warning within 10 s that names the setting',
     { tags: 'slow' },
     async (_, seed, joiner, expected) => {
       await using cluster = new VirtualCluster()

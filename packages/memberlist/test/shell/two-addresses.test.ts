@@ -13,14 +13,14 @@ function listenOnBoth(network) {
   )
 }
 
-describe('a member that the others know at another address of its machine', () => {
+describe('a member that its peers know under an older address of the same machine', () => {
   /** Nobody notices that the predecessor has gone. */
   const options = { crashWatch: false, probeIntervalMs: 60_000 }
 
   it.each([
     ['do not reach', second, true],
     ['reach too', first, false],
-  ])('keeps its name if they %s that address', async (_, expected, isCutOff) => {
+  ])('keeps its name if the peers %s the old address', async (_, expected, isCutOff) => {
     await using cluster = new VirtualCluster()
     const { network } = cluster
     const a = await cluster.start('a', options)
@@ -40,7 +40,7 @@ describe('a member that the others know at another address of its machine', () =
     expect(b.nameTakenBy).toBeUndefined()
   })
 
-  it('never advertises that address in place of `advertise`', async () => {
+  it('never advertises the old address if the option advertise is set', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', options)
     const before = await cluster.start('b', { ...options, at: first })

@@ -40,22 +40,22 @@ async function pair() {
   return { one, other, next }
 }
 
-describe('a watch', () => {
-  it('ends in a provisional verdict, without a suspicion, when the sockets are closed', async () => {
+describe('a crash watch', () => {
+  it("reports a provisional failure, without a suspicion, when the peer's sockets close", async () => {
     const { one, other } = await pair()
     const event = new Promise((resolve) => one.list.on('fail', resolve).on('suspect', resolve))
     await other.transport.close()
     expect(await event).toMatchObject({ type: 'fail', from: 'a', provisionalMs: 6_000 })
   })
 
-  it('is released at a shutdown', async () => {
+  it('is released when the watched member shuts down', async () => {
     const { other, next } = await pair()
     const report = next()
     await other.list.shutdown()
     expect(await report).toBe('failed')
   })
 
-  it('needs the key, the name and the setting', async () => {
+  it('is accepted only with the right key and name, and with crashWatch on', async () => {
     const keyed = await start('a', { secretKey: new Uint8Array(16) })
     expect((await watch(keyed.list)).answer).not.toBe(HELD)
     const { list } = await start('b')
@@ -64,7 +64,7 @@ describe('a watch', () => {
     expect((await watch((await start('c', { crashWatch: false })).list)).answer).not.toBe(HELD)
   })
 
-  it('takes no place of another stream, and the oldest of too many is released', async () => {
+  it('does not count towards maxStreams, and the oldest is released if there are too many', async () => {
     const { list } = await start('a', { maxStreams: 1 }, 1)
     const held = []
     while (held.length <= limits.watchers) held.push(await watch(list))

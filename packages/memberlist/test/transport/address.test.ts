@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { canonicalHost, endpointText, unmappedHost } from '../../src/transport/address.ts'
 import { siteNetworks } from '../../src/transport/advertise.ts'
 
-describe('the canonical text of an address', () => {
+describe('the canonical form of an IP address', () => {
   it.each([
     ['10.0.0.1', '10.0.0.1'],
     ['::ffff:10.0.0.1', '10.0.0.1'],
@@ -13,25 +13,25 @@ describe('the canonical text of an address', () => {
     ['0:0:0:0:0:0:0:1', '::1'],
     ['::', '::'],
     ['fe80::1%eth0', 'fe80::1%eth0'],
-  ])('of %s is %s', (given, expected) => {
+  ])('%s is %s', (given, expected) => {
     expect(canonicalHost(given)).toBe(expected)
   })
 
   it.each(['', 'localhost', '010.0.0.1', '1.2.3', '1.2.3.4.5', '256.1.1.1', ':::', '1::2::3'])(
-    'does not exist for "%s"',
+    'is undefined for "%s"',
     (given) => {
       expect(canonicalHost(given)).toBeUndefined()
     },
   )
 
   it.each(['10.0.0.1%eth0', 'fe80::1%', '::ffff:10.0.0.1%eth0'])(
-    'does not exist for the zone in "%s"',
+    'is undefined for the invalid zone in "%s"',
     (given) => {
       expect(canonicalHost(given)).toBeUndefined()
     },
   )
 
-  it('is what URLs have for IPv6, and stays as it is when made again', () => {
+  it("matches the URL parser's form of IPv6, and is idempotent", () => {
     fc.assert(
       fc.property(fc.ipV6(), (given) => {
         const canonical = canonicalHost(given)
@@ -44,7 +44,7 @@ describe('the canonical text of an address', () => {
     )
   })
 
-  it('exists for exactly what Node takes for an address', () => {
+  it('is defined for exactly the strings that Node accepts as IP addresses', () => {
     const nearAddress = fc
       .tuple(
         fc.oneof(fc.ipV4(), fc.ipV6()),
@@ -69,12 +69,12 @@ describe('an address from a dual-stack socket', () => {
     ['fd00::1', 'fd00::1'],
     ['10.0.0.1', '10.0.0.1'],
     ['::f', '::f'],
-  ])('%s is %s', (given, expected) => {
+  ])('%s is unmapped to %s', (given, expected) => {
     expect(unmappedHost(given)).toBe(expected)
   })
 })
 
-describe('site addresses', () => {
+describe('the private networks', () => {
   it.each(['10.9.9.9', '172.16.0.1', '172.31.255.255', '192.168.1.1', '100.64.0.1', 'fd00::1'])(
     'include %s',
     (host) => {
@@ -101,7 +101,7 @@ describe('site addresses', () => {
   })
 })
 
-it('an endpoint shows with brackets around IPv6', () => {
+it('endpointText puts brackets around an IPv6 address', () => {
   expect(endpointText('10.0.0.1', 7946)).toBe('10.0.0.1:7946')
   expect(endpointText('fd00::1', 7946)).toBe('[fd00::1]:7946')
 })

@@ -24,15 +24,15 @@ function openers(firstPorts: number[], secondFails: (port: number) => Error | un
 
 const inUse = () => new MemberlistError('ERR_ADDRESS_IN_USE', 'taken')
 
-describe('binding two channels to one port', () => {
-  it('takes the port of the first for the second', async () => {
+describe('binding two sockets to the same port', () => {
+  it("binds the second socket to the first socket's port", async () => {
     const { log, openFirst, openSecond } = openers([4001], () => undefined)
     const [first, second] = await bindSamePort(0, openFirst, openSecond)
     expect([first.port, second.port]).toEqual([4001, 4001])
     expect(log).toEqual(['open first 4001', 'open second 4001'])
   })
 
-  it('draws another port when the first one is taken on the second channel', async () => {
+  it('tries another port if the port is taken for the second socket', async () => {
     const { log, openFirst, openSecond } = openers([4001, 4002, 4003], (port) =>
       port < 4003 ? inUse() : undefined,
     )
@@ -61,14 +61,14 @@ describe('binding two channels to one port', () => {
     ['the port was asked for', 7946, inUse()],
     ['it fails otherwise', 0, new MemberlistError('ERR_BIND', 'no')],
     ['it fails in a way nobody foresaw', 0, new Error('?')],
-  ])('does not try again when %s, and releases the first', async (_when, port, error) => {
+  ])('does not retry when %s, and closes the first socket', async (_when, port, error) => {
     const { log, openFirst, openSecond } = openers([7946], () => error)
     await expect(bindSamePort(port, openFirst, openSecond)).rejects.toBe(error)
     expect(log).toEqual(['open first 7946', 'close first 7946'])
   })
 })
 
-describe('what the system says about a bind', () => {
+describe('a bind error from the system', () => {
   it.each([
     ['EADDRINUSE', '10.0.0.1', 'ERR_ADDRESS_IN_USE', 'UDP 10.0.0.1:80 is taken'],
     ['EADDRNOTAVAIL', '10.0.0.1', 'ERR_BIND', '10.0.0.1 is not an address of this machine'],

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { MemberlistError } from '../../src/errors.ts'
 import { parseJoinAddress } from '../../src/transport/join-address.ts'
 
-describe('an address to join', () => {
+describe('parseJoinAddress', () => {
   it.each([
     ['10.0.0.1', undefined, '10.0.0.1', 7946, 'literal'],
     ['10.0.0.1:80', undefined, '10.0.0.1', 80, 'literal'],
@@ -26,7 +26,7 @@ describe('an address to join', () => {
     ['x/_gossip._udp.example', 'x', '_gossip._udp.example', 7946, 'service'],
     ['_gossip._sctp.example', undefined, '_gossip._sctp.example', 7946, 'name'],
     ['_tcp.example', undefined, '_tcp.example', 7946, 'name'],
-  ])('%s is read', (given, name, host, port, kind) => {
+  ])('parses %s', (given, name, host, port, kind) => {
     expect(parseJoinAddress(given, 7946)).toEqual({ name, host, port, kind })
   })
 
@@ -47,7 +47,7 @@ describe('an address to join', () => {
     ['a:b:c', 'not an IPv6 address'],
     ['x/a:b:c', 'not an IPv6 address'],
     ['_gossip._tcp.example:80', 'takes its port from its SRV record'],
-  ])('"%s" is refused, and told why', (given, why) => {
+  ])('refuses "%s", and gives the reason', (given, why) => {
     expect(() => parseJoinAddress(given, 7946)).toThrow(
       expect.objectContaining({
         code: 'ERR_ADDRESS',
@@ -57,7 +57,7 @@ describe('an address to join', () => {
     )
   })
 
-  it('of any text is read or refused with ERR_ADDRESS, with a port in its range', () => {
+  it('returns a valid port or throws ERR_ADDRESS, for any text', () => {
     const pieces = fc.constantFrom(
       'a',
       '[',

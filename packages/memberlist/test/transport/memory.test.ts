@@ -27,13 +27,13 @@ async function create(options: MemoryNetworkOptions = {}, receiveBufferBytes = 1
 
 const contents = (recorder: Recorder) => recorder.packets.map((packet) => text(packet.bytes))
 
-describe('a network in memory', () => {
+describe('MemoryNetwork', () => {
   it('refuses an address that is taken', async () => {
     const { network, alice } = await create()
     expect(await codeOf(network.transport(alice.transport.local))).toBe('ERR_ADDRESS_IN_USE')
   })
 
-  it('loses the packets that its hook says', async () => {
+  it('drops the packets for which packetFate returns "lost"', async () => {
     const { alice, bob } = await create({
       packetFate: (_from, _to, content) => (text(content) === 'b' ? 'lost' : 0),
     })
@@ -42,7 +42,7 @@ describe('a network in memory', () => {
     expect(contents(bob.recorder)).toEqual(['a', 'c'])
   })
 
-  it('tells the hook who sends what to whom', async () => {
+  it('passes the sender, recipient and bytes to packetFate', async () => {
     const asked: unknown[] = []
     const { network, alice } = await create()
     network.packetFate = (from, to, content) => {
@@ -53,7 +53,7 @@ describe('a network in memory', () => {
     expect(asked).toEqual([['10.0.0.1', '10.0.0.2', 'x']])
   })
 
-  it('delays packets on the clock that it is given, so that they overtake each other', async () => {
+  it('delays packets with the given scheduler, so that they can be reordered', async () => {
     const waiting: { at: number; task: () => void }[] = []
     const { alice, bob } = await create({
       packetFate: (_from, _to, content) => Number(text(content)),
@@ -64,7 +64,7 @@ describe('a network in memory', () => {
     expect(contents(bob.recorder)).toEqual(['10', '20', '30'])
   })
 
-  it('keeps the groups of a partition apart, and nobody else, until it heals', async () => {
+  it('separates only the groups of a partition, until it is healed', async () => {
     const { network, alice, bob } = await create()
     const carol = await network.transport({ host: '10.0.0.3', port: 7946 })
     carol.start(new Recorder())
@@ -79,7 +79,7 @@ describe('a network in memory', () => {
     expect(contents(bob.recorder)).toEqual(['in no group', 'healed'])
   })
 
-  it('lets a dial across a partition run into its time-out', async () => {
+  it('lets a dial across a partition time out', async () => {
     const { network, alice, bob } = await create()
     network.partition([alice.transport.local], [bob.transport.local])
     const dialled = alice.transport.dial(bob.transport.local, { timeoutMs: 10 })
@@ -87,7 +87,7 @@ describe('a network in memory', () => {
     expect(bob.transport.counters.streamsIn).toBe(0)
   })
 
-  it('breaks a stream whose bytes meet a partition', async () => {
+  it('breaks a stream that writes across a partition', async () => {
     const { network, alice, bob } = await create()
     const ours = await alice.transport.dial(bob.transport.local, { timeoutMs: 1_000 })
     const theirs = await bob.recorder.nextStream()
@@ -97,7 +97,7 @@ describe('a network in memory', () => {
     expect(await codeOf(theirs.read())).toBe('ERR_UNREACHABLE')
   })
 
-  it('loses packets that the receive buffer has no room for', async () => {
+  it('drops packets when the receive buffer is full', async () => {
     const { alice, bob } = await create({}, 3)
     for (const content of ['12', '34', '5', '6']) alice.send('10.0.0.2', content)
     await bob.transport.drain()
@@ -107,7 +107,7 @@ describe('a network in memory', () => {
     expect(contents(bob.recorder)).toEqual(['12', '5', '78'])
   })
 
-  it('runs the same way each time', async () => {
+  it('is deterministic', async () => {
     const run = async () => {
       const { alice, bob } = await create()
       const told: string[] = []

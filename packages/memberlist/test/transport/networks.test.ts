@@ -24,21 +24,24 @@ describe('the allow list', () => {
     ['fd00::/8', 'fe00::1', false],
     ['::ffff:10.0.0.0/104', '10.2.3.4', true],
     ['::ffff:10.0.0.0/104', '11.2.3.4', false],
-  ])('%s for %s: %s', (network, host, expected) => {
+  ])('with the network %s, has(%s) is %s', (network, host, expected) => {
     expect(new Networks([network]).has(host)).toBe(expected)
   })
 
-  it('takes an IPv4 address in both of its forms', () => {
+  it('matches an IPv4 address in both plain and IPv6-mapped form', () => {
     const list = new Networks(['10.0.0.0/8'])
     expect(list.has('::ffff:10.0.0.1')).toBe(true)
     expect(list.has('::ffff:11.0.0.1')).toBe(false)
   })
 
-  it.each(['', 'a name', '1.2.3', '10.0.0.0/8'])('refuses "%s" as an address', (host) => {
-    expect(new Networks(['0.0.0.0/0', '::/0']).has(host)).toBe(false)
-  })
+  it.each(['', 'a name', '1.2.3', '10.0.0.0/8'])(
+    'does not match the invalid address "%s"',
+    (host) => {
+      expect(new Networks(['0.0.0.0/0', '::/0']).has(host)).toBe(false)
+    },
+  )
 
-  it('has every address that differs from the network only behind the prefix', {
+  it("matches every address that shares the network's prefix", {
     tags: 'slow',
   }, () => {
     const network = fc.oneof(
@@ -69,7 +72,7 @@ describe('the allow list', () => {
     'fd00::/129',
     'x/8',
     '10.0.0.0/08',
-  ])('refuses "%s" as a network, and names it', (value) => {
+  ])('refuses the invalid network "%s", and quotes it in the error', (value) => {
     expect(() => new Networks([value])).toThrow(
       expect.objectContaining({ code: 'ERR_CONFIG', data: { value } }) as Error,
     )

@@ -21,8 +21,8 @@ function knowing(
 const resolve = (text: string, resolver: Resolver, signal?: AbortSignal) =>
   resolveJoinAddress(text, { defaultPort: 7946, resolver, signal })
 
-describe('resolving an address to join', () => {
-  it('asks nobody about an IP address', async () => {
+describe('resolving a join address', () => {
+  it('makes no DNS query for an IP address', async () => {
     const resolver = knowing({})
     expect(await resolve('db-3/[FD00::1]:80', resolver)).toEqual({
       name: 'db-3',
@@ -43,7 +43,7 @@ describe('resolving an address to join', () => {
     })
   })
 
-  it('asks anew each time', async () => {
+  it('does not cache answers', async () => {
     const addresses = { db: ['10.0.0.1'] }
     const resolver = knowing(addresses)
     await resolve('db', resolver)
@@ -78,7 +78,7 @@ describe('resolving an address to join', () => {
     ])
   })
 
-  it('asks about the targets of a service few at a time', async () => {
+  it("limits the concurrent lookups of a service's targets", async () => {
     const records = Array.from({ length: 100 }, (_, index) => ({
       name: `host-${index}`,
       port: 80,
@@ -119,7 +119,7 @@ describe('resolving an address to join', () => {
     })
   })
 
-  it('takes a bounded number of addresses', async () => {
+  it('limits the number of addresses for one name', async () => {
     const many = Array.from({ length: 5_000 }, (_, index) => `10.0.${index >> 8}.${index & 255}`)
     expect((await resolve('db', knowing({ db: many }))).endpoints).toHaveLength(4_096)
   })
@@ -130,24 +130,24 @@ describe('resolving an address to join', () => {
       services: () => new Promise(() => undefined),
     }
 
-    it('that has fired does not begin', async () => {
+    it('that has already fired starts no lookup', async () => {
       const resolver = knowing({ db: ['10.0.0.1'] })
       expect(await codeOf(resolve('db', resolver, AbortSignal.abort()))).toBe('ERR_ABORTED')
       expect(resolver.addresses).not.toHaveBeenCalled()
     })
 
-    it('that fires stops waiting, also for a resolver that does not listen', async () => {
+    it('stops waiting when it fires, even if the resolver ignores the signal', async () => {
       const controller = new AbortController()
       const resolving = codeOf(resolve('db', stuck, controller.signal))
       controller.abort()
       expect(await resolving).toBe('ERR_ABORTED')
     })
 
-    it('of a time-out fails with ERR_TIMEOUT', async () => {
+    it('from AbortSignal.timeout fails with ERR_TIMEOUT', async () => {
       expect(await codeOf(resolve('db', stuck, AbortSignal.timeout(5)))).toBe('ERR_TIMEOUT')
     })
 
-    it('that never fires is left without a listener', async () => {
+    it('that never fires removes its abort listener', async () => {
       const { signal } = new AbortController()
       const removed = vi.spyOn(signal, 'removeEventListener')
       await resolve('db', knowing({ db: ['10.0.0.1'] }), signal)

@@ -26,8 +26,8 @@ async function create(zone: Zone, lookup?: (name: string) => Promise<string[]>) 
   return { server, resolve }
 }
 
-describe('the resolver of this machine', () => {
-  it('leaves nothing on a signal that outlives the lookup', async () => {
+describe('the system resolver', () => {
+  it('leaves no listener on a signal that outlives the lookup', async () => {
     const { resolve } = await create({ hosts: { 'shop.test': ['10.0.0.1'] }, services: {} })
     const { signal } = new AbortController()
     const combine = vi.spyOn(AbortSignal, 'any')
@@ -45,7 +45,7 @@ describe('the resolver of this machine', () => {
     expect((await resolve(name)).endpoints).toEqual([{ host: '10.0.0.7', port: 32768 }])
   })
 
-  it('has the IPv4 and the IPv6 addresses of a name', async () => {
+  it('returns both the IPv4 and the IPv6 addresses of a name', async () => {
     const { resolve } = await create({
       hosts: { 'db.example': ['10.0.0.1', '10.0.0.2', 'fd00::1'] },
     })
@@ -59,12 +59,12 @@ describe('the resolver of this machine', () => {
   it.each([
     ['IPv4', '10.0.0.1'],
     ['IPv6', 'fd00::1'],
-  ])('has the addresses of a name with %s alone', async (_family, host) => {
+  ])('resolves a name that has only an %s address', async (_family, host) => {
     const { resolve } = await create({ hosts: { 'db.example': [host] } })
     expect((await resolve('db.example:80')).endpoints).toEqual([{ host, port: 80 }])
   })
 
-  it('asks over TCP for an answer that fits no packet', async () => {
+  it('retries over TCP if the answer does not fit into a packet', async () => {
     const many = Array.from({ length: 500 }, (_, index) => `10.0.${index >> 8}.${index & 255}`)
     const { server, resolve } = await create({
       hosts: { 'many.example': many },
@@ -95,7 +95,7 @@ describe('the resolver of this machine', () => {
     })
   })
 
-  it('asks the name server anew each time', async () => {
+  it('does not cache answers', async () => {
     const { server, resolve } = await create({ hosts: { 'db.example': ['10.0.0.1'] } })
     await resolve('db.example')
     const before = server.asked.length
@@ -103,7 +103,7 @@ describe('the resolver of this machine', () => {
     expect(server.asked.length).toBe(before * 2)
   })
 
-  it('leaves names without a dot to the system', async () => {
+  it("uses the system's lookup for a name without a dot", async () => {
     const { server, resolve } = await create({ hosts: {} })
     const { endpoints } = await resolve('localhost')
     expect(endpoints.map(({ host }) => host)).toContain('127.0.0.1')
@@ -123,7 +123,7 @@ describe('the resolver of this machine', () => {
     expect((await resolve('db.example')).endpoints).toEqual([{ host: '10.0.0.1', port: 7946 }])
   })
 
-  it('asks the system too, long before a silent name server is given up', {
+  it('also asks the system long before a silent name server times out', {
     timeout: 10_000,
   }, async () => {
     const silent = createSocket('udp4').bind(0, '127.0.0.1')
@@ -138,7 +138,7 @@ describe('the resolver of this machine', () => {
     expect(await resolver.addresses('shop.default', undefined)).toEqual(['10.9.9.9'])
   })
 
-  it('names the reason when nobody knows the service', async () => {
+  it('reports the error code for an unknown service', async () => {
     const { resolve } = await create({ hosts: {} })
     await expect(resolve('_gossip._tcp.example')).rejects.toMatchObject({
       code: 'ERR_ADDRESS',
@@ -146,7 +146,7 @@ describe('the resolver of this machine', () => {
     })
   })
 
-  it('gives up a question when the signal fires', async () => {
+  it('cancels a query when the signal fires', async () => {
     const { resolve } = await create({ hosts: {} })
     const controller = new AbortController()
     const resolving = codeOf(resolve('_gossip._tcp.example', controller.signal))

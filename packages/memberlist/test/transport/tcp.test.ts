@@ -34,7 +34,7 @@ function reader(framing) {
 }
 
 // The same checks run with TLS in test/compatibility/interop-products/tls.suite.ts, which has certificates.
-describe('the transport over TCP alone', () => {
+describe('the TCP-only transport', () => {
   const checks = transportChecks({
     open: (options) => openTcpTransport({ host: '127.0.0.1', port: 0, ...options }),
   })
@@ -80,11 +80,11 @@ describe.each(Object.entries(framings))('%s', (_name, framing) => {
   })
 })
 
-it('damaged frames and snappy blocks never throw', () => {
+it('decoding damaged frames and snappy blocks never throws', () => {
   expect(fuzzTarget(framingTarget, 1, 3_000)).toBeUndefined()
 })
 
-it('the largest unfinished frame gives way when memory is used up', () => {
+it('the largest incomplete frame is dropped when the receive memory is full', () => {
   const { connect, rejected } = reader(framings.dskitFraming)
   const small = connect(Buffer.of(1))
   const large = Buffer.alloc(tcpLimits.receivingBytes / 8, 1)
@@ -92,7 +92,7 @@ it('the largest unfinished frame gives way when memory is used up', () => {
   expect([rejected, small.destroyed]).toEqual([['overload'], false])
 })
 
-it('packets for a peer that never answers are bounded, and then counted as lost', async () => {
+it('the packet queue for an unresponsive peer is bounded, and its packets are counted as lost', async () => {
   const lost = []
   const outbound = new Outbound({ connect: () => new PassThrough() }, true, (code) =>
     lost.push(code),

@@ -37,7 +37,7 @@ async function serve(serving: (socket: Socket) => void): Promise<{ server: Serve
 const soon = { timeoutMs: 10_000 }
 
 describe('binding UDP and TCP', () => {
-  it('gives both channels one port', async () => {
+  it('uses the same port for both sockets', async () => {
     const { local } = await open('127.0.0.1')
     expect(local.port).toBeGreaterThan(0)
     const socket = connect(local.port, '127.0.0.1')
@@ -45,7 +45,7 @@ describe('binding UDP and TCP', () => {
     socket.destroy()
   })
 
-  it('names the channel whose port is taken, and leaves the other free', async () => {
+  it('names the protocol whose port is taken, and releases the other socket', async () => {
     // A port that was free on both a moment ago: one that UDP alone gives may be in use on TCP.
     const former = await UdpTcpTransport.open({ host: '127.0.0.1', port: 0 })
     const { port } = former.local
@@ -64,7 +64,7 @@ describe('binding UDP and TCP', () => {
     opened.push(server)
   })
 
-  it('opens no UDP socket when TCP is taken', async () => {
+  it('opens no UDP socket if the TCP port is taken', async () => {
     const { port } = await serve(() => undefined)
     await expect(UdpTcpTransport.open({ host: '127.0.0.1', port })).rejects.toMatchObject({
       code: 'ERR_ADDRESS_IN_USE',
@@ -95,12 +95,12 @@ describe('binding UDP and TCP', () => {
     await expect(opening).rejects.toMatchObject({ code: 'ERR_CONFIG', data: { name, value } })
   })
 
-  it('takes an IPv4 address in mapped form for what it is', async () => {
+  it('treats an IPv6-mapped address as IPv4', async () => {
     const { local } = await open('::ffff:127.0.0.1')
     expect(local.host).toBe('127.0.0.1')
   })
 
-  it('lets go of everything with `await using`', async () => {
+  it('releases both sockets at the end of an `await using` scope', async () => {
     const port = await (async () => {
       await using transport = await UdpTcpTransport.open({ host: '127.0.0.1', port: 0 })
       return transport.local.port
@@ -109,7 +109,7 @@ describe('binding UDP and TCP', () => {
     expect(local.port).toBe(port)
   })
 
-  it('hosts many members in one process', async () => {
+  it('supports many members in one process', async () => {
     const recorder = new Recorder()
     const many = await Promise.all(Array.from({ length: 100 }, () => open('127.0.0.1')))
     const [first] = many
@@ -122,36 +122,39 @@ describe('binding UDP and TCP', () => {
   })
 })
 
-describe('a transport on ::', () => {
+describe('a transport bound to ::', () => {
   beforeEach(() => needs('IPv6'))
 
-  it.each(['127.0.0.1', '::1'])('talks with %s, and never shows a mapped address', async (host) => {
-    const [dual, other] = [await open('::'), await open(host)]
-    const [dualRecorder, otherRecorder] = [new Recorder(), new Recorder()]
-    dual.start(dualRecorder)
-    other.start(otherRecorder)
+  it.each(['127.0.0.1', '::1'])(
+    'communicates with %s, and never reports an IPv6-mapped address',
+    async (host) => {
+      const [dual, other] = [await open('::'), await open(host)]
+      const [dualRecorder, otherRecorder] = [new Recorder(), new Recorder()]
+      dual.start(dualRecorder)
+      other.start(otherRecorder)
 
-    other.sendPacket(bytes('ping'), host, dual.local.port)
-    const [ping] = await dualRecorder.received(1)
-    expect(ping).toMatchObject(other.local)
-    expect(dual.sendPacket(bytes('ack'), ping?.host ?? '', ping?.port ?? 0)).toBe(true)
-    const [ack] = await otherRecorder.received(1)
-    expect(ack).toMatchObject({ host, port: dual.local.port })
+      other.sendPacket(bytes('ping'), host, dual.local.port)
+      const [ping] = await dualRecorder.received(1)
+      expect(ping).toMatchObject(other.local)
+      expect(dual.sendPacket(bytes('ack'), ping?.host ?? '', ping?.port ?? 0)).toBe(true)
+      const [ack] = await otherRecorder.received(1)
+      expect(ack).toMatchObject({ host, port: dual.local.port })
 
-    const stream = await other.dial({ host, port: dual.local.port }, soon)
-    const accepted = await dualRecorder.nextStream()
-    expect(accepted.remote.host).toBe(host)
-    await stream.close()
-    await accepted.close()
+      const stream = await other.dial({ host, port: dual.local.port }, soon)
+      const accepted = await dualRecorder.nextStream()
+      expect(accepted.remote.host).toBe(host)
+      await stream.close()
+      await accepted.close()
 
-    const back = await dual.dial(other.local, soon)
-    expect(back.remote).toEqual(other.local)
-    await back.close()
-  })
+      const back = await dual.dial(other.local, soon)
+      expect(back.remote).toEqual(other.local)
+      await back.close()
+    },
+  )
 })
 
 describe('packets that the kernel refuses', () => {
-  it('are counted under its code, and the next to that host is answered with false', async () => {
+  it('are counted by error code, and make the next send to that host return false', async () => {
     const transport = await open('127.0.0.1')
     // Broadcasting is not allowed to this socket: the kernel says EACCES, and nothing leaves.
     const send = () => transport.sendPacket(bytes('x'), '255.255.255.255', 9)
@@ -161,15 +164,15 @@ describe('packets that the kernel refuses', () => {
     await eventually(() => transport.counters.sendFailures.EACCES === 2)
   })
 
-  it('as malformed addresses are counted too', async () => {
+  it('for a malformed address are counted too', async () => {
     const transport = await open('127.0.0.1')
     expect(transport.sendPacket(bytes('x'), 'no address', 9)).toBe(true)
     await eventually(() => transport.counters.sendFailures.EINVAL === 1)
   })
 })
 
-describe('streams on TCP', () => {
-  it('give the reason of a refusal that is followed by a reset', async () => {
+describe('TCP streams', () => {
+  it("deliver a peer's refusal even if a reset follows it", async () => {
     const { port } = await serve((socket) => {
       socket.on('error', () => undefined)
       // Most of the request is left unread, so closing resets the connection.
@@ -182,7 +185,7 @@ describe('streams on TCP', () => {
     stream.destroy()
   })
 
-  it('are let go of when the peer never ends its side', async () => {
+  it('are closed even if the peer never ends its side', async () => {
     const { port } = await serve((socket) => {
       opened.push({ close: () => socket.destroy() })
       socket.resume()
@@ -201,7 +204,7 @@ describe('streams on TCP', () => {
     }
   })
 
-  it('read no more than a little ahead of the reader', async () => {
+  it('buffer only a little data ahead of the reader', async () => {
     const transport = await open('127.0.0.1')
     const recorder = new Recorder()
     transport.start(recorder)
@@ -217,7 +220,7 @@ describe('streams on TCP', () => {
     await stream.close()
   })
 
-  it('that the peer resets before we looked do no harm', async () => {
+  it('that the peer resets before they are read cause no crash', async () => {
     const transport = await open('127.0.0.1')
     const recorder = new Recorder()
     transport.start(recorder)
@@ -231,7 +234,7 @@ describe('streams on TCP', () => {
     await eventually(() => counters.streamsOpen === 0)
   })
 
-  it('are reset beyond the bound, so that no sender takes their end for a receipt', async () => {
+  it('beyond the limit are reset, so that the sender does not assume delivery', async () => {
     needs('TCP resets')
     await using transport = await UdpTcpTransport.open({
       host: '127.0.0.1',
@@ -246,7 +249,7 @@ describe('streams on TCP', () => {
     await expect(dial().then((stream) => stream.read())).rejects.toThrow('ECONNRESET')
   })
 
-  it('are known for their own echo when TCP connects a port to itself', async () => {
+  it('detect when TCP connects a socket to itself', async () => {
     needs('self-connection')
     const { local } = await open('127.0.0.1')
     const connectToItself = async (): Promise<Socket> => {

@@ -60,15 +60,15 @@ function create(host = '127.0.0.1') {
   return { socket, counters, packets, failures, send }
 }
 
-describe('a packet socket', () => {
-  it('asks for the outcome of a packet to a host that it has not just heard from', () => {
+describe('a UDP packet socket', () => {
+  it('uses a send callback for a host other than the latest sender', () => {
     const { socket, send } = create()
     send('10.0.0.1')
     send('10.0.0.2')
     expect(socket.sent.map(({ sent }) => sent !== undefined)).toEqual([true, true])
   })
 
-  it('asks for the outcome of one answer in 64', () => {
+  it('uses a send callback for one in 64 replies', () => {
     const { socket, send } = create()
     socket.receive('10.0.0.1')
     for (let count = 0; count < 640; count++) send('10.0.0.1')
@@ -76,7 +76,7 @@ describe('a packet socket', () => {
   })
 
   it.each(['ENETUNREACH', 'EHOSTUNREACH', 'EPERM', 'EINVAL'])(
-    'answers false for a host after %s, tries all the same, and true after one got through',
+    'returns false for a host after %s, but keeps sending, and returns true after a success',
     (code) => {
       const { socket, counters, send } = create()
       expect(send('10.0.0.1')).toBe(true)
@@ -94,7 +94,7 @@ describe('a packet socket', () => {
   )
 
   it.each(['ECONNREFUSED', 'EMSGSIZE', 'ENOBUFS'])(
-    'holds %s against the packet, not the host',
+    'does not mark the host as unreachable after %s',
     (code) => {
       const { socket, counters, send } = create()
       send('10.0.0.1')
@@ -104,7 +104,7 @@ describe('a packet socket', () => {
     },
   )
 
-  it('remembers a bounded number of unreachable hosts, the latest', () => {
+  it('remembers only a bounded number of the latest unreachable hosts', () => {
     const { socket, send } = create()
     for (let host = 0; host < 1_100; host++) {
       send(`10.0.${host >> 8}.${host & 255}`)
@@ -115,7 +115,7 @@ describe('a packet socket', () => {
     expect(send('10.0.4.75')).toBe(false)
   })
 
-  it('on :: remembers an IPv4 host by its own address, not the mapped one', () => {
+  it('bound to :: remembers an unreachable IPv4 host by its unmapped address', () => {
     const { socket, send } = create('::')
     send('10.0.0.1')
     expect(socket.sent[0]?.host).toBe('::ffff:10.0.0.1')
@@ -123,7 +123,7 @@ describe('a packet socket', () => {
     expect(send('10.0.0.1')).toBe(false)
   })
 
-  it('drops and counts packets while the network is behind, and goes on when it has caught up', () => {
+  it('drops and counts packets while the send queue is full, and resumes when it drains', () => {
     const { socket, counters, send } = create()
     socket.queueBytes = 5 * 1024 * 1024
     // The queue is looked at with the first packet of 64.
@@ -135,7 +135,7 @@ describe('a packet socket', () => {
     expect(send('10.0.0.1')).toBe(true)
   })
 
-  it('lives through errors on reading', () => {
+  it('survives occasional receive errors', () => {
     const { socket, counters, failures } = create()
     for (let round = 0; round < 3; round++) {
       for (let count = 0; count < 99; count++) socket.failToReceive()
@@ -145,13 +145,13 @@ describe('a packet socket', () => {
     expect(counters).toMatchObject({ receiveErrors: 297, packetsIn: 3 })
   })
 
-  it('gives up when there is nothing but errors', () => {
+  it('fails after many receive errors in a row', () => {
     const { socket, failures } = create()
     for (let count = 0; count < 100; count++) socket.failToReceive()
     expect(failures).toMatchObject([{ code: 'ERR_UNREACHABLE' }])
   })
 
-  it('is silent about what comes while it is closing', async () => {
+  it('ignores packets and errors that arrive while it is closing', async () => {
     const { socket, packets, counters, failures } = create()
     await packets.close()
     socket.receive('10.0.0.1')
@@ -173,7 +173,7 @@ describe('a socket that gets ICMP errors, as on Bun', () => {
     }
   }
 
-  it.each(['ECONNREFUSED', 'EHOSTUNREACH'])('sends a packet again after %s', (code) => {
+  it.each(['ECONNREFUSED', 'EHOSTUNREACH'])('resends a packet after %s', (code) => {
     const { socket, counters, packets } = onBun()
     packets.send(bytes('x'), '10.0.0.2', 1)
     socket.settle(code)
@@ -182,14 +182,14 @@ describe('a socket that gets ICMP errors, as on Bun', () => {
     expect(packets.send(bytes('x'), '10.0.0.2', 1)).toBe(true)
   })
 
-  it('counts a packet as failed once if the error stays', () => {
+  it('counts a packet as failed only once if the error persists', () => {
     const { socket, counters, packets } = onBun()
     packets.send(bytes('x'), '10.0.0.2', 1)
     for (let attempt = 0; attempt < 12; attempt++) socket.settle('ENETUNREACH')
     expect([socket.sent.length, counters.sendFailures]).toEqual([12, { ENETUNREACH: 1 }])
   })
 
-  it('does not send again after it was closed', async () => {
+  it('does not resend after it was closed', async () => {
     const { socket, packets } = onBun()
     packets.send(bytes('x'), '10.0.0.2', 1)
     await packets.close()
@@ -197,7 +197,7 @@ describe('a socket that gets ICMP errors, as on Bun', () => {
     expect(socket.sent).toHaveLength(1)
   })
 
-  it('does not take them for errors of its own', () => {
+  it('does not count ICMP errors as receive errors', () => {
     const { socket, counters } = onBun()
     socket.failToReceive('ECONNREFUSED')
     socket.failToReceive()
