@@ -51,7 +51,7 @@ export async function connectCluster(
   { linkPort, advertiseLinkPort, logger = silent, copiesState = true }: ConnectOptions = {},
 ): Promise<{ readonly cluster: Cluster; readonly node: ClusterNode }> {
   const node = new ClusterNode(
-    nodeRuntime((hear) => onThisThread(hear, member)),
+    nodeRuntime((receive) => onThisThread(receive, member)),
     { logger },
   )
   const cluster = createCluster(node)

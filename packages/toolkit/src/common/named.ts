@@ -19,9 +19,9 @@ const SWEEP_PER_SECOND = 4_000
  * user and never use it again. Unused objects are therefore held only weakly: they can be garbage
  * collected, but while the application has a reference, the same name returns the same object.
  */
-export class Named<Thing extends { readonly isInUse: boolean }> {
-  private readonly kept = new SegmentedMap<string, Thing>()
-  private readonly idle = new SegmentedMap<string, WeakRef<Thing>>()
+export class Named<Item extends { readonly isInUse: boolean }> {
+  private readonly kept = new SegmentedMap<string, Item>()
+  private readonly idle = new SegmentedMap<string, WeakRef<Item>>()
   private idleNames = this.idle.keys()
   private sweepAt = MAX_IDLE
   /**
@@ -38,18 +38,18 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
     })
   }
 
-  get(name: string): Thing | undefined {
+  get(name: string): Item | undefined {
     return this.kept.get(name) ?? this.idle.get(name)?.deref()
   }
 
   /** Holds the object strongly until a sweep finds that it is no longer in use. */
-  keep(name: string, thing: Thing): void {
+  keep(name: string, item: Item): void {
     this.advanceSweep(this.sweepAt, SWEEP_STEP)
-    this.kept.set(name, thing)
+    this.kept.set(name, item)
     this.sweepLater()
   }
 
-  values(): Iterable<Thing> {
+  values(): Iterable<Item> {
     return this.kept.values()
   }
 
@@ -68,11 +68,11 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
   }
 
   private releaseIfUnused(name: string): void {
-    const thing = this.kept.get(name)
-    if (thing === undefined || thing.isInUse) return
+    const item = this.kept.get(name)
+    if (item === undefined || item.isInUse) return
     this.kept.delete(name)
     this.forgetCollected(2)
-    this.idle.set(name, new WeakRef(thing))
+    this.idle.set(name, new WeakRef(item))
   }
 
   /**

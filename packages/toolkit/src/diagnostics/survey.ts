@@ -47,8 +47,8 @@ export async function askOne<Answer>(
   try {
     answer = await node.requests.request(member, handler, request, { timeoutMs })
   } catch (error) {
-    const standing = node.view.standingOf(member)
-    const isAgent = standing !== undefined && standing.rank === undefined
+    const status = node.view.statusOf(member)
+    const isAgent = status !== undefined && status.rank === undefined
     return isAgent && (error as HearsayError).code === 'ERR_NO_HANDLER'
   }
   if (!survey.isAnswer(answer)) {

@@ -71,8 +71,7 @@ export class InitialCopy {
     const sources = this.sources().filter(({ name }) => node.membership.get(name) !== undefined)
     const missing = sources.flatMap(({ name, isCaughtUpWith }) => (isCaughtUpWith ? [] : name))
     const hasCopy = sources.some(
-      ({ name, isCaughtUpWith }) =>
-        isCaughtUpWith && node.view.standingOf(name)?.rank !== undefined,
+      ({ name, isCaughtUpWith }) => isCaughtUpWith && node.view.statusOf(name)?.rank !== undefined,
     )
     if (!hasCopy) return missing
     return node.phase === 'joining' ? missing.filter((name) => !node.isLost(name)) : []

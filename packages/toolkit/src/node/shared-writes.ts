@@ -179,14 +179,14 @@ export class SharedWrites {
 
   private async fetchFrom(name: string): Promise<boolean> {
     const { node, silent } = this
-    const isHeard = (): boolean => node.canReach(name) && !node.membership.isStuck(name)
-    if (silent.has(name) && !isHeard()) return false
+    const isResponsive = (): boolean => node.canReach(name) && !node.membership.isStuck(name)
+    if (silent.has(name) && !isResponsive()) return false
     const answer = node.requests
       .request(name, FETCH, undefined, { timeoutMs: FETCH_TIMEOUT_MS })
       .catch(() => false)
     let result: unknown
     do result = await within(node.clock, PATIENCE_MS, answer)
-    while (result === undefined && isHeard())
+    while (result === undefined && isResponsive())
     if (result === true) silent.delete(name)
     else if (node.membership.get(name) !== undefined) silent.add(name)
     return result === true

@@ -362,7 +362,7 @@ export class ObjectRouter implements Feature {
   private async untilDoneWith(asking: Asking): Promise<void> {
     const { view, clock } = this.node
     const isDone = (): boolean =>
-      view.standingOf(asking.from)?.isLeaving !== false &&
+      view.statusOf(asking.from)?.isLeaving !== false &&
       ![...this.routes.values()].some(
         ({ entry, inFlight }) => inFlight > 0 && entry?.member === asking.from,
       )

@@ -178,7 +178,7 @@ export class Presence<Meta = unknown> {
   /**
    * @internal Records that a `track` call, identified by `by`, has started or changed its metadata.
    */
-  came(key: string, by: string, meta: Meta): void {
+  trackingUpdated(key: string, by: string, meta: Meta): void {
     const [leavesAt, now] = [this.leaving.get(key), this.host.clock.now()]
     const wasListed = leavesAt === undefined || leavesAt > now
     const isSame = this.updates.size > 0 && wasListed && this.keys.shows(key, by, meta)
@@ -191,7 +191,7 @@ export class Presence<Meta = unknown> {
   }
 
   /** @internal */
-  went(key: string, by: string): void {
+  trackingEnded(key: string, by: string): void {
     if (!this.keys.untrack(key, by)) {
       this.noteUpdate(key)
       return

@@ -130,8 +130,8 @@ export class Presences implements Feature {
     const [name, key, meta] = entry
     const presence = this.byName.get(name)
     if (presence === undefined) this.note(name, key, by, value === undefined ? undefined : { meta })
-    else if (value === undefined) presence.went(key, by)
-    else presence.came(key, by, meta)
+    else if (value === undefined) presence.trackingEnded(key, by)
+    else presence.trackingUpdated(key, by, meta)
   }
 
   private note(name: string, key: string, by: string, online: { meta: unknown } | undefined): void {

@@ -9,7 +9,7 @@ import { OtherListeners, type Reporter } from './other-listeners.ts'
 import { type Servers, watchRequests } from './servers/servers.ts'
 
 /** The parts of a node that are used when the process ends. */
-interface Leaver {
+interface LeavingNode {
   readonly linkStates: readonly { readonly waitingBytes: number }[]
   drain(graceMs: number): Promise<void>
   stop(): Promise<void>
@@ -56,11 +56,11 @@ const signals = [...endSignals, ...otherSignals].filter((signal) => signal in co
  * Each signal has its own listener, because `process.emit('SIGTERM')` does not pass the signal's
  * name.
  */
-const listeners = new Map(signals.map((signal) => [signal, () => hearSignal(signal)]))
+const listeners = new Map(signals.map((signal) => [signal, () => onSignal(signal)]))
 
-const nodes = new Set<Leaver>()
+const nodes = new Set<LeavingNode>()
 /** The nodes that hand over at a signal. */
-const signalled = new Map<Leaver, Shutdown>()
+const signalled = new Map<LeavingNode, Shutdown>()
 
 /**
  * The key of a global count of the copies of this module that listen for signals. Their listeners
@@ -83,17 +83,17 @@ let ending: Ending | undefined
  * @returns a function that stops watching
  */
 export function watchProcessEnd(
-  node: Leaver,
+  node: LeavingNode,
   shutdown: Shutdown,
-  hearsSignals: boolean,
+  handlesSignals: boolean,
 ): () => void {
   if (nodes.size === 0) {
     process.prependListener('exit', guardGoodbye).on('exit', sayGoodbye)
     watchDenoExit(sayGoodbye)
-    if (nodeCluster.isWorker) process.on('disconnect', letGo)
+    if (nodeCluster.isWorker) process.on('disconnect', onPrimaryDisconnect)
   }
   nodes.add(node)
-  if (hearsSignals) watchSignals(node, shutdown)
+  if (handlesSignals) watchSignals(node, shutdown)
   else shutdown.planned.add(() => watchSignals(node, shutdown))
   const stopWatching = nextOwnsExit() ? watchRequests(shutdown.servers.connections) : undefined
   return () => {
@@ -103,7 +103,7 @@ export function watchProcessEnd(
   }
 }
 
-function watchSignals(node: Leaver, shutdown: Shutdown): void {
+function watchSignals(node: LeavingNode, shutdown: Shutdown): void {
   if (signalled.size === 0) {
     watchDenoSignals(signals)
     listening.copies++
@@ -114,7 +114,7 @@ function watchSignals(node: Leaver, shutdown: Shutdown): void {
   signalled.set(node, shutdown)
 }
 
-function unwatch(node: Leaver): void {
+function unwatch(node: LeavingNode): void {
   // Keep the listeners during a shutdown. Otherwise a duplicate signal would kill the process
   // during its clean-up.
   if (ending === undefined && signalled.delete(node) && signalled.size === 0) {
@@ -122,7 +122,7 @@ function unwatch(node: Leaver): void {
     for (const [signal, listener] of listeners) process.off(signal, listener)
   }
   if (nodes.delete(node) && nodes.size === 0) {
-    process.off('exit', guardGoodbye).off('exit', sayGoodbye).off('disconnect', letGo)
+    process.off('exit', guardGoodbye).off('exit', sayGoodbye).off('disconnect', onPrimaryDisconnect)
   }
 }
 
@@ -164,7 +164,7 @@ function guardGoodbye(): void {
   }
 }
 
-function hearSignal(signal: NodeJS.Signals): void {
+function onSignal(signal: NodeJS.Signals): void {
   const code = 128 + constants.signals[signal]
   const listeners = process.listenerCount(signal) - listening.copies - signalExitCopies()
   const isHandled = listeners > 0 || hasDenoListener(signal)
@@ -229,7 +229,7 @@ async function end(code: number | undefined, others?: OtherListeners): Promise<v
  * usable, and its `process.exit` then waits for our shutdown.
  */
 function endWithNext(): void {
-  const leave = ([node, shutdown]: [Leaver, Shutdown]): Promise<unknown> =>
+  const leave = ([node, shutdown]: [LeavingNode, Shutdown]): Promise<unknown> =>
     shutdown.isPlanned
       ? shutdown.run('planned').then(() => shutdown.waitForAbandoned())
       : node.stop()
@@ -243,12 +243,12 @@ function endWithNext(): void {
  * Hands over when the node:cluster primary disconnects this worker, which then ends once its work
  * is done.
  */
-function letGo(): void {
+function onPrimaryDisconnect(): void {
   void handOver(nodes)
 }
 
-async function handOver(leavers: Iterable<Leaver>): Promise<void> {
-  await Promise.all(Array.from(leavers, (node) => node.drain(GOODBYE_MS)))
+async function handOver(leavingNodes: Iterable<LeavingNode>): Promise<void> {
+  await Promise.all(Array.from(leavingNodes, (node) => node.drain(GOODBYE_MS)))
 }
 
 /**

@@ -20,7 +20,7 @@ export interface Runtime {
    */
   readonly afterPromises: (task: () => void) => void
   /** Starts the gossip member, which has the gossip sockets and resolves DNS names. */
-  startMember(hear: (message: FromMember) => void): MemberThread
+  startMember(receive: (message: FromMember) => void): MemberThread
   /** Opens the port for links. */
   openLinks(options: LinkNodeOptions): Promise<LinkNode>
   /**

@@ -331,7 +331,7 @@ export class StreamClient {
    */
   private sorted<Each extends Holder>(holders: Each[]): Each[] {
     const rank = ({ member, generation }: Holder): string =>
-      generation + (this.node.view.standingOf(member)?.isLeaving ? '0' : '1')
+      generation + (this.node.view.statusOf(member)?.isLeaving ? '0' : '1')
     return holders.sort((one, other) => (rank(one) < rank(other) ? 1 : -1))
   }
 }

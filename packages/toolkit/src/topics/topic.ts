@@ -60,7 +60,7 @@ export interface TopicHost extends ReaderHost {
   publish(topic: string, data: unknown, self: boolean, headers?: string): Promise<Published>
   ready(topic: string): Promise<void>
   /** Called when a gap occurs and the topic has no `gap` listener. */
-  unheard(topic: string, gap: Gap): void
+  onUnhandledGap(topic: string, gap: Gap): void
   /** Called when `publish` gets a `self` option that is not a boolean. */
   warnOfSelf(topic: string, given: unknown): void
   member(): string
@@ -92,7 +92,7 @@ export class Topic<Data> {
   private loops: LoopQueue<Data> | undefined
   private published = 0
   private received = 0
-  private gapsTold = 0
+  private gapCount = 0
 
   static {
     calls.guard('Topic', Topic.prototype, (topic) => topic.host)
@@ -256,7 +256,7 @@ export class Topic<Data> {
 
   /** @internal */
   stats(): TopicStats {
-    const { name, published, received, gapsTold: gaps } = this
+    const { name, published, received, gapCount: gaps } = this
     return { name, listeners: this.listeners?.size ?? 0, published, received, gaps }
   }
 
@@ -269,15 +269,15 @@ export class Topic<Data> {
 
   /** @internal Warns about a gap from which a listener cannot recover. */
   warnOfGap(gap: Gap): void {
-    this.host.unheard(this.name, gap)
+    this.host.onUnhandledGap(this.name, gap)
   }
 
   /** @internal */
   missed(gap: Gap): void {
-    this.gapsTold++
+    this.gapCount++
     this.host.totals.gaps++
     this.quietGaps?.emit(gap)
-    if (this.gaps === undefined || this.gaps.size === 0) this.host.unheard(this.name, gap)
+    if (this.gaps === undefined || this.gaps.size === 0) this.host.onUnhandledGap(this.name, gap)
     else this.gaps.emit(gap)
   }
 }

@@ -47,7 +47,7 @@ export class Topics implements Feature {
       setListening: (topic, isListening) =>
         isListening ? this.subscribe(topic) : this.unsubscribe(topic),
       ready: (name) => node.keepAlive.during(node.pubsub.ready(name)),
-      unheard: (name, gap) => this.unheard(name, gap),
+      onUnhandledGap: (name, gap) => this.onUnhandledGap(name, gap),
       warnOfSelf: (name, given) => this.warnOfSelf(name, given),
       nextSlice: () => node.pubsub.nextSlice(),
       member: () => node.self.name,
@@ -89,7 +89,7 @@ export class Topics implements Feature {
    * Warns about an unhandled gap on an adapter's topic. The application can listen for gaps on its
    * own topics, but not on those.
    */
-  private unheard(name: string, { from, reason }: Gap): void {
+  private onUnhandledGap(name: string, { from, reason }: Gap): void {
     const { clock, logger } = this.node
     // After leaving, we miss the goodbyes of processes that leave at the same time. Those gaps are
     // harmless, since we have no subscribers.

@@ -93,9 +93,9 @@ describe('a process that gossip wrongly reports as left, because of the goodbye 
     await world.advance(6_000)
     const { membership } = other.node
     const [member] = membership.peers
-    membership.hear({ type: 'absent', name: leader.name, how: 'left' })
+    membership.receive({ type: 'absent', name: leader.name, how: 'left' })
     await world.advance(2_000)
-    membership.hear({ type: 'present', member })
+    membership.receive({ type: 'present', member })
     const claims = all.map(({ cluster }) => cluster.claim('k', anHour).catch(() => false))
     expect(await world.during(Promise.all(claims))).toEqual([true, false])
     expect(recoveriesOf(other)).toEqual([])

@@ -107,7 +107,7 @@ describe('a process that joins without the coordinator', () => {
   })
 
   const hearOldGoodbye = ({ node }: VirtualProcess, name: string) =>
-    node.membership.hear({ type: 'absent', name, how: 'left' })
+    node.membership.receive({ type: 'absent', name, how: 'left' })
 
   it('still waits for a holder after an old goodbye from an earlier process with the same name', {
     tags: 'simulation',

@@ -172,10 +172,10 @@ describe('an early failure report about a process whose link is still open', () 
    * failure for it.
    */
   async function accuse(world, accused: VirtualProcess, witness: VirtualProcess, forMs = 500) {
-    const hear = vi.spyOn(witness.node.membership, 'hear')
+    const receive = vi.spyOn(witness.node.membership, 'receive')
     const restart = accused.stopGossipProxy()
     await world.advance(forMs)
-    expect(hear).toHaveBeenCalledWith(
+    expect(receive).toHaveBeenCalledWith(
       expect.objectContaining({ name: accused.name, isProvisional: true }),
     )
     return restart
@@ -242,7 +242,7 @@ describe('an early failure report about a process whose link is still open', () 
     expect(events).toEqual([])
     expect(await all[1].cluster.claim('second', anHour)).toBe(true)
     expect(events).toEqual([`fail ${all[0].name}`])
-    expect(all[1].node.membership.hear).toHaveBeenCalledWith({
+    expect(all[1].node.membership.receive).toHaveBeenCalledWith({
       type: 'stays-failed',
       name: all[0].name,
     })

@@ -7,8 +7,8 @@ it('a process logs a warning when its gossip thread fails', async () => {
   const warnings: string[] = []
   const logger = { info: () => undefined, warn: (text: string) => warnings.push(text) }
   let threadSays: (message: FromMember) => void = () => undefined
-  const startMember = (hear: typeof threadSays) => {
-    threadSays = hear
+  const startMember = (receive: typeof threadSays) => {
+    threadSays = receive
     return { send: () => undefined, leaveNow: () => undefined, stop: () => Promise.resolve() }
   }
   const membership = new Membership({ clock: fakeClock, startMember }, logger)

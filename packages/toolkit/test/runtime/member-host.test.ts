@@ -13,11 +13,11 @@ it('a stuck member that has begun to leave ignores a late heartbeat from the mai
   const { world, all } = await deploy(1)
   const host = new MemberHost(() => undefined, true, undefined, all[0].runtime.hostEnvironment())
   const request = { name: 'late', hosts: ['0.0.0.0'], otherThan: [], label: 'other', keys: [] }
-  await world.during(host.hear({ type: 'open', request: { ...request, settings: {} } }))
-  await host.hear({ type: 'take-links', port: 9_000 })
+  await world.during(host.receive({ type: 'open', request: { ...request, settings: {} } }))
+  await host.receive({ type: 'take-links', port: 9_000 })
   await world.advance(5_000)
-  await world.during(host.hear({ type: 'leave', bye: { instanceId: 'a', to: [] } }))
-  await expect(host.hear({ type: 'here' })).resolves.toBeUndefined()
+  await world.during(host.receive({ type: 'leave', bye: { instanceId: 'a', to: [] } }))
+  await expect(host.receive({ type: 'here' })).resolves.toBeUndefined()
 })
 
 // Node.js aborts the process if it ends a thread that is just receiving a UDP packet.
@@ -28,10 +28,10 @@ it.each([
   const messages = []
   const host = new MemberHost((message) => messages.push(message), false)
   const request = { hosts: ['127.0.0.1'], port: 0, otherThan: [], label: 'exit', keys: [] }
-  await host.hear({ type: 'open', request })
-  onTestFinished(() => host.hear({ type: 'leave', bye: { to: [] } }))
+  await host.receive({ type: 'open', request })
+  onTestFinished(() => host.receive({ type: 'leave', bye: { to: [] } }))
   const { boundPort } = messages.find(({ type }) => type === 'opened')
-  await host.hear(last)
+  await host.receive(last)
   expect(messages.at(-1)).toEqual({ type: 'left' })
   const udp = createSocket('udp4').bind(boundPort, '127.0.0.1')
   onTestFinished(() => void udp.close())
@@ -53,7 +53,7 @@ it('the start error suggests HEARSAY_BIND if the member binds all interfaces but
   const createMember = (options) => advertised(options, { ...options.bind, port: 7946 })
   const environment = { clock: fakeClock, createMember }
   const host = new MemberHost((message) => messages.push(message), false, undefined, environment)
-  await host.hear({ type: 'open', request: { hosts: ['::', '0.0.0.0'], keys: [] } })
+  await host.receive({ type: 'open', request: { hosts: ['::', '0.0.0.0'], keys: [] } })
   const reason = expect.stringMatching(/HEARSAY_BIND=127\.0\.0\.1 .* HEARSAY_ADVERTISE /)
   expect(messages).toEqual([{ type: 'not-opened', reason }])
 })
@@ -71,9 +71,11 @@ it.each([
       world.during(environment.createMember({ label: 'shop', bind: { port: 8_000 } }))
     const host = new MemberHost(() => undefined, false, undefined, environment)
     const request = { hosts: ['0.0.0.0'], otherThan: [], label: 'shop', keys: [], hasRegistry }
-    await world.during(host.hear({ type: 'open', request }))
+    await world.during(host.receive({ type: 'open', request }))
     const script = await create()
-    await world.during(host.hear({ type: 'join', id: 1, addresses: [`${script.local.host}:8000`] }))
+    await world.during(
+      host.receive({ type: 'join', id: 1, addresses: [`${script.local.host}:8000`] }),
+    )
     await world.advance(1_000)
     expect(script.members).toHaveLength(2)
     await world.during(script.leave().then(() => script.shutdown()))

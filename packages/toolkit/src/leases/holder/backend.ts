@@ -196,7 +196,7 @@ export class Backend implements Feature {
    */
   get obstacle(): string | undefined {
     const { view, self, minimum } = this.node
-    const hasJoined = view.standingOf(self.name)?.rank !== undefined
+    const hasJoined = view.statusOf(self.name)?.rank !== undefined
     const { isUnsure, hasResolved } = this.joining
     // A process that needs no peers still waits until `joinCluster` resolves, so that it first
     // meets the members that it can reach.

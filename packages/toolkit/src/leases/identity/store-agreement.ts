@@ -277,7 +277,7 @@ export class StoreAgreement {
   }
 
   private announcer(name: string, announcement: Announcement): Announcer {
-    const rank = this.node.view.standingOf(name)?.rank ?? Number.MAX_SAFE_INTEGER
+    const rank = this.node.view.statusOf(name)?.rank ?? Number.MAX_SAFE_INTEGER
     return { ...announcement, name, rank }
   }
 

@@ -57,7 +57,7 @@ export class ClaimCopies implements Feature, OlderCopies {
   }
 
   get successors(): string[] {
-    return this.older.names.filter((name) => this.node.view.standingOf(name)?.isLeaving === false)
+    return this.older.names.filter((name) => this.node.view.statusOf(name)?.isLeaving === false)
   }
 
   get hasCopy(): boolean {

@@ -43,7 +43,7 @@ export class BusyHolders implements Feature {
    */
   drain(): Promise<void> {
     const { isStarted, state, view, self } = this.node
-    if (isStarted && view.standingOf(self.name)?.isLeaving === false && this.isReliedOn) {
+    if (isStarted && view.statusOf(self.name)?.isLeaving === false && this.isReliedOn) {
       this.isStaying = true
       state.set(STAYS, true)
     }

@@ -112,7 +112,7 @@ export class ProcessList {
       host: membership.get(name)?.host ?? '',
       isReady: joined.has(name) && state.get(name, UNSURE) === undefined,
       isLeaving:
-        (joined.get(name) ?? view.standingOf(name))?.isLeaving === true && !state.get(name, STAYS),
+        (joined.get(name) ?? view.statusOf(name))?.isLeaving === true && !state.get(name, STAYS),
     }))
     const failing = Array.from(this.provisional.values(), ({ peer }) => peer)
     return { peers: [...listed, ...failing], older }

@@ -152,7 +152,7 @@ export class PeersGate implements Gate {
     // Gossip that this process has no coordinator only once it is able to decide. The announcement
     // makes every process with the coordinator ask the peers too, which would be wasted before
     // then.
-    const hasJoined = view.standingOf(membership.self.name)?.rank !== undefined
+    const hasJoined = view.statusOf(membership.self.name)?.rank !== undefined
     if (hasJoined && !this.peers.isOutnumbered) this.announce(StoreUse.peers)
   }
 
@@ -210,8 +210,8 @@ export class PeersGate implements Gate {
    * its member state arrives, assume a coordinator if one has been seen in this cluster.
    */
   private storeOfOlder(name: string): unknown {
-    const standing = this.node.view.standingOf(name)
-    if (standing === undefined) return this.hasSeenCoordinator ? 'coordinator' : undefined
-    return standing.rank === undefined ? undefined : this.node.state.get(name, STORE)
+    const status = this.node.view.statusOf(name)
+    if (status === undefined) return this.hasSeenCoordinator ? 'coordinator' : undefined
+    return status.rank === undefined ? undefined : this.node.state.get(name, STORE)
   }
 }

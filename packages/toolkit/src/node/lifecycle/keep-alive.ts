@@ -7,7 +7,7 @@ import type { Activity } from '../../runtime/runtime.ts'
  */
 export class KeepAlive {
   /** The number of open-ended registrations, such as subscriptions and handlers. */
-  private standing = 0
+  private registrations = 0
   private working = 0
   private isEnding = false
   private isOver = false
@@ -31,12 +31,12 @@ export class KeepAlive {
   }
 
   hold(): void {
-    this.standing++
+    this.registrations++
     this.update()
   }
 
   release(): void {
-    this.standing--
+    this.registrations--
     this.update()
   }
 
@@ -85,8 +85,8 @@ export class KeepAlive {
   }
 
   private update(): void {
-    const isStanding = this.standing > 0 && !this.isEnding && !this.isAlone
-    const waiting = isStanding ? 'listening' : 'idle'
+    const isListening = this.registrations > 0 && !this.isEnding && !this.isAlone
+    const waiting = isListening ? 'listening' : 'idle'
     const activity = this.isOver ? 'stopped' : this.working > 0 ? 'working' : waiting
     if (activity === this.activity) return
     this.activity = activity

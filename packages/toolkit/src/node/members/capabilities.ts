@@ -1,7 +1,7 @@
 import { anything } from '../../common/shapes.ts'
 import type { MemberState } from './member-state.ts'
 
-interface Sign {
+interface CapabilityMarker {
   /**
    * The id of the member state entry that announces the capability. It is part of the wire
    * protocol.
@@ -68,7 +68,7 @@ const CAPABILITIES = {
   // Since 0.7.
   /** The member understands rate-limit `take` requests that carry a sequence number. */
   limiterNumbers: { entry: 'numbers-limiter' },
-} as const satisfies Record<string, Sign>
+} as const satisfies Record<string, CapabilityMarker>
 
 export type Capability = keyof typeof CAPABILITIES
 
@@ -92,7 +92,7 @@ export class Capabilities {
    * Whether the member supports the capability. Returns false until the member's state has arrived.
    */
   has(member: string, capability: Capability): boolean {
-    const { entry, field }: Sign = CAPABILITIES[capability]
+    const { entry, field }: CapabilityMarker = CAPABILITIES[capability]
     const value = this.state.get(member, entry)
     if (field === undefined) return value !== undefined
     return (value as Record<string, unknown> | null | undefined)?.[field] === true

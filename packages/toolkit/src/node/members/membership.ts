@@ -13,7 +13,7 @@ import type {
   PlainMember,
   StoreAnnouncement,
 } from '../../runtime/member/messages.ts'
-import { HERE_MS } from '../../runtime/member/messages.ts'
+import { HEARTBEAT_MS } from '../../runtime/member/messages.ts'
 import type { CancelTimer, Clock, Runtime } from '../../runtime/runtime.ts'
 import { Failures } from '../failures.ts'
 
@@ -119,7 +119,7 @@ export class Membership {
       leave: new Emitter(failed),
       fail: new Emitter(failed),
     }
-    this.thread = runtime.startMember((message) => this.hear(message))
+    this.thread = runtime.startMember((message) => this.receive(message))
   }
 
   /**
@@ -214,7 +214,7 @@ export class Membership {
 
   announceLinks(port: number): void {
     this.thread.send({ type: 'take-links', port })
-    this.stopReporting = every(this.clock, HERE_MS, () => this.thread.send({ type: 'here' }))
+    this.stopReporting = every(this.clock, HEARTBEAT_MS, () => this.thread.send({ type: 'here' }))
   }
 
   announceStore(store: StoreAnnouncement): void {
@@ -276,7 +276,7 @@ export class Membership {
     this.thread.leaveNow(withinMs, { type: 'leave', bye, tails })
   }
 
-  private hear(message: FromMember): void {
+  private receive(message: FromMember): void {
     switch (message.type) {
       case 'opened':
         // Store our own member immediately, because the next message may refer to it.
@@ -300,7 +300,7 @@ export class Membership {
         return
       case 'absent':
         this.postponed.delete(message.name)
-        if (message.isProvisional) this.hearEarlyVerdict(message.name)
+        if (message.isProvisional) this.onProvisionalFailure(message.name)
         else this.remove(message.name, message.how)
         return
       case 'stays-failed':
@@ -341,7 +341,7 @@ export class Membership {
     }
   }
 
-  private hearEarlyVerdict(name: string): void {
+  private onProvisionalFailure(name: string): void {
     if (!this.hasLink(name)) {
       this.failEarly(name)
       return

@@ -5,9 +5,9 @@ import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { Feature } from '../feature.ts'
 import { type HealthReason, listNames } from '../health.ts'
 import type { ClusterNode } from '../node.ts'
-import type { Standing } from './view.ts'
+import type { MemberStatus } from './view.ts'
 
-const STANDING = 'hearsay:standing'
+const STATUS_REQUEST = 'hearsay:standing'
 const INTERVAL_MS = 500
 /** How many members we ask about the members that we cannot reach. */
 const WITNESSES = 3
@@ -23,8 +23,8 @@ export class Reachability implements Feature {
 
   constructor(node: ClusterNode) {
     this.node = node
-    node.requests.handle(STANDING, list(text), (names) =>
-      names.map((name) => (node.canReach(name) && node.view.standingOf(name)) || null),
+    node.requests.handle(STATUS_REQUEST, list(text), (names) =>
+      names.map((name) => (node.canReach(name) && node.view.statusOf(name)) || null),
     )
   }
 
@@ -72,10 +72,10 @@ export class Reachability implements Feature {
 
   private async ask(witness: string, names: readonly string[]): Promise<void> {
     const { requests, membership, view } = this.node
-    const answer = await requests.request(witness, STANDING, names).catch(() => undefined)
+    const answer = await requests.request(witness, STATUS_REQUEST, names).catch(() => undefined)
     if (!Array.isArray(answer)) return
     for (const [index, name] of names.entries()) {
-      const { rank, isLeaving } = (answer[index] ?? {}) as Partial<Standing>
+      const { rank, isLeaving } = (answer[index] ?? {}) as Partial<MemberStatus>
       if (typeof isLeaving !== 'boolean' || membership.get(name) === undefined) continue
       if (this.isSilent(name))
         view.relay(name, { rank: typeof rank === 'number' ? rank : undefined, isLeaving })

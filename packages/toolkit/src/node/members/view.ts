@@ -19,14 +19,14 @@ export const UNSURE = 'unsure'
 export const HANDLES = 'handles:'
 
 /** A member's stage in its lifecycle. Each field changes at most once. */
-export interface Standing {
+export interface MemberStatus {
   /** The member's position in the order of joining. Agents and joining processes have no rank. */
   readonly rank: number | undefined
   readonly isLeaving: boolean
 }
 
 /** A process of the application that has finished joining. */
-export interface Process extends Standing {
+export interface Process extends MemberStatus {
   readonly name: string
   readonly rank: number
   /** Whether gossip reports that the process's main thread is blocked. */
@@ -60,7 +60,7 @@ export class View {
   private readonly node: Parts
   private readonly emitSoon: () => void
   /** The status of members that we cannot reach, as reported by other members. */
-  private readonly relayed = new Map<string, Standing>()
+  private readonly relayed = new Map<string, MemberStatus>()
   private cached: Snapshot | undefined
   private wasStuck = false
 
@@ -162,7 +162,7 @@ export class View {
    * Returns a member's status according to its own state, or undefined if that state has not
    * arrived.
    */
-  standingOf(name: string): Standing | undefined {
+  statusOf(name: string): MemberStatus | undefined {
     const { state } = this.node
     if (state.instanceOf(name) === undefined) return undefined
     const rank = state.get(name, RANK)
@@ -171,9 +171,9 @@ export class View {
   }
 
   /** Records the status of an unreachable member, as reported by another member. */
-  relay(name: string, standing: Standing): void {
+  relay(name: string, status: MemberStatus): void {
     const former = this.relayed.get(name)
-    const next = merged(standing, former) ?? standing
+    const next = merged(status, former) ?? status
     if (next.rank === former?.rank && next.isLeaving === former?.isLeaving) return
     this.relayed.set(name, next)
     this.invalidate()
@@ -194,7 +194,7 @@ export class View {
   }
 
   private isLeaving(name: string): boolean {
-    return merged(this.standingOf(name), this.relayed.get(name))?.isLeaving === true
+    return merged(this.statusOf(name), this.relayed.get(name))?.isLeaving === true
   }
 
   private invalidate(): void {
@@ -209,10 +209,10 @@ export class View {
     const joined: Process[] = []
     const unknown: string[] = []
     for (const { name, isStuck } of [...self, ...membership.peers]) {
-      const standing = merged(this.standingOf(name), this.relayed.get(name))
-      if (standing?.rank !== undefined) {
-        joined.push({ name, rank: standing.rank, isLeaving: standing.isLeaving, isStuck })
-      } else if (standing === undefined && !isStuck) unknown.push(name)
+      const status = merged(this.statusOf(name), this.relayed.get(name))
+      if (status?.rank !== undefined) {
+        joined.push({ name, rank: status.rank, isLeaving: status.isLeaving, isStuck })
+      } else if (status === undefined && !isStuck) unknown.push(name)
     }
     joined.sort((one, other) => one.rank - other.rank || (one.name < other.name ? -1 : 1))
     const active = joined.filter(({ isStuck }) => !isStuck)
@@ -221,7 +221,10 @@ export class View {
   }
 }
 
-function merged(one: Standing | undefined, other: Standing | undefined): Standing | undefined {
+function merged(
+  one: MemberStatus | undefined,
+  other: MemberStatus | undefined,
+): MemberStatus | undefined {
   if (one === undefined || other === undefined) return one ?? other
   return { rank: one.rank ?? other.rank, isLeaving: one.isLeaving || other.isLeaving }
 }

@@ -215,17 +215,17 @@ export class Inbox implements Job {
    * each publisher stays queued as a gap event.
    */
   private overflow(now: number): void {
-    const losers = largestBacklogs(this.backlogs, this.bytes)
+    const trimmedTopics = largestBacklogs(this.backlogs, this.bytes)
     for (const place of this.entries.places()) {
       const { receiver, from } = place.item
-      const loser = losers.get(receiver)
-      if (loser === undefined) continue
+      const trimmed = trimmedTopics.get(receiver)
+      if (trimmed === undefined) continue
       this.warn(place.item, now)
-      if (loser.publishers.has(from)) this.remove(place)
+      if (trimmed.publishers.has(from)) this.remove(place)
       else this.release(place.item)
-      loser.publishers.add(from)
-      if (receiver.backlogBytes <= loser.keptBytes) losers.delete(receiver)
-      if (losers.size === 0) return
+      trimmed.publishers.add(from)
+      if (receiver.backlogBytes <= trimmed.keptBytes) trimmedTopics.delete(receiver)
+      if (trimmedTopics.size === 0) return
     }
   }
 
@@ -288,24 +288,30 @@ export class Inbox implements Job {
 }
 
 /** A topic that loses messages in an overflow. */
-interface Loser {
+interface TrimmedTopic {
   readonly keptBytes: number
   /** The publishers for which a gap is already queued. */
   readonly publishers: Set<string>
 }
 
 /** Chooses the fewest topics that free enough memory if each loses up to half of its backlog. */
-function largestBacklogs(receivers: Iterable<Receiver>, totalBytes: number): Map<Receiver, Loser> {
+function largestBacklogs(
+  receivers: Iterable<Receiver>,
+  totalBytes: number,
+): Map<Receiver, TrimmedTopic> {
   const { freedPart, freedBytes } = inboxLimits
-  const losers = new Map<Receiver, Loser>()
+  const trimmedTopics = new Map<Receiver, TrimmedTopic>()
   let neededBytes = Math.min(freedPart * totalBytes, freedBytes)
   for (const receiver of [...receivers].sort((a, b) => b.backlogBytes - a.backlogBytes)) {
     if (neededBytes <= 0) break
     const lostBytes = Math.min(receiver.backlogBytes / 2, freedBytes)
     neededBytes -= lostBytes
-    losers.set(receiver, { keptBytes: receiver.backlogBytes - lostBytes, publishers: new Set() })
+    trimmedTopics.set(receiver, {
+      keptBytes: receiver.backlogBytes - lostBytes,
+      publishers: new Set(),
+    })
   }
-  return losers
+  return trimmedTopics
 }
 
 export function averageBytes(messages: Messages): number {

@@ -113,8 +113,13 @@ export class Outbox {
     if (!self || !fillsRun(piece)) return this.append(topic, piece, self, headers)
     // The links copy a large byte array immediately, but local subscribers read it only after this
     // turn, so they need a copy.
-    const isHeardHere = this.host.isSubscribed(topic)
-    return this.append(topic, isHeardHere ? encodeValue(value) : piece, isHeardHere, headers)
+    const hasLocalSubscriber = this.host.isSubscribed(topic)
+    return this.append(
+      topic,
+      hasLocalSubscriber ? encodeValue(value) : piece,
+      hasLocalSubscriber,
+      headers,
+    )
   }
 
   /**

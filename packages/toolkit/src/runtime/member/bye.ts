@@ -22,11 +22,11 @@ export function sendBye(list: Memberlist, bye: Bye): void {
  * Reports incoming goodbye packets. The sender need not be a member any more, since gossip's leave
  * message may arrive first.
  */
-export function reportByes(list: Memberlist, tell: (message: FromMember) => void): void {
+export function reportByes(list: Memberlist, postToNode: (message: FromMember) => void): void {
   list.on('message', ({ bytes }) => {
     const [, kind, instanceId, from] = PACKET.exec(Buffer.from(bytes).toString()) ?? []
     if (instanceId === undefined || from === undefined) return
-    tell({ type: 'bye', from, instanceId, isExiting: kind === 'exit' })
+    postToNode({ type: 'bye', from, instanceId, isExiting: kind === 'exit' })
   })
 }
 

@@ -21,7 +21,7 @@ import type {
   StoreAnnouncement,
   ToMember,
 } from './messages.ts'
-import { HERE_MS, SEARCH_MS, STUCK_MS, StoreUse } from './messages.ts'
+import { HEARTBEAT_MS, SEARCH_MS, STUCK_MS, StoreUse } from './messages.ts'
 import { answerNotices, sendNotice } from './notices.ts'
 
 const LEAVE_MS = 1_000
@@ -58,7 +58,7 @@ const systemEnvironment: HostEnvironment = {
  * the messages in `messages.ts`.
  */
 export class MemberHost {
-  private readonly tell: (message: FromMember) => void
+  private readonly postToNode: (message: FromMember) => void
   private readonly isWatching: boolean
   /** An existing member that the caller runs. The caller is responsible for joining and leaving. */
   private readonly given: Memberlist | undefined
@@ -71,24 +71,24 @@ export class MemberHost {
   private isStuck = false
   private store: StoreAnnouncement = { storeUse: StoreUse.harmless }
   private isLeaving = false
-  private heardAt: number
+  private heartbeatAt: number
   private stopWatching: CancelTimer | undefined
 
   /** @param isWatching whether the application runs on another thread, which could hang */
   constructor(
-    tell: (message: FromMember) => void,
+    postToNode: (message: FromMember) => void,
     isWatching: boolean,
     given?: Memberlist,
     environment: HostEnvironment = systemEnvironment,
   ) {
-    this.tell = tell
+    this.postToNode = postToNode
     this.isWatching = isWatching
     this.given = given
     this.environment = environment
-    this.heardAt = environment.clock.now()
+    this.heartbeatAt = environment.clock.now()
   }
 
-  async hear(message: ToMember): Promise<void> {
+  async receive(message: ToMember): Promise<void> {
     switch (message.type) {
       case 'open':
         await this.open(message.request)
@@ -96,7 +96,7 @@ export class MemberHost {
       case 'take-links':
         this.linkPort = message.port
         this.announce()
-        this.heardAt = this.environment.clock.now()
+        this.heartbeatAt = this.environment.clock.now()
         if (this.isWatching) this.watch()
         return
       case 'use-store':
@@ -108,7 +108,7 @@ export class MemberHost {
         const report = await (addresses === 'search'
           ? this.list?.internal.search([], SEARCH_MS)
           : this.joiner?.join(addresses))
-        this.tell({ type: 'joined', id, report: report ?? { outcomes: [] } })
+        this.postToNode({ type: 'joined', id, report: report ?? { outcomes: [] } })
         return
       }
       case 'notify':
@@ -121,23 +121,23 @@ export class MemberHost {
         const { name, instanceId, forMs } = message
         const { list, environment } = this
         if (list !== undefined && (await untilPortCloses(list, environment.clock, name, forMs))) {
-          this.tell({ type: 'port-closed', name, instanceId })
+          this.postToNode({ type: 'port-closed', name, instanceId })
         }
         return
       }
       case 'ping-port': {
         const { name, instanceId, forMs } = message
         const answers = await this.list?.internal.answersByStream(name, forMs)
-        if (answers) this.tell({ type: 'port-answers', name, instanceId })
+        if (answers) this.postToNode({ type: 'port-answers', name, instanceId })
         return
       }
       case 'here':
-        this.heardAt = this.environment.clock.now()
+        this.heartbeatAt = this.environment.clock.now()
         this.setStuck(false)
         return
       case 'give-up':
         await this.list?.internal.closePackets()
-        this.tell({ type: 'left' })
+        this.postToNode({ type: 'left' })
         return
       case 'leave':
         this.isLeaving = true
@@ -146,7 +146,7 @@ export class MemberHost {
         if (this.given === undefined && this.list !== undefined) {
           await leave(this.environment.clock, this.list, message)
         }
-        this.tell({ type: 'left' })
+        this.postToNode({ type: 'left' })
     }
   }
 
@@ -160,12 +160,12 @@ export class MemberHost {
       this.report(list)
       if (hasRegistry) list.internal.roam()
       if (this.given === undefined) {
-        answerNotices(list, this.tell)
-        reportByes(list, this.tell)
+        answerNotices(list, this.postToNode)
+        reportByes(list, this.postToNode)
       }
-      this.tell({ type: 'opened', self: plain(list.local), boundPort: list.bound.port })
+      this.postToNode({ type: 'opened', self: plain(list.local), boundPort: list.bound.port })
     } catch (error) {
-      this.tell({ type: 'not-opened', reason: reasonOf(error) })
+      this.postToNode({ type: 'not-opened', reason: reasonOf(error) })
     }
   }
 
@@ -173,21 +173,21 @@ export class MemberHost {
     const present = ({ member }: { readonly member: Member }): void => {
       this.countdowns.get(member.name)?.()
       this.countdowns.delete(member.name)
-      this.tell({ type: 'present', member: plain(member) })
+      this.postToNode({ type: 'present', member: plain(member) })
     }
     for (const member of list.members) if (!member.local) present({ member })
     list.on('join', present).on('update', present)
     list.on('leave', ({ member }) => {
-      this.tell({ type: 'absent', name: member.name, how: 'left' })
+      this.postToNode({ type: 'absent', name: member.name, how: 'left' })
     })
     list.on('fail', ({ member: { name }, provisionalMs = 0 }) => {
       const isProvisional = provisionalMs > 0 && !this.isLeaving
-      this.tell({ type: 'absent', name, how: 'failed', isProvisional })
+      this.postToNode({ type: 'absent', name, how: 'failed', isProvisional })
       if (isProvisional) this.countDown(name, provisionalMs)
     })
     for (const event of ['suspect', 'alive'] as const) {
       list.on(event, ({ member: { name } }) => {
-        this.tell({ type: 'suspicion', name, isSuspected: event === 'suspect' })
+        this.postToNode({ type: 'suspicion', name, isSuspected: event === 'suspect' })
       })
     }
     // The caller that gave us the member already listens to its warnings.
@@ -198,8 +198,8 @@ export class MemberHost {
       if (code === 'udp-blocked' && hasWarnedOfUdp) return
       hasWarnedOfUdp ||= code === 'udp-blocked'
       // A gossip label mismatch means that the sender has a different `app`.
-      if (code.startsWith('label-')) this.tell({ type: 'other-app', host })
-      else this.tell({ type: 'warning', text })
+      if (code.startsWith('label-')) this.postToNode({ type: 'other-app', host })
+      else this.postToNode({ type: 'warning', text })
     })
   }
 
@@ -211,13 +211,13 @@ export class MemberHost {
       return
     }
     this.countdowns.delete(name)
-    this.tell({ type: 'stays-failed', name })
+    this.postToNode({ type: 'stays-failed', name })
   }
 
   /** Reports the application as stuck if the main thread's next heartbeat is overdue. */
   private watch(): void {
     const { clock } = this.environment
-    const leftMs = this.heardAt + HERE_MS + STUCK_MS - clock.now()
+    const leftMs = this.heartbeatAt + HEARTBEAT_MS + STUCK_MS - clock.now()
     if (leftMs <= 0) this.setStuck(true)
     this.stopWatching = clock.after(leftMs > 0 ? leftMs : STUCK_MS, () => this.watch(), true)
   }
@@ -237,8 +237,11 @@ export class MemberHost {
 }
 
 async function leave(clock: Clock, list: Memberlist, { bye, tails = [] }: Leave): Promise<void> {
-  const said = sendTails(list.linkSecurity, tails)
-  await Promise.race([said, new Promise<void>((resolve) => clock.after(HEAD_START_MS, resolve))])
+  const tailsSent = sendTails(list.linkSecurity, tails)
+  await Promise.race([
+    tailsSent,
+    new Promise<void>((resolve) => clock.after(HEAD_START_MS, resolve)),
+  ])
   sendBye(list, bye)
   await list.leave({ timeoutMs: LEAVE_MS }).catch(() => undefined)
   // Send the goodbye again. It is not acknowledged, and losing it would delay the release of our
@@ -249,7 +252,7 @@ async function leave(clock: Clock, list: Memberlist, { bye, tails = [] }: Leave)
   const sent = bye.isExiting
     ? new Promise<void>((resolve) => clock.defer(resolve)).then(() => list.internal.closePackets())
     : list.shutdown()
-  await Promise.all([said, sent])
+  await Promise.all([tailsSent, sent])
 }
 
 /** Creates the member on the first of the requested hosts that can be bound. */

@@ -32,7 +32,7 @@ const LOADER = `
   load('node:vm').compileFunction(program, ['require'], { filename: 'hearsay-worker.cjs' })(load)`
 
 /** Runs the member on a worker thread, which does not keep the process alive. */
-export function onWorker(hear: (message: FromMember) => void): MemberThread {
+export function onWorker(receive: (message: FromMember) => void): MemberThread {
   const hasLeft = new Int32Array(new SharedArrayBuffer(4))
   const notices = new Int32Array(new SharedArrayBuffer(4))
   const worker = startWorker({ hasLeft, notices })
@@ -41,7 +41,7 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
     worker.postMessage(message)
   }
   const failed = (reason: string): void => {
-    hear({ type: 'not-opened', reason })
+    receive({ type: 'not-opened', reason })
   }
   // Count ticks instead of time, because a worker may be unable to start while this thread is
   // blocked. A block of any length then counts as one tick.
@@ -54,7 +54,7 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
   worker.once('message', () => clearInterval(silence))
   worker.on('message', (message: FromMember) => {
     if (message.type === 'notice') noticesRead++
-    hear(message)
+    receive(message)
   })
   worker.on('error', (error) => {
     failed(error.message)

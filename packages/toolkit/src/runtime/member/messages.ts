@@ -15,7 +15,7 @@ export const STUCK_MS = 2_000
  */
 export const SEARCH_MS = 600
 /** How often the main thread sends a heartbeat to the member's thread. */
-export const HERE_MS = 500
+export const HEARTBEAT_MS = 500
 
 /**
  * Which lease store a member relies on. The value is gossiped, so it is part of the wire protocol.

@@ -14,15 +14,15 @@ export function sendNotice(list: Memberlist, to: string, id: string): void {
  * Handles incoming notices and acknowledgements. A notice is acknowledged only after it has been
  * posted to the main thread.
  */
-export function answerNotices(list: Memberlist, tell: (message: FromMember) => void): void {
+export function answerNotices(list: Memberlist, postToNode: (message: FromMember) => void): void {
   list.on('message', ({ bytes }) => {
     const [, id, from, noted] = (PACKET.exec(Buffer.from(bytes).toString()) ?? []) as (
       | string
       | undefined
     )[]
-    if (noted !== undefined) tell({ type: 'noted', id: noted })
+    if (noted !== undefined) postToNode({ type: 'noted', id: noted })
     if (from === undefined || list.member(from) === undefined) return
-    tell({ type: 'notice', from })
+    postToNode({ type: 'notice', from })
     send(list, from, `hearsay:noted ${id}`)
   })
 }

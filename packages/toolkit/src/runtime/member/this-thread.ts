@@ -9,13 +9,13 @@ import type { FromMember } from './messages.ts'
  * @param given an existing member that the caller runs
  */
 export function onThisThread(
-  hear: (message: FromMember) => void,
+  receive: (message: FromMember) => void,
   given?: Memberlist,
 ): MemberThread {
-  const host = new MemberHost(hear, false, given)
+  const host = new MemberHost(receive, false, given)
   return {
     send: (message) => {
-      void host.hear(message)
+      void host.receive(message)
     },
     // Do nothing, because packets that are sent now would not get out before the process exits.
     leaveNow: () => undefined,

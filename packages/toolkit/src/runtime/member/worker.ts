@@ -18,6 +18,6 @@ if (port !== null) {
     if (message.type === 'notice') Atomics.add(notices, 0, 1)
   }, true)
   port.on('message', (message: ToMember) => {
-    void host.hear(message)
+    void host.receive(message)
   })
 }

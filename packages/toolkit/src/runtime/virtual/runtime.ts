@@ -76,16 +76,16 @@ export class VirtualRuntime implements Runtime {
     world.afterPromises(() => (clock.isAwake ? task() : clock.whenAwake(task)))
   }
 
-  startMember(hear: (message: FromMember) => void): MemberThread {
+  startMember(receive: (message: FromMember) => void): MemberThread {
     const { clock, memberThread } = this
     const isWorker = memberThread !== clock
-    const send = (message: ToMember): void => memberThread.post(() => void host.hear(message))
+    const send = (message: ToMember): void => memberThread.post(() => void host.receive(message))
     let left: (() => void) | undefined
-    const tell = (message: FromMember): void => {
+    const postToNode = (message: FromMember): void => {
       if (message.type === 'left') left?.()
-      clock.post(() => hear(message))
+      clock.post(() => receive(message))
     }
-    const host = new MemberHost(tell, isWorker, undefined, this.hostEnvironment())
+    const host = new MemberHost(postToNode, isWorker, undefined, this.hostEnvironment())
     return {
       send,
       leaveNow: (withinMs, { bye }) => {
