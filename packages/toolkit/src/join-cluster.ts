@@ -101,8 +101,8 @@ function warnOfOthers(options: JoinClusterOptions, first: JoinClusterOptions): v
   if (!isGiven || isDeepStrictEqual(given, before) || options.logger === false) return
   const logger = options.logger ?? console
   logger.warn(
-    'hearsay: joinCluster was called before with other options, and this process joins once. Those of ' +
-      `this call do nothing: ${Object.keys(given).join(', ')}. Call it with them before anything ` +
+    'hearsay: joinCluster was called before with other options, and this process joins once. These ' +
+      `options are ignored: ${Object.keys(given).join(', ')}. Pass them to the first call, before anything ` +
       'else that uses hearsay.',
   )
 }

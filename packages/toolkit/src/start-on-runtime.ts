@@ -49,7 +49,9 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
   // that had our port before.
   if (discovery.by !== 'machine' && discovery.by !== 'nobody') {
     node.membership.otherApps.add((host) => {
-      logger.warn(`${host} belongs to another \`app\`. Give both the same one, or keep them apart.`)
+      logger.warn(
+        `${host} belongs to another \`app\`. Give both processes the same \`app\`, or stop them from joining each other.`,
+      )
     })
   }
   // Only these sources need a search for a successor. The others list every process, so a new

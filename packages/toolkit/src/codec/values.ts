@@ -351,11 +351,11 @@ function notData(value: unknown, path: readonly string[] = [], reason?: string):
   const keys = isTooDeep ? path.slice(0, 3) : path
   const where = keys.length === 0 ? 'The value' : `\`${keys.join('.').slice(0, 100)}\``
   const why = isTooDeep
-    ? 'holds itself, or is nested too deeply'
+    ? 'contains itself, or is nested too deeply'
     : `is ${typeof value === 'number' || value === undefined ? value : `of type ${kind}`}`
   return new HearsayError(
     'ERR_DATA',
     `${where} ${reason ?? why}, which cannot be sent. ` +
-      'Send what JSON can hold, or Uint8Array, Date and bigint. Nothing was sent.',
+      'Only JSON values, Uint8Array, Date and bigint are supported. Nothing was sent.',
   )
 }

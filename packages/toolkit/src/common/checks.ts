@@ -17,7 +17,7 @@ export function checkTracked(key: string, meta: unknown): void {
   if (length <= MAX_TRACKED_BYTES) return
   throw new HearsayError(
     'ERR_TOO_LARGE',
-    `What is tracked has ${length} bytes with its key, and may have ${MAX_TRACKED_BYTES}: every process keeps it.`,
+    `The presence key and its metadata have ${length} bytes. The limit is ${MAX_TRACKED_BYTES}, because every process stores them.`,
   )
 }
 
@@ -32,7 +32,8 @@ export function checkOptionsOf(what: string, options: object, ...known: readonly
   }
   for (const name of Object.keys(options)) {
     const given = (options as Record<string, unknown>)[name]
-    if (!known.includes(name)) refuse(`has no option "${name}"; it has ${known.join(', ')}.`)
+    if (!known.includes(name))
+      refuse(`has no option "${name}"; its options are ${known.join(', ')}.`)
     if (given === undefined) continue
     if (name.endsWith('Ms') && typeof given === 'number' && given < 0) {
       const text = `The option ${name} of ${what} cannot be negative, but it is ${given}.`
@@ -70,7 +71,10 @@ export function checkName(name: unknown): void {
     )
   }
   if (name.startsWith(RESERVED)) {
-    throw new HearsayError('ERR_NAME', `Names that begin with ${RESERVED} are for hearsay itself.`)
+    throw new HearsayError(
+      'ERR_NAME',
+      `Names that begin with ${RESERVED} are reserved for hearsay.`,
+    )
   }
 }
 

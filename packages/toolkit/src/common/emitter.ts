@@ -6,7 +6,7 @@ import { onAbort } from './shared-signal.ts'
 /** @throws HearsayError ERR_CONFIG: there is no such event */
 export function checkEvent(event: string, ...known: readonly string[]): void {
   if (known.includes(event)) return
-  const text = `There is no event "${event}" here; there is ${known.join(', ')}.`
+  const text = `There is no event "${event}" here; the events are ${known.join(', ')}.`
   throw new HearsayError('ERR_CONFIG', text)
 }
 

@@ -39,7 +39,7 @@ const checks: Readonly<Record<keyof JoinClusterOptions, Check>> = {
 
 /** @throws HearsayError ERR_CONFIG, ERR_DATA */
 export function checkOptions(options: JoinClusterOptions): void {
-  if (!isObject(options)) refuse('What joinCluster is given', 'an object', options)
+  if (!isObject(options)) refuse('The argument of joinCluster', 'an object', options)
   if (Object.hasOwn(options, 'label')) {
     const text = `joinCluster has no option "label". Use \`app\`, as in joinCluster({ app: 'shop' }).`
     throw new HearsayError('ERR_CONFIG', text)
@@ -55,7 +55,7 @@ export function checkOptions(options: JoinClusterOptions): void {
     (name) => !Object.hasOwn(settingDefinitions, name),
   )
   if (setting === undefined) return
-  const text = `There is no setting "${setting}"; \`settingDefinitions\` of @hearsay/memberlist has all.`
+  const text = `There is no setting "${setting}"; \`settingDefinitions\` of @hearsay/memberlist lists all settings.`
   throw new HearsayError('ERR_CONFIG', text)
 }
 

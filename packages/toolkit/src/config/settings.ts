@@ -282,11 +282,11 @@ function discoveryOf(
       ? discoveryOf([], environment, circumstances)
       : discover(environment, circumstances)
   }
-  const why = '`join` names them'
+  const why = '`join` lists the peers'
   if (typeof join === 'function') {
     return { by: 'function', source: customSource(join, circumstances.mayUseNetwork), why }
   }
-  if (join.length === 0) return { by: 'nobody', why: 'it was asked to' }
+  if (join.length === 0) return { by: 'nobody', why: 'the join list is empty' }
   return { by: 'addresses', addresses: readJoinAddresses('`join`', join.map(addressText)), why }
 }
 
@@ -343,5 +343,5 @@ function timeoutsOf(
 function minimumOf(given: number | string | undefined): number {
   const minimum = given === undefined || given === '' ? 1 : Number(given)
   if (Number.isInteger(minimum) && minimum >= 1) return minimum
-  return refuse('`minimum` (HEARSAY_MINIMUM)', 'a number of processes from 1 on', given)
+  return refuse('`minimum` (HEARSAY_MINIMUM)', 'a whole number of processes, at least 1', given)
 }

@@ -87,7 +87,7 @@ export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): 
     // never finds out. So point the user to that setting.
     const suspect =
       source.withdraw === undefined ? description : 'the HEARSAY_ADVERTISE of those processes'
-    const message = `Some addresses could not be joined: ${problemsOf(unsettled)} If their processes have ended, this passes when ${description} stops listing them. If they run, check ${suspect} and the firewall.`
+    const message = `Some addresses could not be joined: ${problemsOf(unsettled)} If their processes have ended, this warning ends when ${description} stops listing them. If they run, check ${suspect} and the firewall.`
     return [{ code: 'seeds-unreachable', message }]
   }
   if (isListed(round)) return []

@@ -30,7 +30,7 @@ export async function confirmLoopback(addresses: readonly string[]): Promise<voi
 function needsKey(address: string): HearsayError {
   return new HearsayError(
     'ERR_CONFIG',
-    `${shown(address)} is no loopback address, and there is no gossip key: anybody who can reach this ` +
+    `${shown(address)} is not a loopback address, and there is no gossip key: anybody who can reach this ` +
       'process could send it anything. Set HEARSAY_KEY to the same key everywhere (make one with: ' +
       'openssl rand -base64 32), or `insecure: true` on a network that only your processes can reach.',
   )

@@ -34,7 +34,7 @@ export function discover(
     return {
       by: 'addresses',
       addresses: readJoinAddresses('HEARSAY_JOIN', [given]),
-      why: 'HEARSAY_JOIN names them',
+      why: 'HEARSAY_JOIN lists the peers',
     }
   }
   const runner = testRunner(environment)
@@ -66,7 +66,7 @@ export function discover(
   return hasCoordinator ? byCoordinator : byMachine
 }
 
-const byCoordinator = { by: 'coordinator', why: 'the coordinator lists them' } as const
+const byCoordinator = { by: 'coordinator', why: 'the coordinator lists the peers' } as const
 const byMachine = { by: 'machine', why: 'on this machine, in this checkout' } as const
 
 const SET_KEY = 'Set HEARSAY_KEY to the same key on all replicas'

@@ -143,8 +143,8 @@ function checkSizes(key: string, value: Uint8Array | undefined): void {
   if (keyLength <= keyBytes && (value?.length ?? 0) <= valueBytes) return
   const what =
     keyLength > keyBytes
-      ? `The key has ${keyLength} bytes with the name of its map, and may have ${keyBytes}`
-      : `The value has ${value?.length} bytes, and may have ${valueBytes}`
+      ? `The key has ${keyLength} bytes with the name of its map, but the limit is ${keyBytes}`
+      : `The value has ${value?.length} bytes, but the limit is ${valueBytes}`
   throw new HearsayError('ERR_TOO_LARGE', `${what}. Nothing changed.`)
 }
 

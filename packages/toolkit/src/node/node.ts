@@ -422,7 +422,7 @@ export class ClusterNode {
     const copies = this.all.flatMap((each) => each.lastCopy?.() ?? [])
     if (copies.length === 0) return
     this.leaving.warn(
-      `No other process stays, so this one takes with it the last copy of ${copies.join(', and of ')}. ` +
+      `No other process stays, so this shutdown loses the last copy of ${copies.join(', and of ')}. ` +
         'To keep them, stop a process only while another one is ready.',
     )
   }

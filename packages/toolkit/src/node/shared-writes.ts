@@ -173,7 +173,7 @@ export class SharedWrites {
     const fetched = await Promise.all(others.map((name) => this.fetchFrom(name)))
     if (this.node.isClosed || (fetched.length > 0 && !fetched.includes(false))) return
     this.warn(
-      `This process could not fetch what ${writer} wrote to maps under a lock, singleton or object. Its next one may read older values.`,
+      `This process could not fetch what ${writer} wrote to maps under a lock, singleton or object. Work under its next lease may read older values.`,
     )
   }
 

@@ -100,7 +100,7 @@ export class Presences implements Feature {
   /** @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED */
   private checked(name: string, key: string, meta: unknown, former?: Tracked): Tracked {
     checkTracked(key, meta)
-    this.node.checkOpen('nobody can be tracked')
+    this.node.checkOpen('no key can be tracked')
     const value = [name, key, share(copyValue(meta))] as const
     const needsRoom = former === undefined || sizeOf(value) > sizeOf(former)
     if (!needsRoom || this.hasRoom(name, OWN_WEIGHT)) return value

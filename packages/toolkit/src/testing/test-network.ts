@@ -79,7 +79,7 @@ export interface TestNetwork extends AsyncDisposable {
 
 /** @throws HearsayError ERR_CONFIG */
 export function createTestNetwork(options: TestNetworkOptions = {}): TestNetwork {
-  if (!isObject(options)) refuse('What createTestNetwork is given', 'an object', options)
+  if (!isObject(options)) refuse('The argument of createTestNetwork', 'an object', options)
   checkOptionsOf('createTestNetwork', options, 'seed', 'latencyMs')
   const { seed = 1, latencyMs = 0 } = options
   if (!Number.isSafeInteger(seed)) refuse('`seed`', 'a whole number', seed)
@@ -158,11 +158,11 @@ class VirtualTestNetwork implements TestNetwork {
   }
 
   coordinator(options: TestCoordinatorOptions = {}): TestCoordinator {
-    if (!isObject(options)) refuse('What coordinator is given', 'an object', options)
+    if (!isObject(options)) refuse('The argument of network.coordinator', 'an object', options)
     checkOptionsOf('coordinator', options, 'leaseMs')
     const { leaseMs } = options
     if (leaseMs !== undefined && !(Number.isFinite(leaseMs) && leaseMs >= SHORTEST_LEASE_MS)) {
-      refuse('`leaseMs`', 'a number from 1,000 on', leaseMs)
+      refuse('`leaseMs`', 'a number of at least 1,000', leaseMs)
     }
     const coordinator = this.deployment.coordinator(leaseMs)
     const cutOff = (...clusters: readonly Cluster[]): void =>
@@ -193,14 +193,14 @@ class VirtualTestNetwork implements TestNetwork {
   private find(cluster: Cluster): VirtualProcess {
     const found = this.deployment.processes.find((each) => each.cluster === cluster)
     if (found !== undefined) return found
-    const text = 'This is no cluster of this test network. Pass what `await network.join()` gave.'
+    const text = 'This cluster is not in this test network. Pass the result of `network.join()`.'
     throw new HearsayError('ERR_CONFIG', text)
   }
 }
 
 function checkDuration(method: string, durationMs: number): void {
   if (Number.isFinite(durationMs) && durationMs >= 0) return
-  refuse(`The time for ${method}`, 'a finite number of milliseconds from 0 on', String(durationMs))
+  refuse(`The time for ${method}`, 'a finite number of milliseconds, 0 or more', String(durationMs))
 }
 
 function closedError(): HearsayError {

@@ -102,7 +102,7 @@ export class TopicReader<Data> implements Reader {
       this.hasWarned = true
       this.host.warn(
         `A loop over the topic ${JSON.stringify(this.topic)} is ${waiting} messages behind, ` +
-          'so these give way to a gap. Make the loop faster, or publish less.',
+          'so they are dropped and reported as a gap. Make the loop faster, or publish less.',
       )
     }
     for (const from of publishers) this.missed({ from, reason: 'missed' })

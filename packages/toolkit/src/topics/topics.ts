@@ -119,7 +119,7 @@ export class Topics implements Feature {
     // For adapters, do not freeze messages or keep the process alive. Their framework modifies
     // messages, and decides itself when the process may end.
     const isOfAdapter = topic.name.startsWith(RESERVED)
-    node.checkOpen(`nothing can be heard on "${topic.name}"`)
+    node.checkOpen(`it cannot subscribe to "${topic.name}"`)
     node.pubsub.subscribe(topic.name, new TopicSubscription(topic, isOfAdapter), false)
     this.byName.keep(topic.name, topic)
     if (!isOfAdapter) node.keepAlive.hold()

@@ -160,7 +160,7 @@ it.each([
 ])('a process whose %s cannot join ends and says why', async (_name, program) => {
   const { error, told } = await run(program, { HEARSAY_JOIN: '192.0.2.1' })
   expect(error).toMatchObject({ code: 1 })
-  expect(told).toContain('192.0.2.1 is no loopback address, and there is no gossip key')
+  expect(told).toContain('192.0.2.1 is not a loopback address, and there is no gossip key')
 })
 
 function run(program: string, environment: Record<string, string>) {

@@ -18,7 +18,7 @@ describe('a cluster', () => {
     expect(() => room.track('key', { socket: () => 1 })).toThrow(
       '`meta.socket` is of type Function',
     )
-    expect(() => room.track('key', 'x'.repeat(10_000))).toThrow('may have 8192')
+    expect(() => room.track('key', 'x'.repeat(10_000))).toThrow('The limit is 8192')
   })
 
   it('receives all presence keys of a peer, even if they exceed the size of one response', async () => {
@@ -33,11 +33,17 @@ describe('a cluster', () => {
     const one = await join({ name: 'one' })
     const seconds = { ttl: 5, timeout: 5, grace: 5 } as object
     await expect(one.map('m').set('a', 1, seconds)).rejects.toThrow('set has no option "ttl"')
-    await expect(one.ask('one', 'h', 1, seconds)).rejects.toThrow('it has timeoutMs, signal')
+    await expect(one.ask('one', 'h', 1, seconds)).rejects.toThrow(
+      'its options are timeoutMs, signal',
+    )
     await expect(one.topic('t').publish(1, seconds)).rejects.toThrow('publish has no option "ttl"')
-    expect(() => one.presence('p', seconds)).toThrow('it has graceMs')
-    expect(() => one.topic('t').subscribe(() => undefined, seconds)).toThrow('it has signal')
-    await expect(one.ready({ members: 1, ...seconds })).rejects.toThrow('it has members, timeoutMs')
+    expect(() => one.presence('p', seconds)).toThrow('its options are graceMs')
+    expect(() => one.topic('t').subscribe(() => undefined, seconds)).toThrow(
+      'its options are signal',
+    )
+    await expect(one.ready({ members: 1, ...seconds })).rejects.toThrow(
+      'its options are members, timeoutMs',
+    )
     expect(one.map('m').has('a')).toBe(false)
   })
 
@@ -93,9 +99,13 @@ describe('a cluster', () => {
     const missing = one.members.find(({ name }) => name === 'two') as unknown as string
     await expect(one.ask(missing, 'h', 1)).rejects.toThrow('{ any: true }, not undefined')
     const none = 'joined' as 'join'
-    expect(() => one.on(none, () => undefined)).toThrow('there is join, leave, fail')
-    expect(() => one.topic('t').on('message' as 'gap', () => undefined)).toThrow('there is gap')
-    expect(() => one.presence('p').on(none as 'change', () => undefined)).toThrow('there is change')
+    expect(() => one.on(none, () => undefined)).toThrow('the events are join, leave, fail')
+    expect(() => one.topic('t').on('message' as 'gap', () => undefined)).toThrow(
+      'the events are gap',
+    )
+    expect(() => one.presence('p').on(none as 'change', () => undefined)).toThrow(
+      'the events are change',
+    )
   })
 
   it('discards idle topics, but returns the same topic while the application references it', async () => {

@@ -77,7 +77,7 @@ describe('joinCluster', () => {
     expect(await joinCluster({ ...first, key: undefined })).toBe(one)
     expect(warnings).toEqual([])
     expect(await joinCluster({ logger, minimum: 3 })).toBe(one)
-    expect(warnings).toEqual([expect.stringContaining('do nothing: logger, minimum.')])
+    expect(warnings).toEqual([expect.stringContaining('are ignored: logger, minimum.')])
   })
 
   it('warns when another app contacts it, unless it has no join addresses', async () => {

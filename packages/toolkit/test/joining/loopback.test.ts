@@ -36,7 +36,7 @@ describe('joinCluster without a key', () => {
     async (addresses) => {
       resolveTo(...addresses)
       const joining = joinCluster({ ...options, join: [], bind: { host: '127.example.test' } })
-      await expect(joining).rejects.toThrow('127.example.test is no loopback address')
+      await expect(joining).rejects.toThrow('127.example.test is not a loopback address')
     },
   )
 

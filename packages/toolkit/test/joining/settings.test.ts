@@ -140,7 +140,7 @@ describe('environment variables', () => {
     ['HEARSAY_META', '[1]', 'K=V or a JSON object'],
     ['HEARSAY_BIND', '127.0.0.1:99999', '0 to 65535'],
     ['HEARSAY_LINK_PORT', 'x', '0 to 65535'],
-    ['HEARSAY_MINIMUM', '0', 'from 1 on'],
+    ['HEARSAY_MINIMUM', '0', 'at least 1'],
     ['HEARSAY_INSECURE', 'maybe', 'true or false'],
     ['HEARSAY_SET', 'probeMs=1', 'such as probeIntervalMs=500'],
   ])(

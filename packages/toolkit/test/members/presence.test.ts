@@ -115,7 +115,7 @@ describe.each([false, true])('presence metadata, with onDemand %s,', (onDemand) 
     tags: 'slow',
   }, async () => {
     const { reader, events, first } = await open()
-    expect(() => first.update('x'.repeat(9_000))).toThrow('may have 8192')
+    expect(() => first.update('x'.repeat(9_000))).toThrow('The limit is 8192')
     first()
     first.update('away')
     first()

@@ -110,7 +110,7 @@ describe('a published value', () => {
     ['a number that JSON cannot hold', { price: Number.NaN }, '`price` is NaN'],
     ['a function', { run: () => 1 }, '`run` is of type Function'],
     ['a Map, which JSON would make empty', { a: [new Map()] }, '`a.0` is of type Map'],
-    ['a circular object', itself, 'holds itself'],
+    ['a circular object', itself, 'contains itself'],
   ])('is rejected, and nothing is sent, if it is %s', (_what, wrong, text) => {
     const sent: Messages[] = []
     const outbox = collecting(sent)

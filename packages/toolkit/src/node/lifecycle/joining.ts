@@ -231,7 +231,7 @@ export class Joining implements Feature {
         this.mayHaveMissedOthers = true
         this.isUnconfirmed = true
         const isAlone = node.view.joined.every(({ name }) => name === node.self.name)
-        const outcome = isAlone ? 'goes on alone' : 'goes on with what it has'
+        const outcome = isAlone ? 'goes on alone' : 'goes on with incomplete state'
         node.logger.warn(
           `Joining did not finish within bootstrapTimeoutMs, so this process ${outcome}. ${this.obstacle()}`,
         )
@@ -326,6 +326,6 @@ export class Joining implements Feature {
     }
     return this.hasEvidence() && !this.isUnsure
       ? 'It is still copying the state of the others.'
-      : `Discovery has neither found the others nor shown that it is the first; check ${this.sourceNames}.`
+      : `Discovery has neither found the others nor shown that this process is the first; check ${this.sourceNames}.`
   }
 }

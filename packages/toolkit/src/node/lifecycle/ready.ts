@@ -15,12 +15,12 @@ export interface ReadyOptions {
 export async function untilReady(node: ClusterNode, options: ReadyOptions): Promise<void> {
   const copy = calls.copy('Cluster.ready', options)
   const { members, timeoutMs = 30_000 } = copy
-  node.checkOpen('nobody else joins it')
+  node.checkOpen('it cannot wait for other processes')
   checkOptionsOf('ready', copy, 'members', 'timeoutMs')
   if (!(members > 0)) {
     throw new HearsayError(
       'ERR_CONFIG',
-      `Say how many: ready({ members: 3 }), not ${shown(members)}`,
+      `ready needs a number of processes, as in ready({ members: 3 }), not ${shown(members)}`,
     )
   }
   const isReached = (): boolean => node.phase !== 'joining' && node.view.joined.length >= members

@@ -235,7 +235,7 @@ export class Memory {
   private warn(share: Share): void {
     if (!this.warnings.admit(this.clock.now())) return
     this.logger.warn(
-      `hearsay is out of memory for ${describe(share)}, so it refuses or drops some. ${ADVICE}`,
+      `hearsay is out of memory for ${describe(share)}, so it refuses or drops some of that data. ${ADVICE}`,
     )
   }
 }

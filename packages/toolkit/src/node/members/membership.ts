@@ -289,7 +289,7 @@ export class Membership {
         if (this.isOpen) {
           this.logger.warn(
             `The thread that keeps this process in the cluster failed: ${message.reason}. ` +
-              'The others take it for crashed. Restart this process.',
+              'The other processes will treat it as crashed. Restart this process.',
           )
         }
         this.opened(message)

@@ -277,7 +277,7 @@ export class Inbox implements Job {
     const waitedMs = Math.round(now - since)
     const otherMs = Math.round(now - since - (this.host.slices.callbacksMs - callbacksMsBefore))
     const waited = `a message on the topic ${JSON.stringify(receiver.topic)} has waited for ${waitedMs} ms`
-    const gap = 'When too many wait, they give way to a gap.'
+    const gap = 'If too many messages wait, the oldest are dropped and reported as a gap.'
     this.host.warn(
       otherMs > inboxLimits.busyPart * waitedMs
         ? `This process is busy: ${waited}, and work other than listeners took ${otherMs} ms of ` +

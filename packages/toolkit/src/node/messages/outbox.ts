@@ -194,7 +194,7 @@ function checkSize(bytes: number, limit: number): void {
   const where = limit < linkLimits.publicationBytes ? ' with a heap of this size' : ''
   throw new HearsayError(
     'ERR_TOO_LARGE',
-    `The message has ${bytes} bytes, and a topic takes up to ${limit}${where}. Nothing was sent. ` +
-      'Split it, or send where it can be fetched.',
+    `The message has ${bytes} bytes, but the limit is ${limit}${where}. Nothing was sent. ` +
+      'Split it, or store it elsewhere and publish a reference.',
   )
 }

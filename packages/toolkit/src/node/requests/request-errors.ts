@@ -13,7 +13,7 @@ export function abortedError(what: string, signal: AbortSignal, wasSent: boolean
   const consequence = wasSent ? 'It may have run.' : 'Nothing ran.'
   return new HearsayError(
     'ERR_ABORTED',
-    `Asking ${what} was given up. ${consequence}`,
+    `The request to ${what} was aborted. ${consequence}`,
     signal.reason,
     wasSent,
   )
