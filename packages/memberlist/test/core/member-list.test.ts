@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Snapshots } from '../../src/shell/events/snapshot.ts'
-import { alive, dead, suspect } from '../core/messages.ts'
-import { solo } from '../core/solo.ts'
-import { bytes } from './bytes.ts'
+import { bytes } from '../shell/bytes.ts'
+import { alive, dead, suspect } from './messages.ts'
+import { solo } from './solo.ts'
 
 function observed() {
   const { world, me } = solo({ settings: { probeIntervalMs: 1_000, gossipToTheDeadMs: 2_000 } })
