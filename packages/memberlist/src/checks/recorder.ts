@@ -3,7 +3,7 @@ import { Buffer } from 'node:buffer'
 import type { StreamConnection, TransportHandler } from '../transport/transport.ts'
 
 /** How long `eventually` waits for its condition. */
-const PATIENCE_MS = 10_000
+const TIMEOUT_MS = 10_000
 
 export interface ReceivedPacket {
   readonly bytes: Uint8Array
@@ -50,10 +50,10 @@ export async function turns(count: number): Promise<void> {
 }
 
 /** Polls the condition once per turn of the event loop until it is true. */
-export async function eventually(isSo: () => boolean): Promise<void> {
-  const until = performance.now() + PATIENCE_MS
-  while (!isSo()) {
-    if (performance.now() > until) throw new Error(`It never came to this: ${String(isSo)}`)
+export async function eventually(condition: () => boolean): Promise<void> {
+  const until = performance.now() + TIMEOUT_MS
+  while (!condition()) {
+    if (performance.now() > until) throw new Error(`It never came to this: ${String(condition)}`)
     await turns(1)
   }
 }

@@ -8,14 +8,14 @@ import type { MemberlistNode } from './node.ts'
  */
 export async function untilGossiped(
   node: MemberlistNode,
-  told: Promise<unknown>,
+  gossiped: Promise<unknown>,
   timeoutMs: number,
-  otherwise: string,
+  timeoutText: string,
   spentMs = 0,
 ): Promise<void> {
-  const done = told.then(() => true)
-  const isTold =
+  const done = gossiped.then(() => true)
+  const isGossiped =
     !node.engine.hasCompany || (await within(node.clock, timeoutMs - spentMs, done, true))
   node.checkOpen()
-  if (!isTold) throw new MemberlistError('ERR_TIMEOUT', otherwise, { data: { timeoutMs } })
+  if (!isGossiped) throw new MemberlistError('ERR_TIMEOUT', timeoutText, { data: { timeoutMs } })
 }

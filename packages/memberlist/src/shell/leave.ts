@@ -76,17 +76,17 @@ async function sayGoodbye(node: MemberlistNode, timeoutMs: number, spentMs: numb
   node.checkOpen()
   const { engine, events, tunnel } = node
   tunnel.leaving()
-  const told = new Promise<unknown>((resolve) => {
+  const gossiped = new Promise<unknown>((resolve) => {
     engine.leave(node.clock.now(), resolve)
     // Stop waiting when no peer remains, which happens if all members leave at once.
-    const goneToo = (): void => {
+    const resolveIfAlone = (): void => {
       if (!engine.hasCompany) resolve(undefined)
     }
-    events.emitter.on('leave', goneToo)
-    events.emitter.on('fail', goneToo)
+    events.emitter.on('leave', resolveIfAlone)
+    events.emitter.on('fail', resolveIfAlone)
   })
-  const otherwise = `Leaving was not told to all within ${timeoutMs} ms; some may take this member for failed.`
-  await untilGossiped(node, told, timeoutMs, otherwise, spentMs)
+  const timeoutText = `Leaving was not told to all within ${timeoutMs} ms; some may take this member for failed.`
+  await untilGossiped(node, gossiped, timeoutMs, timeoutText, spentMs)
   await tunnel.flush()
 }
 
@@ -124,7 +124,7 @@ async function sendLastBroadcasts(node: MemberlistNode, timeoutMs: number): Prom
     const text =
       `This member leaves with ${queued} broadcasts still queued, ${unsent} of them never sent. ` +
       'Shutting down drops them. Give leave() more time, or await flush() before it.'
-    warnings.say({ type: 'warning', code: 'overload', text })
+    warnings.warnNow({ type: 'warning', code: 'overload', text })
   }
   return Math.min(timeoutMs, clock.now() - startedAt)
 }

@@ -17,7 +17,12 @@ import type { AbortOptions, BroadcastOptions, TellOptions } from './call-options
 import type { EventListener, EventName } from './events/emitter.ts'
 import type { MemberlistEvent } from './events/events.ts'
 import { MemberlistInternals } from './internals.ts'
-import { checkJoinAddresses, type JoinOptions, type JoinResult, type Reading } from './join/join.ts'
+import {
+  type AddressOptions,
+  checkJoinAddresses,
+  type JoinOptions,
+  type JoinResult,
+} from './join/join.ts'
 import { Joiner } from './join/joiner.ts'
 import { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
@@ -41,7 +46,7 @@ import type { MemberlistStats } from './statistics.ts'
 import { checkTimeout } from './timeout.ts'
 
 /** The default timeout of `leave` and `flush`. */
-const GOODBYE_MS = 5_000
+const LEAVE_TIMEOUT_MS = 5_000
 
 /**
  * A member of a cluster: it tracks which members are alive, and exchanges messages with them.
@@ -71,12 +76,12 @@ export class Memberlist implements AsyncDisposable {
     calls.guard('Memberlist', Memberlist.prototype, (list) => list.internal.mistakes)
   }
 
-  private constructor(node: MemberlistNode, reading: Reading) {
+  private constructor(node: MemberlistNode, addressOptions: AddressOptions) {
     if (!(node instanceof MemberlistNode)) {
       throw new MemberlistError('ERR_CONFIG', 'Call `await Memberlist.create(options)`, not `new`.')
     }
     this.node = node
-    this.joiner = new Joiner(node, reading)
+    this.joiner = new Joiner(node, addressOptions)
     this.leaving = new Leaving(node, this.joiner)
     this.internal = new MemberlistInternals(
       node,
@@ -301,7 +306,7 @@ export class Memberlist implements AsyncDisposable {
    * - `ERR_CONFIG` if `timeoutMs` is invalid
    * - `ERR_CLOSED` after `shutdown`
    */
-  async flush({ timeoutMs = GOODBYE_MS, signal }: TellOptions = {}): Promise<number> {
+  async flush({ timeoutMs = LEAVE_TIMEOUT_MS, signal }: TellOptions = {}): Promise<number> {
     checkTimeout(timeoutMs)
     await this.node.flush.run(timeoutMs, signal)
     this.node.checkOpen()
@@ -479,7 +484,7 @@ export class Memberlist implements AsyncDisposable {
    * - `ERR_CONFIG` if `timeoutMs` is invalid
    * - `ERR_CLOSED` if the member is shut down before it has left
    */
-  async leave({ timeoutMs = GOODBYE_MS, signal }: TellOptions = {}): Promise<void> {
+  async leave({ timeoutMs = LEAVE_TIMEOUT_MS, signal }: TellOptions = {}): Promise<void> {
     checkTimeout(timeoutMs)
     if (signal?.aborted) throw abortedError(signal, 'Leaving')
     await untilAborted(this.leaving.run(timeoutMs), signal, 'Leaving')
@@ -502,7 +507,7 @@ export class Memberlist implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.stopped === undefined) {
       const left = this.leave().catch(() => undefined)
-      await within(this.node.clock, GOODBYE_MS, left, true)
+      await within(this.node.clock, LEAVE_TIMEOUT_MS, left, true)
     }
     await this.shutdown()
   }

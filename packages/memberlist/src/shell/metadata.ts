@@ -18,11 +18,11 @@ export async function updateOwnMeta(
   checkTimeout(timeoutMs)
   const doing = 'Telling the new metadata'
   if (signal?.aborted) throw abortedError(signal, doing)
-  const told = new Promise<unknown>((resolve) => {
+  const gossiped = new Promise<unknown>((resolve) => {
     node.engine.updateMeta(node.clock.now(), joinMeta(bytes, speaks), resolve)
   })
-  const otherwise = `The new metadata holds here, but was not told to all within ${timeoutMs} ms; it still is being told.`
-  await untilAborted(untilGossiped(node, told, timeoutMs, otherwise), signal, doing)
+  const timeoutText = `The new metadata holds here, but was not told to all within ${timeoutMs} ms; it still is being told.`
+  await untilAborted(untilGossiped(node, gossiped, timeoutMs, timeoutText), signal, doing)
 }
 
 /** Adds capabilities to the record that this member appends to its metadata. */

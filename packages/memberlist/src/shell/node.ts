@@ -241,7 +241,7 @@ export class MemberlistNode implements Effects, Parts {
     for (const resolve of this.nameChecks) resolve()
     await this.watches.end()
     await this.transport[Symbol.asyncDispose]()
-    this.snapshots.keep()
+    this.snapshots.freeze()
     this.engine.stop()
     this.events.close()
   }
@@ -299,8 +299,10 @@ export class MemberlistNode implements Effects, Parts {
     const known = engine.member(record.name.bytes)
     if (known === undefined) return
     const member = snapshots.of(known)
-    const tell = (): void => delegate.pingComplete?.(member, roundTripMs, payload)
-    realTimers.queueMicrotask(() => void this.warnings.answered('pingComplete', tell, undefined))
+    const notify = (): void => delegate.pingComplete?.(member, roundTripMs, payload)
+    realTimers.queueMicrotask(
+      () => void this.warnings.guardedAsync('pingComplete', notify, undefined),
+    )
   }
 
   /**
@@ -312,7 +314,7 @@ export class MemberlistNode implements Effects, Parts {
     const warning = metadataWarning(this.engine.self.record, peer)
     if (warning === undefined) return
     this.hasWarnedOfMetadata = true
-    this.warnings.say(warning)
+    this.warnings.warnNow(warning)
   }
 
   private nameChecked(holder: NodeRecord | undefined): void {

@@ -31,16 +31,16 @@ type Interfaces = ReturnType<typeof networkInterfaces>
  * Go accepts only private IPv4 addresses and fails if there is none. When bound to `::`, it
  * advertises `::`.
  *
- * @param told the address advertised so far, which is kept while this machine has it
+ * @param current the address advertised so far, which is kept while this machine has it
  */
 export function advertiseHost(
   boundHost: string,
-  told?: string,
+  current?: string,
   interfaces: Interfaces = networkInterfaces(),
 ): string | undefined {
   if (!isWildcardHost(boundHost)) return boundHost
   const ranked = candidates(boundHost, interfaces)
-  return ranked.some(({ host }) => host === told) ? told : ranked.at(0)?.host
+  return ranked.some(({ host }) => host === current) ? current : ranked.at(0)?.host
 }
 
 /** Returns a test for whether an address belongs to this machine. */

@@ -30,7 +30,7 @@ export class SocketStream implements StreamConnection {
     this.isInbound = isInbound
     this.socket = socket
     this.remote = remote
-    for (const event of ['readable', 'end', 'drain', 'finish']) socket.on(event, this.happened)
+    for (const event of ['readable', 'end', 'drain', 'finish']) socket.on(event, this.wakeWaiters)
     socket.on('error', (error) => this.broke(error))
     socket.on('close', () => {
       clearTimeout(this.timer)
@@ -99,11 +99,11 @@ export class SocketStream implements StreamConnection {
     const isUnfinished = this.isInbound && this.closing === undefined && !this.socket.destroyed
     if (isUnfinished) reset(this.socket)
     else this.socket.destroy()
-    this.happened()
+    this.wakeWaiters()
   }
 
-  private readonly happened = (): void => {
-    for (const look of this.waiting.splice(0)) look()
+  private readonly wakeWaiters = (): void => {
+    for (const wake of this.waiting.splice(0)) wake()
   }
 
   private change(): Promise<void> {
@@ -115,8 +115,8 @@ export class SocketStream implements StreamConnection {
     if (this.failure !== undefined || socket.destroyed) return
     socket.end()
     // Wake a pending read so that it fails, and discard any data that still arrives.
-    this.happened()
-    socket.off('readable', this.happened)
+    this.wakeWaiters()
+    socket.off('readable', this.wakeWaiters)
     socket.resume()
     while (!socket.writableFinished && this.failure === undefined) await this.change()
     this.checkSent()

@@ -38,7 +38,7 @@ const MAX_DRAIN_TURNS = 256
 const MAX_UNREACHABLE = 1_024
 
 /** The error codes that mean that the host is unreachable, and not just that one packet failed. */
-const noWay = new Set([
+const noRouteCodes = new Set([
   'ENETUNREACH',
   'EHOSTUNREACH',
   'ENETDOWN',
@@ -141,7 +141,8 @@ export class PacketSocket {
   private sendFailed(error: Error): void {
     const code = systemCode(error)
     countSendFailure(this.counters, code)
-    if (!noWay.has(code) || !('address' in error) || typeof error.address !== 'string') return
+    if (!noRouteCodes.has(code) || !('address' in error) || typeof error.address !== 'string')
+      return
     const [oldest] = this.unreachable
     if (this.unreachable.size >= MAX_UNREACHABLE) this.unreachable.delete(oldest)
     this.unreachable.add(unmappedHost(error.address))

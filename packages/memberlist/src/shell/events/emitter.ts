@@ -14,7 +14,7 @@ export type EventListener<Name extends EventName> = (
     : MemberlistEvent,
 ) => unknown
 
-type Called = (event: MemberlistEvent) => unknown
+type AnyListener = (event: MemberlistEvent) => unknown
 
 /**
  * Delivers events to listeners and iterators, in order, after the engine's call has returned. An
@@ -56,7 +56,7 @@ export class Events {
    * Whether the application listens for warnings. Listeners for all events do not count, because
    * stores and links register such listeners and ignore warnings.
    */
-  get hearsWarnings(): boolean {
+  get hasWarningListener(): boolean {
     return !this.closed && this.emitter.listenerCount('warning') > 0
   }
 
@@ -93,7 +93,7 @@ export class Events {
 
   private call(listener: unknown, event: MemberlistEvent): void {
     try {
-      const result = detached(() => (listener as Called)(event))
+      const result = detached(() => (listener as AnyListener)(event))
       if (result instanceof Promise) result.catch((error: unknown) => this.failed(event, error))
     } catch (error) {
       this.failed(event, error)

@@ -21,7 +21,7 @@ import type { MemberlistEvent } from './events.ts'
 import { setByName, sortedByName } from './member-list.ts'
 
 /** The core's event types that have no public event of the same name. */
-type Kept = 'name' | 'ping-complete' | 'ping-done' | 'udp-blocked'
+type InternalEventType = 'name' | 'ping-complete' | 'ping-done' | 'udp-blocked'
 
 /** Creates the public, immutable `Member` objects from the engine's member list. */
 export class Snapshots {
@@ -31,12 +31,12 @@ export class Snapshots {
   private readonly clock: Clock
   private present: readonly Member[] = []
   private presentVersion = -1
-  private kept: readonly Member[] | undefined
+  private finalMembers: readonly Member[] | undefined
   /**
-   * The alive and suspected members by host and port, as of the engine's version `placesVersion`.
+   * The alive and suspected members by host and port, as of the engine's version `endpointsVersion`.
    */
-  private readonly places = new Map<string, NodeRecord>()
-  private placesVersion = -1
+  private readonly byEndpoint = new Map<string, NodeRecord>()
+  private endpointsVersion = -1
   /**
    * Maps each peer's host to that peer, or to undefined if several members could connect from
    * there.
@@ -51,11 +51,12 @@ export class Snapshots {
   }
 
   get local(): Member {
-    return this.kept?.find(({ local }) => local) ?? this.of(this.engine.self)
+    return this.finalMembers?.find(({ local }) => local) ?? this.of(this.engine.self)
   }
 
   byName(name: string): Member | undefined {
-    if (this.kept !== undefined) return this.kept.find((member) => member.name === name)
+    if (this.finalMembers !== undefined)
+      return this.finalMembers.find((member) => member.name === name)
     const member = this.engine.member(bytesFromText(name))
     return member && this.of(member)
   }
@@ -66,7 +67,7 @@ export class Snapshots {
    */
   presentMembers(): readonly Member[] {
     const { version } = this.engine
-    if (this.kept !== undefined || this.presentVersion === version) return this.present
+    if (this.finalMembers !== undefined || this.presentVersion === version) return this.present
     const changed = this.engine.takeChanged()
     const sorted =
       changed === undefined
@@ -82,7 +83,7 @@ export class Snapshots {
   }
 
   allMembers(): readonly Member[] {
-    return this.kept ?? Object.freeze(this.list(this.engine.members()))
+    return this.finalMembers ?? Object.freeze(this.list(this.engine.members()))
   }
 
   hasPeerAt(host: string): boolean {
@@ -90,9 +91,9 @@ export class Snapshots {
   }
 
   /** Freezes the current member list, because the engine is about to stop. */
-  keep(): void {
+  freeze(): void {
     this.presentMembers()
-    this.kept = this.allMembers()
+    this.finalMembers = this.allMembers()
   }
 
   of({ record, state, incarnation, since, roundTripMs, suspicion, isSelf }: KnownMember): Member {
@@ -122,7 +123,7 @@ export class Snapshots {
   }
 
   /** Converts an event of the core to the public event. */
-  event(event: Exclude<CoreEvent, { readonly type: Kept }>): MemberlistEvent {
+  event(event: Exclude<CoreEvent, { readonly type: InternalEventType }>): MemberlistEvent {
     switch (event.type) {
       case 'join':
       case 'alive':
@@ -160,14 +161,14 @@ export class Snapshots {
    * Finds a packet's sender by host and port, since members send from the port that they advertise.
    */
   private senderOfPacket({ host, port }: Endpoint): KnownMember | undefined {
-    const { places, engine } = this
+    const { byEndpoint, engine } = this
     const key = `${host} ${port}`
     const sender = this.stillAt(key)
-    if (sender !== undefined || this.placesVersion === engine.version) return sender
-    this.placesVersion = engine.version
-    places.clear()
+    if (sender !== undefined || this.endpointsVersion === engine.version) return sender
+    this.endpointsVersion = engine.version
+    byEndpoint.clear()
     for (const { record, state } of engine.members()) {
-      if (!isGone(state)) places.set(`${record.host} ${record.port}`, record)
+      if (!isGone(state)) byEndpoint.set(`${record.host} ${record.port}`, record)
     }
     return this.stillAt(key)
   }
@@ -198,7 +199,7 @@ export class Snapshots {
   }
 
   private stillAt(key: string): KnownMember | undefined {
-    const record = this.places.get(key)
+    const record = this.byEndpoint.get(key)
     const member = record && this.engine.member(record.name.bytes)
     return member?.record === record && member && !isGone(member.state) ? member : undefined
   }

@@ -47,7 +47,7 @@ export class Warnings {
   }
   /** The delegate hooks that have already caused a warning about their return value. */
   private readonly faultyHooks = new Set<string>()
-  private readonly toldAt = new Map<string, number>()
+  private readonly warnedAt = new Map<string, number>()
   private hasWarnedOfForeignStream = false
   private readonly clock: Clock
   private readonly member: string
@@ -79,13 +79,13 @@ export class Warnings {
     if (this.hasWarnedOfForeignStream) return
     this.hasWarnedOfForeignStream = true
     const text = `${host} is not a member: it sent another protocol, such as HTTP or TLS, to the gossip port. It may be using the wrong port.`
-    this.say({ type: 'warning', code: 'unknown-type', text, host, port })
+    this.warnNow({ type: 'warning', code: 'unknown-type', text, host, port })
   }
 
   /** @param text one or two whole sentences */
   warn(code: WarningCode, text: string, host = '', port = 0): void {
     if (!this.isDue(`${code} ${host}`)) return
-    this.say(
+    this.warnNow(
       host === '' ? { type: 'warning', code, text } : { type: 'warning', code, text, host, port },
     )
   }
@@ -101,7 +101,7 @@ export class Warnings {
   }
 
   /** Awaits a hook of the delegate. If the hook fails, this warns and returns `otherwise`. */
-  async answered<Answer>(
+  async guardedAsync<Answer>(
     hook: string,
     ask: () => Answer | Promise<Answer>,
     otherwise: Answer,
@@ -137,11 +137,12 @@ export class Warnings {
   report(warning: MemberlistWarning, error?: unknown, isEmitted = true): void {
     if (isEmitted) this.events.emit(warning)
     const isLogged = this.log(warning, error)
-    if (!isLogged && !(isEmitted && this.events.hearsWarnings)) printWarning(warning.text, error)
+    if (!isLogged && !(isEmitted && this.events.hasWarningListener))
+      printWarning(warning.text, error)
   }
 
   /** Emits and logs a warning without a rate limit. The caller must limit its own warnings. */
-  say(warning: MemberlistWarning): void {
+  warnNow(warning: MemberlistWarning): void {
     this.events.emit(warning)
     this.log(warning)
   }
@@ -159,15 +160,15 @@ export class Warnings {
 
   private isDue(key: string): boolean {
     const now = this.clock.now()
-    const known = this.toldAt.has(key) || this.toldAt.size < limits.warnedPeers
+    const known = this.warnedAt.has(key) || this.warnedAt.size < limits.warnedPeers
     const place = known ? key : ''
-    const before = this.toldAt.get(place)
+    const before = this.warnedAt.get(place)
     if (before !== undefined && now - before < REPEAT_AFTER_MS) return false
-    this.toldAt.delete(place)
-    this.toldAt.set(place, now)
-    for (const [each, at] of this.toldAt) {
+    this.warnedAt.delete(place)
+    this.warnedAt.set(place, now)
+    for (const [each, at] of this.warnedAt) {
       if (now - at < REPEAT_AFTER_MS) break
-      this.toldAt.delete(each)
+      this.warnedAt.delete(each)
     }
     return true
   }

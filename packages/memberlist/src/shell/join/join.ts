@@ -52,7 +52,7 @@ export interface JoinResult {
 export type Target = JoinOutcome & { readonly resolved: Endpoint }
 
 /** The options for parsing and resolving join addresses. */
-export interface Reading {
+export interface AddressOptions {
   readonly resolver: Resolver | undefined
   /** The port to use for an address that has no port. */
   readonly defaultPort: number
@@ -158,18 +158,18 @@ function unanswered(target: JoinOutcome): JoinOutcome {
  */
 export async function resolveAll(
   addresses: readonly string[],
-  reading: Reading,
+  addressOptions: AddressOptions,
   signal: AbortSignal,
 ): Promise<JoinOutcome[]> {
   const found = await mapBounded(limits.joinConcurrency, addresses, (address) =>
-    resolveOne(reading, address, signal),
+    resolveOne(addressOptions, address, signal),
   )
   return found.flat()
 }
 
 /** Resolves one address to an outcome per endpoint, or to a single outcome with the error. */
 async function resolveOne(
-  { resolver, defaultPort, requireNodeNames }: Reading,
+  { resolver, defaultPort, requireNodeNames }: AddressOptions,
   address: string,
   signal: AbortSignal,
 ): Promise<JoinOutcome[]> {

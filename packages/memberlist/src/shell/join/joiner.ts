@@ -8,12 +8,12 @@ import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import type { MemberlistNode, RejoinRequest } from '../node.ts'
 import {
+  type AddressOptions,
   type JoinOptions,
   type JoinOutcome,
   type JoinResult,
   joinAll,
   joinFailed,
-  type Reading,
   resolveAll,
   summaryOf,
   type Target,
@@ -53,7 +53,7 @@ interface Attempt {
 export class Joiner {
   readonly seeds: Seeds
   private readonly node: MemberlistNode
-  private readonly reading: Reading
+  private readonly addressOptions: AddressOptions
   private readonly closing = new AbortController()
   private readonly underWay = new Set<Promise<unknown>>()
   /** The DNS lookups that retries have in progress, by address. */
@@ -68,11 +68,11 @@ export class Joiner {
   private cancelPlan: CancelTimer | undefined
   private cancelWatch: CancelTimer | undefined
   /** The summary of the last reported result. The event `joined` is emitted only if it changes. */
-  private lastTold = ''
+  private lastSummary = ''
 
-  constructor(node: MemberlistNode, reading: Reading) {
+  constructor(node: MemberlistNode, addressOptions: AddressOptions) {
     this.node = node
-    this.reading = reading
+    this.addressOptions = addressOptions
     // Every running attempt and lookup listens to this signal, so turn off Node's leak warning.
     setMaxListeners(0, this.closing.signal)
     this.seeds = new Seeds(node, () => this.watchSeeds())
@@ -115,7 +115,7 @@ export class Joiner {
     if (isRetried) this.planRetry(attempt)
     const result = await attempt
     const isClosed = this.closing.signal.aborted
-    if (isRetried) this.lastTold = summaryOf(result)
+    if (isRetried) this.lastSummary = summaryOf(result)
     if (result.joined > 0) {
       await this.node.checkName(result.outcomes)
       return result
@@ -133,7 +133,7 @@ export class Joiner {
     addresses: readonly string[],
     signal: AbortSignal = this.closing.signal,
   ): Promise<JoinOutcome[]> {
-    const found = await resolveAll(addresses, this.reading, signal)
+    const found = await resolveAll(addresses, this.addressOptions, signal)
     await this.node.ownAddress.choose(found.flatMap(({ resolved }) => resolved?.host ?? []))
     return found
   }
@@ -290,7 +290,7 @@ export class Joiner {
     )
     this.planRetry(attempt)
     const result = await attempt
-    if (isAlone && !this.closing.signal.aborted) this.tell(result)
+    if (isAlone && !this.closing.signal.aborted) this.emitIfChanged(result)
   }
 
   /**
@@ -330,10 +330,10 @@ export class Joiner {
     if (seeds.awaited().length > 0) this.watchSeeds()
   }
 
-  private tell(result: JoinResult): void {
-    const told = summaryOf(result)
-    if (told !== this.lastTold) this.node.events.emit({ type: 'joined', result })
-    this.lastTold = told
+  private emitIfChanged(result: JoinResult): void {
+    const summary = summaryOf(result)
+    if (summary !== this.lastSummary) this.node.events.emit({ type: 'joined', result })
+    this.lastSummary = summary
   }
 }
 

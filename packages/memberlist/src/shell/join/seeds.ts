@@ -85,7 +85,7 @@ export class Seeds {
   constructor(node: MemberlistNode, vacated: () => void) {
     this.node = node
     this.vacated = vacated
-    node.events.emitter.on('leave', this.went).on('fail', this.went)
+    node.events.emitter.on('leave', this.onDeparture).on('fail', this.onDeparture)
   }
 
   /**
@@ -135,7 +135,7 @@ export class Seeds {
     for (const { address, resolved } of found) {
       this.list(address, listedUntil)
       if (resolved === undefined) continue
-      if (this.byEndpoint.size === 0) this.node.events.emitter.on('update', this.came)
+      if (this.byEndpoint.size === 0) this.node.events.emitter.on('update', this.onArrival)
       const key = this.keyOf(resolved)
       const seed = this.byEndpoint.get(key) ?? this.seedAt(resolved, address, moved)
       seed.listedUntil = Math.max(seed.listedUntil, listedUntil)
@@ -259,14 +259,14 @@ export class Seeds {
     return this.node.engine.isAliveAt(host, port) ? seed : { ...seed, vacatedAt, listedUntil }
   }
 
-  private readonly went = ({ member }: Change): void => {
+  private readonly onDeparture = ({ member }: Change): void => {
     if (member.local) return
     const departure = { member, at: this.node.clock.now() }
     setNewest(this.departures, this.keyOf(member), departure, MAX_DEPARTED)
     this.setFormer(member, member)
   }
 
-  private readonly came = ({ member, previous }: Change): void => {
+  private readonly onArrival = ({ member, previous }: Change): void => {
     if (previous !== undefined && this.keyOf(previous) !== this.keyOf(member)) {
       this.setFormer(previous, previous)
     }
@@ -294,10 +294,10 @@ export class Seeds {
    */
   private listenWhileVacant(): void {
     const { emitter } = this.node.events
-    emitter.off('join', this.came).off('alive', this.came)
+    emitter.off('join', this.onArrival).off('alive', this.onArrival)
     const isVacant = (seed: Seed): boolean => seed.former !== undefined || seed.vacatedAt > LONG_AGO
     if ([...this.byEndpoint.values()].some(isVacant)) {
-      emitter.on('join', this.came).on('alive', this.came)
+      emitter.on('join', this.onArrival).on('alive', this.onArrival)
     }
   }
 

@@ -57,7 +57,7 @@ export class MemberLinks implements AsyncDisposable {
     this.answers = answers
     list.internal.messages.attach(node)
     for (const member of list.members) this.present(member)
-    list.on('event', this.happened)
+    list.on('event', this.onEvent)
   }
 
   /**
@@ -133,11 +133,11 @@ export class MemberLinks implements AsyncDisposable {
 
   /** Says goodbye to the peers and closes the port. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.list.off('event', this.happened)
+    this.list.off('event', this.onEvent)
     await this.node.close(CLOSE_MS)
   }
 
-  private readonly happened = (event: MemberlistEvent): void => {
+  private readonly onEvent = (event: MemberlistEvent): void => {
     if (event.type === 'join' || event.type === 'update') this.present(event.member)
     else if (event.type === 'fail' || event.type === 'leave') {
       this.node.absent(event.member.name, event.type === 'fail')

@@ -12,7 +12,7 @@ import type { MemberlistNode } from '../node.ts'
 const MESSAGE = 'hearsay:message'
 const NOTHING = new Uint8Array(0)
 /** How often a pending message checks whether its link can still deliver it. */
-const LOOK_MS = 500
+const LINK_CHECK_MS = 500
 
 /**
  * Sends the application's messages: broadcasts by gossip, and reliable messages over a link or on a
@@ -87,7 +87,7 @@ export class Messages {
       `or raise maxQueuedBroadcasts (${maxQueuedBroadcasts}) and maxQueuedBytes (${maxQueuedBytes}).`
     this.dropped = 0
     this.warnAt = now + queueCheckIntervalMs
-    this.node.warnings.say({ type: 'warning', code: 'overload', text })
+    this.node.warnings.warnNow({ type: 'warning', code: 'overload', text })
   }
 
   /**
@@ -120,7 +120,7 @@ export class Messages {
   ): Promise<RequestResult['outcome'] | 'aborted'> {
     return new Promise((resolve) => {
       const end = (outcome: RequestResult['outcome'] | 'aborted'): void => {
-        clearInterval(looking)
+        clearInterval(linkCheck)
         signal?.removeEventListener('abort', abort)
         resolve(outcome)
       }
@@ -130,9 +130,9 @@ export class Messages {
       }
       // A sent message is confirmed, or lost with its connection. An unsent message could wait for
       // a connection forever, so give up when the link can no longer deliver.
-      const looking = setInterval(() => {
+      const linkCheck = setInterval(() => {
         if (!links.mayDeliver(member)) end(cancel?.() === true ? 'unsent' : 'lost')
-      }, LOOK_MS)
+      }, LINK_CHECK_MS)
       signal?.addEventListener('abort', abort)
       const settle = ({ outcome }: RequestResult): void => {
         end(outcome)

@@ -40,7 +40,7 @@ export function engineHooks(parts: Parts): Hooks {
     }
     judging++
     void warnings
-      .answered('alive', () => answer, false)
+      .guardedAsync('alive', () => answer, false)
       .then((given) => {
         judging--
         if (parts.isClosed) return

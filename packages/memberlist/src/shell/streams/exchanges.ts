@@ -26,7 +26,7 @@ import { UserStreams } from './user-streams.ts'
 import type { WatchConnections } from './watch-connections.ts'
 
 /** How long we try to tell a peer why its stream is being closed. */
-const FAREWELL_MS = 1_000
+const REFUSAL_TIMEOUT_MS = 1_000
 /** The timeout for a packet that is sent over TCP. It allows for one retransmitted SYN. */
 const PACKET_TIMEOUT_MS = 2_000
 const MAX_OTHER_LABELS = 4
@@ -121,7 +121,7 @@ export class Exchanges {
         const { bytes, start, end } = answer
         const merge = engine.beginMerge(bytes, start, end, to.host)
         exchange.listen(merge)
-        await this.stateTransfer.take(merge, end - start, to, join)
+        await this.stateTransfer.apply(merge, end - start, to, join)
         isFromSelf = merge.isFromSelf
         const next = exchange.followUp(merge)
         answer = next && (await this.askForState(to, next, signal))
@@ -154,7 +154,7 @@ export class Exchanges {
    */
   ping(to: Endpoint, message: Uint8Array, timeoutMs?: number): Promise<boolean> {
     const talk = async (limited: LimitedStream): Promise<boolean> => {
-      checkReply(await this.ask(limited, message), ACK, endpointText(to.host, to.port))
+      checkReply(await this.requestReply(limited, message), ACK, endpointText(to.host, to.port))
       return true
     }
     const asked = this.traced('ping', to, () => this.overStream(to, undefined, talk, timeoutMs))
@@ -179,7 +179,7 @@ export class Exchanges {
     const { name, port } = this.parts.engine.self.record
     const message = encodeTunnelled({ packet, sourceNode: name.bytes, sourcePort: port })
     const talk = async (limited: LimitedStream): Promise<boolean> => {
-      const answer = await this.ask(limited, message)
+      const answer = await this.requestReply(limited, message)
       checkReply(answer, ACK, to.host)
       return isReceipt(answer)
     }
@@ -197,7 +197,7 @@ export class Exchanges {
       this.traced('user', to, () =>
         this.overStream(to, signal, async (limited) => {
           connected(limited.stream)
-          const refusal = await this.tell(limited, message)
+          const refusal = await this.sendRequest(limited, message)
           if (refusal) checkReply(refusal, USER, endpointText(to.host, to.port))
         }),
       )
@@ -242,8 +242,8 @@ export class Exchanges {
     }
   }
 
-  private async ask(limited: LimitedStream, message: Uint8Array): Promise<StreamMessage> {
-    const answer = await this.tell(limited, message)
+  private async requestReply(limited: LimitedStream, message: Uint8Array): Promise<StreamMessage> {
+    const answer = await this.sendRequest(limited, message)
     if (answer === undefined) throw new StreamRejection('empty', undefined)
     return answer
   }
@@ -252,7 +252,7 @@ export class Exchanges {
    * Sends a request, and resolves with the reply, if there is one. It reads even after a failed
    * write, because a peer that refuses us may send its reason while we are still writing.
    */
-  private async tell(
+  private async sendRequest(
     limited: LimitedStream,
     message: Uint8Array,
   ): Promise<StreamMessage | undefined> {
@@ -300,7 +300,7 @@ export class Exchanges {
     const { host, port } = stream.remote
     this.parts.warnings.warn('overload', shortageText(why, this.settings.maxStreams), host, port)
     this.parts.warnings.rejected('overload', host, port)
-    stream.deadline(FAREWELL_MS)
+    stream.deadline(REFUSAL_TIMEOUT_MS)
     await this.sendRefusal(stream, refusals.overloaded)
     stream.destroy()
   }
@@ -353,7 +353,7 @@ export class Exchanges {
       const state = await this.stateTransfer.encode(engine.beginAnswer(merge, userState))
       await this.write(limited.stream, state, 'reply')
       limited.isAnswered = true
-      await this.stateTransfer.take(merge, end - start, remote)
+      await this.stateTransfer.apply(merge, end - start, remote)
     } catch (error) {
       // If we only refused the peer's state, the stream ends normally, since our reply was already
       // sent.
@@ -377,7 +377,7 @@ export class Exchanges {
     to: Endpoint,
     ours: StateEncoder,
   ): Promise<StreamMessage> {
-    const answer = await this.ask(limited, await this.stateTransfer.encode(ours))
+    const answer = await this.requestReply(limited, await this.stateTransfer.encode(ours))
     checkReply(answer, PUSH_PULL, endpointText(to.host, to.port))
     return answer
   }

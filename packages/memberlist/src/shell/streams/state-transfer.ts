@@ -33,7 +33,7 @@ export class StateTransfer {
       if (state.length <= limits.userStateBytes) return state
       throw tooLargeForStream(state.length)
     }
-    return warnings.answered('localState', ask, EMPTY)
+    return warnings.guardedAsync('localState', ask, EMPTY)
   }
 
   async encode(encoder: StateEncoder): Promise<Uint8Array> {
@@ -54,7 +54,7 @@ export class StateTransfer {
    * Verifies a peer's state, asks the `merge` delegate, and applies the state.
    * @throws MemberlistError ERR_PROTOCOL or ERR_DELEGATE, in which case nothing was applied
    */
-  async take(merge: StateMerge, bytes: number, from: Endpoint, join = merge.join): Promise<void> {
+  async apply(merge: StateMerge, bytes: number, from: Endpoint, join = merge.join): Promise<void> {
     const { delegate, warnings } = this.parts
     this.counters.lastRemoteStateBytes = bytes
     await this.verify(merge, from)
@@ -64,8 +64,8 @@ export class StateTransfer {
     }
     if (this.parts.isClosed) return
     if (merge.userState.length === 0) return
-    const tell = () => delegate.mergeRemoteState?.(merge.userState.copy(), join)
-    await warnings.answered('mergeRemoteState', tell, undefined)
+    const mergeUserState = () => delegate.mergeRemoteState?.(merge.userState.copy(), join)
+    await warnings.guardedAsync('mergeRemoteState', mergeUserState, undefined)
   }
 
   private mergeRefused(merge: StateMerge, from: Endpoint): MemberlistError {

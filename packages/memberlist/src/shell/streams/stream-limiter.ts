@@ -5,7 +5,7 @@ import type { StreamConnection } from '../../transport/transport.ts'
 const SMALL_BYTES = 512 * 1024
 
 /** A stream that has been idle for this long may be closed to make room. */
-const PATIENCE_MS = 1_000
+const IDLE_MS = 1_000
 
 /**
  * The first few streams count fully, because checking their host may scan the whole member list.
@@ -26,7 +26,7 @@ export interface LimitedStream {
   isAnswered: boolean
   isEvicted: boolean
   bytes: number
-  heardAt: number
+  activeAt: number
 }
 
 /**
@@ -91,7 +91,7 @@ export class StreamLimiter {
       isAnswered: false,
       isEvicted: false,
       bytes: 0,
-      heardAt: this.now(),
+      activeAt: this.now(),
     }
     this.streams.add(limited)
     this.places += limited.places
@@ -126,7 +126,7 @@ export class StreamLimiter {
     }
     this.bytes += bytes - limited.bytes
     limited.bytes = bytes
-    limited.heardAt = this.now()
+    limited.activeAt = this.now()
     this.streams.delete(limited)
     this.streams.add(limited)
     return true
@@ -136,8 +136,8 @@ export class StreamLimiter {
     return this.places >= FEW_STREAMS && this.hasPeerAt(host) ? 1 / limits.streamsPerPlace : 1
   }
 
-  private isSilent({ heardAt }: LimitedStream): boolean {
-    return this.now() - heardAt >= PATIENCE_MS
+  private isSilent({ activeAt }: LimitedStream): boolean {
+    return this.now() - activeAt >= IDLE_MS
   }
 
   /** Chooses the stream to evict in favour of `asker`, among the streams that `mayClose` allows. */

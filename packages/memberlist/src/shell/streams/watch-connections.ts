@@ -55,7 +55,7 @@ export class WatchConnections implements WatchStreams {
   }
 
   release(): void {
-    this.released = Promise.all([this.released, ...Array.from(this.inbound, this.letGo)])
+    this.released = Promise.all([this.released, ...Array.from(this.inbound, this.releaseWatch)])
   }
 
   /** Releases all watches on this member. Resolves when the transport may be closed. */
@@ -67,7 +67,7 @@ export class WatchConnections implements WatchStreams {
   /** Accepts a peer's watch, and resolves when the watch has ended. */
   async hold(stream: StreamConnection): Promise<void> {
     const [oldest] = this.inbound
-    if (this.inbound.size >= limits.watchers) void this.letGo(oldest)
+    if (this.inbound.size >= limits.watchers) void this.releaseWatch(oldest)
     this.inbound.add(stream)
     stream.exemptFromLimit?.()
     stream.deadline(LONGEST_WATCH_MS)
@@ -80,7 +80,7 @@ export class WatchConnections implements WatchStreams {
     if (this.inbound.delete(stream)) stream.destroy()
   }
 
-  private readonly letGo = async (stream: StreamConnection): Promise<void> => {
+  private readonly releaseWatch = async (stream: StreamConnection): Promise<void> => {
     this.inbound.delete(stream)
     stream.deadline(RELEASE_MS)
     try {
