@@ -78,7 +78,7 @@ export function overloaded(what: string): MemberlistError {
 export function tooLargeForStream(bytes: number): MemberlistError {
   return new MemberlistError(
     'ERR_TOO_LARGE',
-    `${bytes} bytes are more than the ${limits.userMessageBytes} that a stream may carry.`,
+    `The message has ${bytes} bytes; the maximum for a stream is ${limits.userMessageBytes}.`,
     { data: { bytes, limit: limits.userMessageBytes } },
   )
 }

@@ -53,7 +53,7 @@ export async function turns(count: number): Promise<void> {
 export async function eventually(condition: () => boolean): Promise<void> {
   const until = performance.now() + TIMEOUT_MS
   while (!condition()) {
-    if (performance.now() > until) throw new Error(`It never came to this: ${String(condition)}`)
+    if (performance.now() > until) throw new Error(`Timed out waiting for: ${String(condition)}`)
     await turns(1)
   }
 }

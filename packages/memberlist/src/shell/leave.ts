@@ -85,7 +85,7 @@ async function sayGoodbye(node: MemberlistNode, timeoutMs: number, spentMs: numb
     events.emitter.on('leave', resolveIfAlone)
     events.emitter.on('fail', resolveIfAlone)
   })
-  const timeoutText = `Leaving was not told to all within ${timeoutMs} ms; some may take this member for failed.`
+  const timeoutText = `Gossiping the leave did not finish within ${timeoutMs} ms, so some members may report this member as failed.`
   await untilGossiped(node, gossiped, timeoutMs, timeoutText, spentMs)
   await tunnel.flush()
 }

@@ -288,7 +288,7 @@ export class Memberlist implements AsyncDisposable {
     if (bytes.length > this.packetBudget) {
       throw new MemberlistError(
         'ERR_TOO_LARGE',
-        `A broadcast of ${bytes.length} bytes fits no packet; ${this.packetBudget} is the most. ` +
+        `A broadcast of ${bytes.length} bytes does not fit into a packet; the maximum is ${this.packetBudget}. ` +
           'Send it to each member with sendReliable, or spread a reference to it.',
         { data: { bytes: bytes.length, limit: this.packetBudget } },
       )
@@ -342,7 +342,7 @@ export class Memberlist implements AsyncDisposable {
     const { host, port } = endpoint
     throw new MemberlistError(
       'ERR_UNREACHABLE',
-      `A packet to ${endpointText(host, port)} could not be sent: there is no way to it.`,
+      `A packet to ${endpointText(host, port)} could not be sent: there is no route to that address.`,
       { data: { host, port } },
     )
   }

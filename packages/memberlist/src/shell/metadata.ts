@@ -16,12 +16,12 @@ export async function updateOwnMeta(
   const { speaks } = node.snapshots.local
   checkMeta(bytes, speaks, metaRoom(node.prepared))
   checkTimeout(timeoutMs)
-  const doing = 'Telling the new metadata'
+  const doing = 'Gossiping the new metadata'
   if (signal?.aborted) throw abortedError(signal, doing)
   const gossiped = new Promise<unknown>((resolve) => {
     node.engine.updateMeta(node.clock.now(), joinMeta(bytes, speaks), resolve)
   })
-  const timeoutText = `The new metadata holds here, but was not told to all within ${timeoutMs} ms; it still is being told.`
+  const timeoutText = `The new metadata is set, but gossiping it did not finish within ${timeoutMs} ms. It continues to spread.`
   await untilAborted(untilGossiped(node, gossiped, timeoutMs, timeoutText), signal, doing)
 }
 

@@ -248,7 +248,7 @@ export class MemberlistNode implements Effects, Parts {
 
   private start(prepared: Prepared, { advertise, isAddressGiven, meta }: NodeOptions): void {
     const address = bytesFromHost(advertise.host)
-    if (address === undefined) throw new Error(`${advertise.host} is no IP address`)
+    if (address === undefined) throw new Error(`${advertise.host} is not an IP address`)
     this.engine.start(this.clock.now(), {
       name: prepared.nameBytes,
       address,
@@ -390,13 +390,13 @@ export class MemberlistNode implements Effects, Parts {
   private transportFailed(error: Error): void {
     this.warnings.warn(
       'exchange-failed',
-      `The transport broke: ${error.message} The member hears nothing more; restart it.`,
+      `The transport broke: ${error.message} This member can no longer receive messages; restart it.`,
     )
   }
 }
 
 function nameTakenText(name: string, { host, port }: Endpoint): string {
-  return `Another process has the name ${name}, at ${endpointText(host, port)}. This one is no member until that one is gone. Give each a name of its own.`
+  return `Another process has the name ${name}, at ${endpointText(host, port)}. The cluster ignores this process until the other is gone. Give each a name of its own.`
 }
 
 export type RejoinRequest = Extract<StreamRequest, { readonly kind: 'rejoin' }>

@@ -9,10 +9,10 @@ export function abortedError(signal: AbortSignal | undefined, doing: string): Me
   const cause: unknown = signal?.reason
   const timedOut = cause instanceof Error && cause.name === 'TimeoutError'
   return timedOut
-    ? new MemberlistError('ERR_TIMEOUT', `${doing} took longer than the time given for it.`, {
+    ? new MemberlistError('ERR_TIMEOUT', `${doing} timed out.`, {
         cause,
       })
-    : new MemberlistError('ERR_ABORTED', `${doing} was given up by the caller's signal.`, { cause })
+    : new MemberlistError('ERR_ABORTED', `${doing} was aborted by the caller's signal.`, { cause })
 }
 
 /**
@@ -56,7 +56,7 @@ export function addressError({ host, port }: Endpoint): MemberlistError {
 export function timeoutError({ host, port }: Endpoint, timeoutMs: number): MemberlistError {
   return new MemberlistError(
     'ERR_TIMEOUT',
-    `${endpointText(host, port)} did not take a connection within ${timeoutMs} ms.`,
+    `${endpointText(host, port)} did not accept a connection within ${timeoutMs} ms.`,
     { data: { host, port, timeoutMs } },
   )
 }

@@ -66,7 +66,7 @@ function parsePort(text: string, digits: string): number {
 function malformed(text: string, why: string): MemberlistError {
   return new MemberlistError(
     'ERR_ADDRESS',
-    `"${shown(text)}" is no address to join: ${why}. Write host, host:port, [IPv6]:port or name/host:port.`,
+    `"${shown(text)}" is not a valid join address: ${why}. Write host, host:port, [IPv6]:port or name/host:port.`,
     { data: { address: withoutSecrets(text), reason: 'malformed' } },
   )
 }

@@ -41,7 +41,7 @@ export interface Transport extends AsyncDisposable {
   /**
    * Opens a stream.
    * @throws MemberlistError ERR_UNREACHABLE, ERR_TIMEOUT, ERR_ABORTED, ERR_CLOSED, or ERR_ADDRESS
-   * when `to` is no IP address and port
+   * if `to` lacks a valid IP address or port
    */
   dial(to: Endpoint, options: DialOptions): Promise<StreamConnection>
 

@@ -79,7 +79,7 @@ export class UdpTcpTransport implements Transport {
   }
 
   start(handler: TransportHandler): void {
-    if (this.isStarted) throw new Error('A transport is started once.')
+    if (this.isStarted) throw new Error('A transport can be started only once.')
     this.isStarted = true
     this.streams.start(handler)
     this.packets.start(handler, (error) => {

@@ -171,7 +171,7 @@ export class PacketSocket {
     this.receiveErrors++
     if (this.receiveErrors < MAX_RECEIVE_ERRORS) return
     this.failed?.(
-      new MemberlistError('ERR_UNREACHABLE', `The UDP socket does not read: ${error.message}.`, {
+      new MemberlistError('ERR_UNREACHABLE', `The UDP socket cannot receive: ${error.message}.`, {
         cause: error,
       }),
     )

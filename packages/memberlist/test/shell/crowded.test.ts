@@ -69,7 +69,7 @@ describe('a join whose stream is closed without a reply', () => {
     })
     const a = await cluster.start('a', quiet)
     const { message } = await failure('ERR_JOIN', cluster.finish(a.join(['10.6.6.6'])))
-    for (const reason of ['another label', 'overloaded', 'no member']) {
+    for (const reason of ['another label', 'overloaded', 'not a member']) {
       expect(message).toContain(reason)
     }
     await mute.close()

@@ -58,7 +58,7 @@ describe('a cluster', () => {
     expect(view(a).b).toBe('alive')
     expect(a.stats().streams.blocked).toBe(1)
     expect(warnings).toEqual([
-      `exchange-failed: ${addressOf(b)} did not take a connection within 10000 ms. ` +
+      `exchange-failed: ${addressOf(b)} did not accept a connection within 10000 ms. ` +
         'b answers over UDP. Is TCP port 7946 open in both directions?',
     ])
   })

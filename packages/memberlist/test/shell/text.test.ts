@@ -38,7 +38,9 @@ describe('A string as a message or as metadata', () => {
     await expect(cluster.start('a', { meta: 'é'.repeat(257) })).rejects.toMatchObject(tooLarge)
     const list = await cluster.start('b', { meta: 'é'.repeat(256) })
     await expect(list.updateMeta('é'.repeat(257))).rejects.toMatchObject(tooLarge)
-    expect(() => list.broadcast('é'.repeat(list.packetBudget - 1))).toThrow('fits no packet')
+    expect(() => list.broadcast('é'.repeat(list.packetBudget - 1))).toThrow(
+      'does not fit into a packet',
+    )
   })
 })
 

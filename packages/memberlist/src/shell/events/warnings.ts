@@ -16,7 +16,7 @@ const REPEAT_AFTER_MS = 30_000
 export const refusalSentences: Partial<Record<RejectionReason, string>> = {
   undecryptable: 'uses a gossip key that we do not have. Give both the same key',
   'no-key': 'encrypts, and we have no gossip key. Set the key of that cluster here',
-  plaintext: 'does not encrypt, and we take only what is encrypted. Give it the gossip key',
+  plaintext: 'does not encrypt, and we accept only encrypted messages. Give it the gossip key',
   'encryption-version': 'encrypts in a version that we do not know. Upgrade this member',
   'label-mismatch':
     'has the label of another cluster. Give both the same label, or keep them apart',
@@ -25,9 +25,9 @@ export const refusalSentences: Partial<Record<RejectionReason, string>> = {
   version: 'speaks protocol versions that do not fit this cluster. Upgrade one of the two',
   'address-not-allowed': 'is not in the allow list',
   'name-conflict': 'uses the name of another member. Give it a name of its own',
-  'incarnation-jump': 'sent an incarnation that no honest member has. It was ignored',
-  overload: 'sends more than we can take. Some of it was dropped',
-  checksum: 'sent something that was damaged on the way',
+  'incarnation-jump': 'sent an implausibly high incarnation. It was ignored',
+  overload: 'sends more than we can handle. Some of its messages were dropped',
+  checksum: 'sent a message that was damaged in transit',
 }
 
 /**

@@ -65,7 +65,7 @@ export function engineHooks(parts: Parts): Hooks {
           if (payload.length <= limit) return payload
           throw new MemberlistError(
             'ERR_TOO_LARGE',
-            `an ack has room for ${limit} bytes, and was given ${payload.length}. It goes without them.`,
+            `an ack has room for ${limit} bytes, and was given ${payload.length}. The ack is sent without a payload`,
             { data: { bytes: payload.length, limit } },
           )
         },

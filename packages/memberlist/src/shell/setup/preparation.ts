@@ -92,7 +92,7 @@ export function checkMeta(
   if (meta.length <= limit) return
   throw new MemberlistError(
     'ERR_TOO_LARGE',
-    `The metadata has ${meta.length} bytes; ${limit} is the most. Nothing was changed.`,
+    `The metadata has ${meta.length} bytes; the maximum is ${limit}. Nothing was changed.`,
     { data: { bytes: meta.length, limit } },
   )
 }
@@ -142,7 +142,7 @@ export function advertised(options: CreateOptions, bound: Endpoint): Endpoint {
     throw new MemberlistError(
       'ERR_CONFIG',
       `Bound to ${bound.host}, and no interface has an address that others could reach. ` +
-        'Set advertise.host to the one to tell them.',
+        'Set advertise.host to the address that they should use.',
       { data: { name: 'advertise.host', value: given, expected: 'an IP address' } },
     )
   }
@@ -300,7 +300,7 @@ export async function startingMeta({ meta, delegate }: CreateOptions): Promise<U
   try {
     given = await delegate.nodeMeta(limits.metaBytes)
   } catch (cause) {
-    throw new MemberlistError('ERR_DELEGATE', 'The delegate could not give the metadata.', {
+    throw new MemberlistError('ERR_DELEGATE', "The delegate's nodeMeta failed.", {
       cause,
     })
   }

@@ -127,7 +127,7 @@ export function checkReply(message: StreamMessage, expected: number, peer: strin
   }
   throw new MemberlistError(
     'ERR_PROTOCOL',
-    `${peer} answered with message type ${message.type}; expected was ${expected}.`,
+    `${peer} answered with message type ${message.type} instead of ${expected}.`,
     { data: { peer, type: message.type, expected } },
   )
 }
@@ -150,7 +150,7 @@ export function answerRefused(reason: RejectionReason, peer: string): Memberlist
       'The port may be wrong: use the gossip port'
   } else if (reason === 'empty' || reason === 'truncated') {
     what =
-      'closed the stream without an answer: it has another label, is overloaded, or is no member. ' +
+      'closed the stream without an answer: it has another label, is overloaded, or is not a member. ' +
       'Check its log, and that this is its gossip port'
   }
   return new MemberlistError('ERR_PROTOCOL', `${peer} ${what}.`, { data: { peer, reason } })

@@ -73,7 +73,7 @@ export class StateTransfer {
     const peer = endpointText(from.host, from.port)
     this.parts.warnings.rejected(reason, from.host, from.port)
     const why = merge.detail === '' ? reason : `${reason} (${merge.detail})`
-    return new MemberlistError('ERR_PROTOCOL', `Nothing was taken from ${peer}: ${why}.`, {
+    return new MemberlistError('ERR_PROTOCOL', `The state from ${peer} was not merged: ${why}.`, {
       data: { peer, reason, detail: merge.detail },
     })
   }

@@ -175,14 +175,14 @@ export class StreamLimiter {
 export function shortageText({ of, host, amount }: Shortage, maxStreams: number): string {
   if (of === 'places') {
     return (
-      `${host} wants to have ${Math.ceil(amount)} or more streams open here; all peers together may have ${maxStreams}. ` +
-      'Silent ones are closed to make room for new ones. Shut that address out, or raise maxStreams.'
+      `${host} has opened ${Math.ceil(amount)} or more streams; the limit for all peers together is ${maxStreams}. ` +
+      'Idle streams are closed to make room for new ones. Block that address, or raise maxStreams.'
     )
   }
   return (
-    `Streams use all the memory that they may, ${megabytes(limits.streamBytes)} MiB, ` +
-    `${megabytes(amount)} MiB of it for ${host}. Slow ones are closed to make room for others. ` +
-    'Shut that address out, or send less at a time.'
+    `Streams have reached their memory limit of ${megabytes(limits.streamBytes)} MiB, with ` +
+    `${megabytes(amount)} MiB of it for ${host}. Slow streams are closed to make room for others. ` +
+    'Block that address, or send less at a time.'
   )
 }
 

@@ -101,7 +101,7 @@ export class FramedTransport implements TcpTransport {
   }
 
   start(handler: TransportHandler): void {
-    if (this.handler !== undefined) throw new Error('A transport is started once.')
+    if (this.handler !== undefined) throw new Error('A transport can be started only once.')
     this.handler = handler
     this.streams.start(handler)
   }
