@@ -16,7 +16,7 @@ import { bytesFromText } from '../wire/text.ts'
 import type { AbortOptions, BroadcastOptions, TellOptions } from './call-options.ts'
 import type { EventListener, EventName } from './events/emitter.ts'
 import type { MemberlistEvent } from './events/events.ts'
-import { MemberlistInternals } from './internals.ts'
+import { createInternals, type MemberlistInternals } from './internals.ts'
 import {
   type AddressOptions,
   checkJoinAddresses,
@@ -83,12 +83,7 @@ export class Memberlist implements AsyncDisposable {
     this.node = node
     this.joiner = new Joiner(node, addressOptions)
     this.leaving = new Leaving(node, this.joiner)
-    this.internal = new MemberlistInternals(
-      node,
-      this.joiner,
-      this.leaving,
-      () => this.runningJoins > 0,
-    )
+    this.internal = createInternals(node, this.joiner, this.leaving, () => this.runningJoins > 0)
   }
 
   /**
