@@ -15,7 +15,7 @@ export const exitCodes = {
 
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes]
 
-/** A failure that the user can act on: shown as a sentence, without a stack. */
+/** An error that the user can fix. It is printed as a sentence, without a stack trace. */
 export class CommandFailure extends Error {
   override readonly name = 'CommandFailure'
   readonly exitCode: ExitCode
@@ -30,12 +30,15 @@ export class CommandFailure extends Error {
   }
 }
 
-/** The message usually quotes what the user gave, which may be a secret in the wrong flag. */
+/**
+ * Creates a usage error. Secrets are removed from the message, because it usually quotes the user's
+ * input, which may be a secret passed to the wrong flag.
+ */
 export function usageFailure(message: string, hint?: string, code = 'ERR_CONFIG'): CommandFailure {
   return new CommandFailure(exitCodes.usage, code, withoutSecrets(message), hint)
 }
 
-/** Reads a user's input. Whatever is wrong with it is bad usage. */
+/** Runs a function that reads user input, and turns any error into a usage error. */
 export function asUsage<Value>(read: () => Value): Value {
   try {
     return read()
@@ -44,7 +47,10 @@ export function asUsage<Value>(read: () => Value): Value {
   }
 }
 
-/** Turns any error into such a failure. An unexpected error keeps its stack, for a bug report. */
+/**
+ * Converts any error into a `CommandFailure`. An unexpected error keeps its stack trace, for a bug
+ * report.
+ */
 export function failureOf(error: unknown): CommandFailure {
   if (error instanceof CommandFailure) return error
   if (error instanceof MemberlistError) {
@@ -68,7 +74,10 @@ export function failureOf(error: unknown): CommandFailure {
   )
 }
 
-/** Compares the name, not the class: only agents load the store, so other commands start faster. */
+/**
+ * Recognizes a `KvError` by its name. Importing the class would load the store, which only agents
+ * need, and slow down the start of other commands.
+ */
 function isKvError(error: unknown): error is KvError {
   return error instanceof Error && error.name === 'KvError'
 }

@@ -15,7 +15,10 @@ const surroundings: Surroundings = {
   interrupted: interrupted.signal,
 }
 
-/** The first signal asks the command to end. The second one ends it at once. */
+/**
+ * Installs the signal handlers. The first signal asks the command to stop, and a second signal
+ * exits immediately.
+ */
 function listenToSignals(): void {
   const codes = { SIGINT: exitCodes.interrupted, SIGTERM: exitCodes.terminated } as const
   const onSignal = (signal: keyof typeof codes) => {
@@ -25,9 +28,10 @@ function listenToSignals(): void {
   }
   process.on('SIGINT', onSignal)
   process.on('SIGTERM', onSignal)
-  // Under nohup, SIGHUP stays ignored.
+  // Handle SIGHUP only on a terminal, so that it stays ignored under nohup.
   if (process.stdin.isTTY) process.on('SIGHUP', () => onSignal('SIGTERM'))
-  // An agent that `hearsay cluster` started ends with it, however that ends.
+  // The IPC channel closes when the parent exits, so an agent started by `hearsay cluster` always
+  // stops with that command.
   if (process.channel) process.on('disconnect', () => onSignal('SIGTERM'))
 }
 
@@ -35,7 +39,8 @@ async function main(): Promise<ExitCode> {
   try {
     return await runProgram(process.argv.slice(2), surroundings)
   } catch (error) {
-    // Commander has printed it already. Help and version are not errors.
+    // Commander has already printed its message. It also throws after `--help` and `--version`,
+    // with exit code 0.
     if (error instanceof CommanderError)
       return error.exitCode === 0 ? exitCodes.done : exitCodes.usage
     if (signalCode !== undefined && !(error instanceof CommandFailure)) return signalCode
@@ -45,14 +50,16 @@ async function main(): Promise<ExitCode> {
 }
 
 function tell({ message, code, hint }: CommandFailure): void {
-  // A message may contain names from files and from the network.
+  // Escape control characters, because the message may contain names from files or from the
+  // network.
   const hints = hint?.split('\n').map((line) => `  ${line}`) ?? []
   const shown = [`hearsay: ${message} (${code})`, ...hints].map(printableWithStack)
   process.stderr.write(`${shown.join('\n')}\n`)
 }
 
 listenToSignals()
-// The reader has closed the pipe, as in `hearsay events | head`, or a disk is full. Agents handle this themselves.
+// Writing to stdout fails if the reader has closed the pipe, as in `hearsay events | head`, or if
+// the disk is full. `hearsay agent` adds its own listener and keeps running.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (process.stdout.listenerCount('error') > 1) return
   if (error.code === 'EPIPE') process.exit(exitCodes.done)
@@ -62,7 +69,8 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 })
 process.stderr.on('error', () => {})
 const exitCode = await main()
-// After an interrupt, do not wait for a reader that has stopped reading.
+// After an interrupt, wait at most a second for the output to be flushed, because its reader may
+// have stopped reading.
 const patienceMs = signalCode === undefined ? undefined : 1_000
 await Promise.all([process.stdout, process.stderr].map((sink) => flushed(sink, patienceMs)))
 process.exit(exitCode)

@@ -1,2 +1,2 @@
-/** The version of the package; a test holds it to `package.json`. */
+/** The package's version. A test checks that it matches `package.json`. */
 export const version = '0.10.0'

@@ -18,8 +18,8 @@ Exit codes: 0 done; 1 failed; 2 bad usage or configuration; 3 the agent or the c
 not be reached; 130 and 143 after SIGINT and SIGTERM where the work was cut short.`
 
 /**
- * Runs one command line. What the flags mean is read by `resolveFlags`; commander takes the line
- * apart and writes the help.
+ * Runs one command line. Commander splits the line into flags and operands and prints the help, and
+ * `resolveFlags` then parses the flags' values.
  * @throws CommandFailure, CommanderError
  */
 export async function runProgram(
@@ -47,8 +47,10 @@ export async function runProgram(
 type Run = (specification: NamedCommand, operands: readonly string[]) => Promise<void>
 
 /**
- * @param asked what the line may mean; the other commands are only listed
- * @param given gets the flags that are given, before `run` is called
+ * Builds the tree of commander commands.
+ * @param asked the loaded commands that may match the command line. The other commands only appear
+ * in the help.
+ * @param given is filled with the flags from the command line before `run` is called
  */
 function createProgram(
   asked: readonly NamedCommand[],
@@ -76,7 +78,7 @@ function createProgram(
     const made = plainCommand(words.at(-1) ?? name, surroundings).summary(summary)
     const specification = asked.find((each) => each.name === name)
     if (specification !== undefined) complete(made, specification, given, run)
-    // A command may hold others, too: `sim` and `sim list`.
+    // A command can have subcommands too, as `sim` has `sim list`.
     if (words.length === 1) parents.set(name, made.helpGroup(heading))
     parent.addCommand(made)
   }
@@ -138,7 +140,10 @@ function exampleLines(examples: AnyCommand['examples']): string {
   return ['Examples:', ...lines].join('\n')
 }
 
-/** All values stay texts here, each occurrence of a flag one of them. */
+/**
+ * Registers a flag and its aliases with commander. Each occurrence adds its value to `given` as an
+ * unparsed string.
+ */
 function addOptions(
   made: Command,
   key: string,
@@ -178,7 +183,8 @@ async function runCommand(
   const environment = cleanEnvironment(surroundings.environment)
   const path = commandLine['config']?.at(-1) ?? environment['HEARSAY_CONFIG'] ?? ''
   // A variable or setting that this command does not know may belong to another command. Loading
-  // all commands is slow, so we do it only to check a file, or for `agent`, which warns of variables.
+  // all commands is slow, so we do it only to validate a configuration file, or when `agent` has to
+  // warn about unknown variables.
   const own = flagNames([specification])
   const hasStrangeVariables = strangeVariables(environment, own.keys()).length > 0
   const isAgent = specification.name === 'agent'
@@ -194,7 +200,10 @@ async function runCommand(
   return (await run({ resolved, values, operands, surroundings, output })) ?? exitCodes.done
 }
 
-/** Flags by their names, aliases too. All commands' are known: one file may serve them all. */
+/**
+ * Maps every flag name and alias of these commands to the flag's key. It accepts several commands,
+ * because they may share one configuration file.
+ */
 function flagNames(commands: readonly AnyCommand[]): ReadonlyMap<string, string> {
   const known = new Map<string, string>()
   for (const { flags } of commands) {

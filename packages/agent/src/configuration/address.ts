@@ -14,7 +14,7 @@ export interface GivenAddress {
 const takes = 'HOST or HOST:PORT with a port from 0 to 65535 (an IPv6 address in brackets)'
 const hostName = /^(?=.{1,253}$)[a-z0-9_]([a-z0-9_-]{0,62})?(\.[a-z0-9_]([a-z0-9_-]{0,62})?)*\.?$/i
 
-/** Reads `10.0.0.5`, `10.0.0.5:7946`, `[::1]:7946`, `::1` or `name:7946`. */
+/** Parses an address such as `10.0.0.5`, `10.0.0.5:7946`, `[::1]:7946`, `::1` or `name:7946`. */
 export function readAddress(given: string): GivenAddress {
   const text = withoutScheme(given)
   if (isIP(text) === 6) return { host: text }
@@ -40,12 +40,16 @@ function portOf(text: string): number | undefined {
 }
 
 function isHost(text: string): boolean {
-  // Four numbers are an IPv4 address or a mistake, never a name.
+  // A text of only digits and dots is never treated as a host name, so it must be a valid IPv4
+  // address.
   if (/^[\d.]+$/.test(text)) return isIP(text) === 4
   return hostName.test(text)
 }
 
-/** An address to join: `10.0.0.1`, `db-3/10.0.0.2:7946`, `_gossip._tcp.example.net`. Kept as text. */
+/**
+ * Validates an address to join, such as `10.0.0.1`, `db-3/10.0.0.2:7946` or
+ * `_gossip._tcp.example.net`, and returns it as a string.
+ */
 export function readJoinAddress(text: string): string {
   const address = cleanJoinAddress(text)
   if (address !== undefined) return address

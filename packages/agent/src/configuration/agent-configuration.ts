@@ -10,9 +10,15 @@ import type { Resolved } from './resolve.ts'
 
 type ResolvedFlags = Resolved<typeof agentFlags>
 
-/** The values of an agent's flags, checked together. Host names are resolved. */
+/**
+ * The agent's flag values after they have been validated against each other, with host names
+ * resolved to IP addresses.
+ */
 export interface AgentConfiguration extends Values<typeof agentFlags>, GossipConfiguration {
-  /** Without a port: the default one, or a free one if that is taken. */
+  /**
+   * The address for gossip. If it has no port, the agent uses the default port, or a free port if
+   * the default is taken.
+   */
   readonly bind: GivenAddress
   readonly http: GivenAddress
 }
@@ -73,8 +79,9 @@ async function resolveHost(address: GivenAddress, label: string): Promise<GivenA
 }
 
 /**
- * The image binds 0.0.0.0, because `::` fails on kernels without IPv6. In an IPv6-only pod that has
- * to mean all addresses too.
+ * Returns whether this member will advertise an IPv6 address. The Docker image binds 0.0.0.0,
+ * because `::` fails on kernels without IPv6. In an IPv6-only pod, the agent therefore has to
+ * replace 0.0.0.0 with `::`.
  */
 function needsIPv6(advertise: GivenAddress | undefined): boolean {
   return isIP(advertise?.host ?? advertiseHost('0.0.0.0') ?? advertiseHost('::') ?? '') === 6
@@ -98,7 +105,10 @@ function checkAdvertise(advertise: GivenAddress | undefined, bind: GivenAddress,
   }
 }
 
-/** Any address but loopback needs a key or a token, or an explicit `--insecure`. */
+/**
+ * Refuses to listen beyond loopback without protection: gossip needs a key or TLS, and the HTTP API
+ * needs a token. `--insecure` skips this check.
+ */
 function checkExposure({ values, origins }: ResolvedFlags, bind: GivenAddress, http: GivenAddress) {
   if (values.insecure) return
   const hasKey = values.key.length > 0 || values.keyringFile !== undefined

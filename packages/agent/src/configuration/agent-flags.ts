@@ -205,7 +205,10 @@ function path(placeholder: string): (text: string) => string {
   }
 }
 
-/** The origin of a web page as browsers send it: scheme, host, and an unusual port. */
+/**
+ * Parses a web origin in the form that browsers send: the scheme, the host, and the port unless it
+ * is the default.
+ */
 export function readOrigin(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined
   const isWeb = url?.protocol === 'http:' || url?.protocol === 'https:'
@@ -218,7 +221,10 @@ export function readOrigin(text: string): string {
 const takes = `KEY=VALUE pairs, or one plain value; together at most ${limits.metaBytes} bytes`
 const pair = /^([A-Za-z0-9_.-]+)=(.*)$/s
 
-/** Metadata from `--meta`: a single plain value as it is, pairs as a JSON object. */
+/**
+ * Encodes the values of `--meta`. A single plain value is used unchanged, and KEY=VALUE pairs
+ * become a JSON object.
+ */
 export function readMetadata(texts: readonly string[]): Uint8Array | undefined {
   if (texts.length === 0) return undefined
   const pairs = texts.map((text) => pair.exec(text))

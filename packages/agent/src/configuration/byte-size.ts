@@ -7,7 +7,7 @@ const units: Readonly<Record<string, number>> = {
   GiB: 1_073_741_824,
 }
 
-/** Reads `64MiB`, `1.5GiB`, `512KiB`, or a plain number of bytes. */
+/** Returns a parser for sizes such as `64MiB`, `1.5GiB`, `512KiB`, or a plain number of bytes. */
 export function readByteSize(minBytes: number, maxBytes: number): (text: string) => number {
   const takes = `a size from ${byteSizeText(minBytes)} to ${byteSizeText(maxBytes)}, such as 64MiB or 1GiB`
   return (text) => {

@@ -39,7 +39,7 @@ export function timeoutFlag(initially: string) {
 
 const urlTakes = 'HOST:PORT or an http:// or https:// URL'
 
-/** The base of the agent's URLs, without a slash at the end. */
+/** Parses the client's `--http` value into the agent's base URL, without a trailing slash. */
 export function readBaseUrl(text: string): string {
   if (/^https?:\/\//i.test(text)) {
     if (!URL.canParse(text)) throw new Refusal(urlTakes)
@@ -49,12 +49,13 @@ export function readBaseUrl(text: string): string {
   }
   const { host, port = 4001 } = readAddress(text)
   if (port === 0) throw new Refusal(urlTakes)
-  // In the agent's own environment, HEARSAY_HTTP may be the address that it listens on.
+  // Replace a wildcard host with loopback. In the agent's own environment, HEARSAY_HTTP may be its
+  // listen address, such as 0.0.0.0.
   const reached = host === '0.0.0.0' ? '127.0.0.1' : host === '::' ? '::1' : host
   return `http://${addressText(reached, port)}`
 }
 
-/** What an Authorization header can carry. */
+/** Validates that a token can be sent in an Authorization header. */
 export function readToken(text: string): string {
   if (!/^[\u0021-\u007e]{1,4096}$/.test(text)) {
     throw new Refusal('1 to 4096 printable ASCII characters without spaces')

@@ -8,7 +8,10 @@ const units: Readonly<Record<string, number>> = {
   d: 86_400_000,
 }
 
-/** Reads `250ms`, `1.5s`, `2m`, `1h` or `7d`. A number without a unit is refused: 60 could be a minute or 60 ms. */
+/**
+ * Returns a parser for durations such as `250ms`, `1.5s`, `2m`, `1h` or `7d`. It rejects a number
+ * without a unit, because 60 could mean a minute or 60 ms.
+ */
 export function readDuration(minMs: number, maxMs: number): (text: string) => number {
   const takes = `a time from ${durationText(minMs)} to ${durationText(maxMs)}, such as 500ms, 10s or 2m`
   return (text) => {

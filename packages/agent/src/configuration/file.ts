@@ -4,9 +4,10 @@ import { flagName } from './flag.ts'
 import type { Given } from './resolve.ts'
 
 /**
- * Reads `--config FILE`: one JSON object whose keys are the flags' names (`join-timeout` or
- * `joinTimeout`). A list repeats the flag; an object of `set` or `meta` gives its pairs.
- * Unknown keys are refused. Flags of other commands are ignored.
+ * Reads the file of `--config`, a JSON object whose keys are flag names (`join-timeout` or
+ * `joinTimeout`). An array counts as repeating the flag, and an object, as for `set` or `meta`,
+ * becomes KEY=VALUE pairs. Unknown keys are rejected, but flags of other commands are allowed and
+ * have no effect.
  */
 export function readConfigurationFile(path: string, known: ReadonlyMap<string, string>): Given {
   const given: Record<string, string[]> = {}
@@ -21,7 +22,10 @@ export function readConfigurationFile(path: string, known: ReadonlyMap<string, s
   return given
 }
 
-/** Reads a JSON file of at most 1 MiB, or `maxBytes`. Whatever is wrong with it is bad usage. */
+/**
+ * Reads a JSON file of at most `maxBytes` (1 MiB by default). Any problem with the file is reported
+ * as a usage error.
+ */
 export function readSettingsFile(path: string, maxBytes?: number): unknown {
   return asUsage(() => readJsonFile(path, maxBytes))
 }

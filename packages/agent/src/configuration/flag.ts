@@ -2,22 +2,28 @@ import { splitList } from '@hearsay/input'
 import { Refusal } from './refusal.ts'
 
 /**
- * One flag: its name, what it takes, and how its text becomes a value. The command line, the
- * environment and the configuration file all use the same reader.
+ * The definition of one flag: its help text, its default and its parser. The same parser reads
+ * values from the command line, the environment and the configuration file.
  */
 export interface Flag<Value> {
-  /** The placeholder for the value in `--help`. A switch has none. */
+  /** The placeholder for the flag's value in `--help`. It is undefined for a boolean flag. */
   readonly placeholder: string | undefined
   readonly meaning: string
   readonly defaultText: string | undefined
-  /** Reads the given texts in order. A flag that cannot be repeated has just one. */
+  /**
+   * Parses the flag's values, with one string for each occurrence. A flag that is not repeatable
+   * uses only the last string.
+   */
   readonly read: (texts: readonly string[]) => Value
   readonly initial: Value
   readonly repeatable: boolean
-  /** Whether commas separate values on the command line and in the file, too. */
+  /**
+   * Whether commas also separate values on the command line and in the configuration file, and not
+   * only in environment variables.
+   */
   readonly commas: boolean
   readonly partsOf: (text: string) => readonly string[]
-  /** Secret: shown neither in messages nor by `--check`. */
+  /** Whether the value is hidden in error messages and in the output of `--check`. */
   readonly secret: boolean
   readonly short: string | undefined
   readonly aliases: readonly string[]
@@ -82,7 +88,7 @@ export function repeated<Value>(
   return collected(placeholder, meaning, (texts) => texts.map(read), extras)
 }
 
-/** A flag that may be given several times, and whose texts together make one value. */
+/** Defines a repeatable flag whose occurrences are parsed together into a single value. */
 export function collected<Value>(
   placeholder: string,
   meaning: string,
@@ -133,12 +139,12 @@ export function wholeNumber(min: number, max: number): (text: string) => number 
   }
 }
 
-/** `joinTimeout` as a command line flag: `join-timeout`. */
+/** Converts a key such as `joinTimeout` into its flag name, `join-timeout`. */
 export function flagName(key: string): string {
   return key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 }
 
-/** `joinTimeout` as an environment variable: `HEARSAY_JOIN_TIMEOUT`. */
+/** Converts a key such as `joinTimeout` into its environment variable, `HEARSAY_JOIN_TIMEOUT`. */
 export function environmentName(key: string): string {
   return `HEARSAY_${flagName(key).replaceAll('-', '_').toUpperCase()}`
 }

@@ -11,15 +11,21 @@ import { tagsFromMetadata } from './tags.ts'
 
 type ResolvedFlags = Resolved<typeof agentFlags>
 
-/** The resolved flags for the transport, Serf's layer and links. */
+/** The configuration that is derived from the flags for the transport, Serf and links. */
 export interface GossipConfiguration extends Pick<Values<typeof agentFlags>, 'kv'> {
   readonly settings: Settings
   readonly tls: TlsOptions | undefined
-  /** With `--serf`, or with Serf's versions in `--set`, which is how earlier releases joined it. */
+  /**
+   * Whether the agent runs the Serf protocol. `--serf` turns it on. So do Serf's delegate protocol
+   * versions in `--set`, because earlier releases joined Serf clusters that way.
+   */
   readonly speaksSerf: boolean
 }
 
-/** @throws CommandFailure with exit code 2 */
+/**
+ * Derives the gossip settings from the flags, and rejects flags that conflict.
+ * @throws CommandFailure with exit code 2
+ */
 export function gossipConfiguration(resolved: ResolvedFlags): GossipConfiguration {
   const { values, origins } = resolved
   const preset = {

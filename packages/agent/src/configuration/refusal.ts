@@ -2,11 +2,17 @@ import { usageFailure } from '../failure.ts'
 
 export type RefusalCode = 'ERR_CONFIG' | 'ERR_ADDRESS' | 'ERR_KEY'
 
-/** A value that is refused. Readers of flags throw it, and `resolve` adds the flag's name. */
+/**
+ * The error that a flag's parser throws for an invalid value. `resolveFlags` turns it into a
+ * message that names the flag.
+ */
 export class Refusal extends Error {
   override readonly name = 'Refusal'
   readonly takes: string
-  /** Describes the value if it should not simply be quoted: a secret, or one of several. */
+  /**
+   * A description to show instead of the quoted value, for example if the value is a secret or only
+   * one of several values is invalid.
+   */
   readonly got: string | undefined
   readonly code: RefusalCode
 
@@ -26,7 +32,10 @@ export function readOr<Value>(read: () => Value, problem: (refusal: Refusal) => 
   }
 }
 
-/** Reports a refusal as bad usage. `label` says where the value came from, and `quoted` shows it. */
+/**
+ * Runs a parser, and turns its `Refusal` into a usage error. `label` names the value's source, and
+ * `quoted` is the value as the message shows it.
+ */
 export function readGiven<Value>(label: string, read: () => Value, quoted = 'not valid'): Value {
   return readOr(read, ({ code, got = quoted, takes }) =>
     usageFailure(`${label} is ${got}; expected ${takes}.`, undefined, code),

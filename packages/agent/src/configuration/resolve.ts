@@ -14,11 +14,14 @@ export interface Resolved<F extends Flags> {
   readonly origins: { readonly [Name in keyof F]: Origin }
   /** The values as the user wrote them, without defaults. */
   readonly texts: Given
-  /** Warnings: what the user should know, although it is not an error. */
+  /** Warnings for the user, for example about a variable that was ignored. */
   readonly notes: readonly string[]
 }
 
-/** The texts from the command line and from the file, by the flag's key. */
+/**
+ * The unparsed values of each flag, by the flag's key, from the command line or the configuration
+ * file.
+ */
 export type Given = Readonly<Record<string, readonly string[]>>
 
 export interface Layers {
@@ -28,8 +31,10 @@ export interface Layers {
 }
 
 /**
- * The value of every flag. The command line overrides the environment, which overrides the file.
- * @throws CommandFailure with exit code 2, which says what the flag got and what it takes
+ * Determines the value of every flag. The command line overrides the environment, which overrides
+ * the file.
+ * @throws CommandFailure with exit code 2 and a message that gives the invalid value and the
+ * expected form
  */
 export function resolveFlags<F extends Flags>(flags: F, layers: Layers): Resolved<F> {
   const values: Record<string, unknown> = {}
@@ -75,7 +80,11 @@ function find(
   return { texts: undefined, origin: { source: 'default', label: 'default' } }
 }
 
-/** Settings look as if they added up. Merging them could switch on a forgotten insecure one. */
+/**
+ * Returns a warning for each source of `--set` values that another source overrides. Users may
+ * expect the sources to be merged, but merging could activate an insecure setting that they have
+ * forgotten.
+ */
 function replacedSettings(used: Origin, { environment, file }: Layers): string[] {
   const sources = [
     ...(environment['HEARSAY_SET'] ? ['HEARSAY_SET'] : []),
@@ -98,13 +107,13 @@ function readOrRefuse(flag: Flag<unknown>, texts: readonly string[], origin: Ori
   return readGiven(origin.label, read, quoted)
 }
 
-/** What Kubernetes sets for services whose name begins with `hearsay`. */
+/** Matches the variables that Kubernetes sets for a Service whose name begins with `hearsay`. */
 const serviceLink = /_SERVICE_(HOST|PORT)(_|$)|_PORT(_|$)/
 
 /**
- * A warning for each `HEARSAY_` variable that no command knows: it is probably a typing mistake. It
- * is not an error, because another program may use that name.
- * @param known names of flags, as `flagName` writes them
+ * Returns a warning for each `HEARSAY_` variable that no command knows, because it is probably a
+ * typo. It is not an error, because another program may use that name.
+ * @param known the flag names, in the form that `flagName` returns
  */
 export function strangeVariables(
   environment: Readonly<Record<string, string | undefined>>,

@@ -18,7 +18,10 @@ export const profileNames = ['lan', 'wan', 'local'] as const
 
 const definitions: Readonly<Record<string, SettingDefinition>> = settingDefinitions
 
-/** Reads the pairs of `--set`, and checks ranges, so that errors quote what the user wrote. */
+/**
+ * Parses the NAME=VALUE pairs of `--set`. Ranges are checked here already, so that an error can
+ * quote the user's text.
+ */
 export function readSettings(texts: readonly string[]): Partial<Settings> {
   return Object.fromEntries(texts.map(readSetting))
 }
@@ -40,7 +43,7 @@ function readSetting(text: string): readonly [name: string, value: number | bool
   throw refused(`a whole number from ${min} to ${max} for ${name}`)
 }
 
-/** The profile with the single settings applied, checked as a whole. */
+/** Applies the individual settings on top of the profile, and validates the combination. */
 export function effectiveSettings(profile: ProfileName, single: Partial<Settings>): Settings {
   try {
     return resolveSettings({ ...profiles[profile](), ...single })

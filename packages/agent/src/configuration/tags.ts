@@ -4,7 +4,10 @@ import { z } from 'zod'
 
 const pairs = z.record(z.string(), z.string())
 
-/** The pairs of `--meta` are a JSON object, and become tags. Anything else is read as Serf reads it. */
+/**
+ * Converts member metadata into Serf tags. A JSON object of strings, as `--meta` pairs produce,
+ * gives one tag for each pair. Other metadata is decoded as Serf would decode it.
+ */
 export function tagsFromMetadata(meta: Uint8Array): Tags {
   try {
     return pairs.parse(JSON.parse(textFromBytes(meta)))

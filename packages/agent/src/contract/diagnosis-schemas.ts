@@ -3,7 +3,10 @@ import { count, instant, named, object, text } from './basic-schemas.ts'
 
 const seenState = z.enum(['suspect', 'failed', 'left', 'never'])
 
-/** Released command lines refuse any other code, and alerts match these. A new cause gets a `subject`. */
+/**
+ * The verdict codes. Do not add to them: released CLIs reject unknown codes, and users' alerts
+ * match on this list. Report a new cause with an existing code and a `subject`.
+ */
 export const verdictCodes = [
   'overloaded',
   'failed',

@@ -375,8 +375,8 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Records the outcome of a join. The agent stops seeking if the addresses led only to itself, or
-   * if its name is taken.
+   * Records the outcome of a join. The agent keeps looking for the cluster only if every other
+   * address failed. It stops if the addresses led only to itself, or if its name is taken.
    */
   private joined(result: Omit<JoinResult, 'errors'>): void {
     const { reached, errors } = joinedJson(result)
@@ -468,5 +468,5 @@ async function attempt(
 }
 
 const nameTaken = 'ERR_NAME_TAKEN'
-/** These errors of a join become events, and the agent keeps running. */
+/** The join errors that are reported as events instead of stopping the agent. */
 const outcomeCodes: ReadonlySet<string> = new Set(['ERR_JOIN', nameTaken])

@@ -7,9 +7,10 @@ import { openGossip } from './network/gossip.ts'
 import { Keys, readKeptKeys } from './network/keys.ts'
 
 /**
- * Refuses the files and options that an agent would refuse. It opens no port and takes no lock, so
- * it can run beside the agent that is about to be restarted.
- * @returns the gossip keys that the agent would use, and the file that it saves them in
+ * Validates the files and options as a starting agent would, for `agent --check`. It opens no port
+ * and takes no lock, so it can run next to the agent that is about to be restarted.
+ * @returns the gossip keys that the agent would use, and the path of the file in which it would
+ * save them
  */
 export async function checkAgent(
   configuration: AgentConfiguration,
@@ -24,7 +25,10 @@ export async function checkAgent(
   return { keys, keyringPath: keyringFile ?? dataPath }
 }
 
-/** Only memberlist knows which options fit together, so this starts a member that has no network. */
+/**
+ * Starts and stops a member on an in-memory network, because only memberlist knows which
+ * combinations of options are valid.
+ */
 async function checkMember(
   configuration: AgentConfiguration,
   kept: readonly Uint8Array[],

@@ -1,4 +1,4 @@
-/** How long ago, in two units at the most: `12 s`, `3 min`, `2 h 5 min`, `4 d`. */
+/** Formats a duration with at most two units, such as `12 s`, `3 min`, `2 h 5 min` or `4 d`. */
 export function ageText(milliseconds: number): string {
   const seconds = Math.max(0, Math.round(milliseconds / 1_000))
   if (seconds < 120) return `${seconds} s`
@@ -9,7 +9,7 @@ export function ageText(milliseconds: number): string {
   return `${Math.floor(hours / 24)} d`
 }
 
-/** Like `ageText`, but in milliseconds below a second. */
+/** Like `ageText`, but shows durations below one second in milliseconds. */
 export function spanText(milliseconds: number): string {
   return milliseconds < 1_000 ? `${Math.round(milliseconds)} ms` : ageText(milliseconds)
 }

@@ -10,7 +10,10 @@ export const painted: Paint = (hue, text) => styleText(hue, text, { validateStre
 export const colorChoices = ['auto', 'always', 'never'] as const
 export type ColorChoice = (typeof colorChoices)[number]
 
-/** `--color` decides; `auto` is colour on a terminal that can, unless NO_COLOR is set. */
+/**
+ * Chooses whether to use colours, according to `--color`. `auto` uses them on a terminal that
+ * supports them, unless NO_COLOR is set.
+ */
 export function choosePaint(
   choice: ColorChoice,
   isTerminal: boolean,
@@ -21,7 +24,10 @@ export function choosePaint(
   return isTerminal && NO_COLOR === '' && TERM !== 'dumb' ? painted : plain
 }
 
-/** Never by colour alone: each state has its word and its mark, too. */
+/**
+ * The symbol and colour of each member state. A state is always shown with its name and symbol, so
+ * that it can be read without colour.
+ */
 const states: Readonly<Record<string, readonly [mark: string, hue: Hue]>> = {
   alive: ['●', 'green'],
   suspect: ['?', 'yellow'],

@@ -2,7 +2,10 @@ const dayMs = 86_400_000
 const [zero, colon, dot, utc] = [0x30, 0x3a, 0x2e, 0x5a]
 let latest = { day: Number.NaN, date: '' }
 
-/** The same as `new Date(ms).toISOString()`, and much faster while the day stays the same. */
+/**
+ * Returns the same as `new Date(ms).toISOString()`, but is much faster for consecutive times on the
+ * same day.
+ */
 export function isoTime(ms: number): string {
   const day = Math.floor(ms / dayMs)
   if (day !== latest.day) {

@@ -4,7 +4,10 @@ import type { Surroundings } from './streams.ts'
 const quitKeys = ['q', 'Q', '\u0003', '\u001c']
 const suspendKey = '\u001a'
 
-/** Reads a terminal's keys without echoing them, for a view that runs until the user quits. */
+/**
+ * Reads key presses from a terminal without echoing them, for a view that runs until the user
+ * quits.
+ */
 export class Keyboard {
   private readonly stdin: Surroundings['stdin']
   private readonly onQuit: () => void
@@ -13,7 +16,7 @@ export class Keyboard {
     this.stdin = stdin
     this.onQuit = onQuit
     stdin.setRawMode?.(true)
-    // Reading fails when the terminal is closed.
+    // A read error means that the terminal was closed, so treat it as quitting.
     stdin.on('data', this.onKeys).on('error', onQuit)
   }
 
@@ -24,13 +27,16 @@ export class Keyboard {
 
   private readonly onKeys = (bytes: Buffer): void => {
     const keys = bytes.toString()
-    // Keys such as F2 send escape sequences that contain a letter.
+    // Ignore escape sequences, because keys such as F2 send one that contains the letter Q.
     if (keys.startsWith('\u001b')) return
     if (quitKeys.some((key) => keys.includes(key))) this.onQuit()
     else if (keys.includes(suspendKey) && process.platform !== 'win32') this.suspend()
   }
 
-  /** Stops the whole foreground job, as the terminal would. `kill` returns when the job continues. */
+  /**
+   * Suspends the whole foreground job, as Ctrl-Z normally does. `process.kill` returns when the job
+   * is resumed.
+   */
   private suspend(): void {
     this.stdin.setRawMode?.(false)
     process.kill(0, 'SIGTSTP')

@@ -14,7 +14,10 @@ export class Output {
   private readonly stdout: Sink
   private readonly stderr: Sink
 
-  /** @param given without a format: a table on a terminal, else json, or ndjson for a stream */
+  /**
+   * @param given the values of `--output` and `--color`. The default format is a table on a
+   * terminal. Otherwise it is JSON, or NDJSON for a streaming command.
+   */
   constructor(
     surroundings: Surroundings,
     given: { readonly output: Format | undefined; readonly color: ColorChoice },
@@ -43,23 +46,29 @@ export class Output {
     for (const text of texts) this.line(text)
   }
 
-  /** One answer, or one object of a stream, as JSON on a line of its own. */
+  /** Prints a value as one line of JSON. */
   json(value: unknown): void {
     this.line(jsonText(value))
   }
 
-  /** JSON, but text without quotes. On a terminal, control characters are shown as escapes. */
+  /**
+   * Prints a string without quotes, and any other value as JSON. On a terminal, control characters
+   * are escaped.
+   */
   data(value: unknown): void {
     if (typeof value !== 'string') this.json(value)
     else this.line(this.isTerminal ? value.split('\n').map(printable).join('\n') : value)
   }
 
-  /** Writes one line to stderr, with control characters as escapes. */
+  /** Writes one line to stderr, with control characters escaped. */
   narrate(text: string): void {
     this.narratePainted(printable(text))
   }
 
-  /** For a line with colours, whose names the caller has made printable. */
+  /**
+   * Writes one line to stderr without escaping, so that it can contain colours. The caller must
+   * escape any untrusted text in it.
+   */
   narratePainted(text: string): void {
     this.stderr.write(`${text}\n`)
   }
@@ -74,7 +83,7 @@ export class Output {
     this.lines(tableLines(headings, rows, options))
   }
 
-  /** A list in each of the formats: a table, one JSON array, or an object a line. */
+  /** Prints a list in the selected format: a table, a JSON array, or one JSON object per line. */
   list<Item>(
     items: readonly Item[],
     headings: readonly string[],

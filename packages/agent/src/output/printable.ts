@@ -3,8 +3,8 @@ import { unprintable } from '@hearsay/input'
 export { isPrintable, printable } from '@hearsay/input'
 
 /**
- * JSON of the same meaning as `JSON.stringify` makes, which does nothing to a terminal: that leaves
- * all control characters above U+001F as they are.
+ * Like `JSON.stringify`, but safe to print on a terminal. It also escapes the control characters
+ * above U+001F, which `JSON.stringify` leaves unchanged.
  */
 export function jsonText(
   value: unknown,
@@ -12,7 +12,7 @@ export function jsonText(
   replacer?: (key: string, value: unknown) => unknown,
 ): string {
   const json = JSON.stringify(value, replacer, indent)
-  // Nearly all of it is ASCII, which is soon seen.
+  // This is the fast path for printable ASCII, which nearly all output is.
   if (!/[^\n -~]/.test(json)) return json
   return json.replace(unprintable, (character) => {
     if (character === '\n') return character
@@ -21,7 +21,7 @@ export function jsonText(
   })
 }
 
-// East Asian wide and full-width forms, and pictures: two columns each on a terminal.
+// East Asian wide and full-width characters, and emoji, take two columns on a terminal.
 const wide =
   /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}]/u
 const zeroWidth = /^[\p{Mn}\p{Me}\p{Cf}]$/u
@@ -35,7 +35,10 @@ export function textWidth(text: string): number {
   return width
 }
 
-/** The text cut to so many columns, with an ellipsis where something was taken away. */
+/**
+ * Truncates the text to the given number of terminal columns, and ends it with an ellipsis if it
+ * was cut.
+ */
 export function fit(text: string, columns: number): string {
   if (textWidth(text) <= columns) return text
   if (columns <= 1) return columns === 1 ? '…' : ''

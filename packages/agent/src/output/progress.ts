@@ -5,7 +5,10 @@ const quietMs = 300
 const redrawMs = 200
 const clearLine = '\r\u001b[K'
 
-/** One line on a terminal that is written over again and again; elsewhere nothing. */
+/**
+ * A status line that is redrawn in place on a terminal. It prints nothing if the output is not a
+ * terminal.
+ */
 export class ProgressLine {
   private readonly sink: Sink
   private drawnAt = Number.NEGATIVE_INFINITY
@@ -14,7 +17,7 @@ export class ProgressLine {
     this.sink = sink
   }
 
-  /** Not for every call: five times a second is enough. */
+  /** Redraws the line, at most five times a second. Calls in between are ignored. */
   show(text: string): void {
     const now = performance.now()
     if (this.sink.isTTY !== true || now - this.drawnAt < redrawMs) return
@@ -29,13 +32,16 @@ export class ProgressLine {
 }
 
 export interface Progress {
-  /** A function is called only when the line is drawn, which suits frequent updates. */
+  /**
+   * Sets the progress text. For frequent updates, pass a function, which is called only when the
+   * line is drawn.
+   */
   update(text: string | (() => string)): void
 }
 
 /**
- * Shows on stderr that something takes its time, and takes the line away when it is over. Only on
- * a terminal that can go back in a line; nothing is shown for what is over at once.
+ * Shows a progress line on stderr while `run` is pending, and clears it afterwards. Nothing is
+ * shown if `run` finishes quickly, or if stderr is not a terminal that can redraw a line.
  */
 export async function withProgress<Result>(
   { stderr, environment }: Pick<Surroundings, 'stderr' | 'environment'>,

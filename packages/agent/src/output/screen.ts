@@ -1,7 +1,10 @@
 import { type Sink, sizeOf } from './streams.ts'
 
 const control = '\u001b['
-/** Terminals that know it show all that is between at once; others pass over it. */
+/**
+ * Starts a synchronized update: the terminal shows all output up to `endAtOnce` in one step.
+ * Terminals without this feature ignore the sequence.
+ */
 const beginAtOnce = `${control}?2026h`
 const endAtOnce = `${control}?2026l`
 const hideCursor = `${control}?25l`
@@ -11,8 +14,8 @@ const clearBelow = `${control}J`
 const clearAll = `${control}2J${control}H`
 
 /**
- * Redraws lines in place on a terminal: it goes up over what it drew and writes over it, in one
- * write, so that nothing flickers. What was there before stays above.
+ * Redraws a block of lines in place on a terminal. It moves the cursor up and overwrites the
+ * previous frame in a single write, which avoids flicker. Earlier output stays above the block.
  */
 export class Screen {
   private readonly sink: Sink
@@ -34,7 +37,8 @@ export class Screen {
   }
 
   draw(lines: readonly string[]): void {
-    // After a resize, lines may have been wrapped: how many there are is not known any more.
+    // After a resize, clear the whole screen, because lines may have wrapped and the previous
+    // frame's height is unknown.
     const back = this.wasResized ? clearAll : this.drawn > 0 ? `\r${control}${this.drawn}A` : '\r'
     const body = lines.map((line) => `${line}${clearLineEnd}\n`).join('')
     this.sink.write(`${beginAtOnce}${back}${body}${clearBelow}${endAtOnce}`)

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream'
 
-/** The part of stdout and stderr that is used. Tests give their own. */
+/** The part of stdout's and stderr's interface that the program uses. Tests pass a fake. */
 export interface Sink {
   readonly isTTY?: boolean | undefined
   readonly columns?: number | undefined
@@ -11,7 +11,10 @@ export interface Sink {
   off(event: 'error' | 'resize', listener: (error: Error) => void): unknown
 }
 
-/** What the terminal has room for; a terminal without a size, as a container may have, says 0. */
+/**
+ * Returns the terminal's size. A terminal without a size, as in some containers, reports 0, which
+ * becomes undefined here.
+ */
 export function sizeOf({ columns, rows }: Sink) {
   return { columns: columns || undefined, rows: rows || undefined }
 }
@@ -24,11 +27,14 @@ export interface Surroundings {
   readonly stdout: Sink
   readonly stderr: Sink
   readonly environment: Readonly<Record<string, string | undefined>>
-  /** Fires at the first SIGINT or SIGTERM; commands that can, end in good order then. */
+  /** Aborts at the first SIGINT or SIGTERM, so that the command can stop gracefully. */
   readonly interrupted: AbortSignal
 }
 
-/** Waits until everything written has gone out or failed: so long, or for a slow reader as long as it takes. */
+/**
+ * Waits until all earlier writes have been flushed or have failed. If `patienceMs` is set, it waits
+ * at most that long.
+ */
 export function flushed(sink: Sink, patienceMs: number | undefined): Promise<void> {
   return new Promise((resolve) => {
     const timer = patienceMs === undefined ? undefined : setTimeout(resolve, patienceMs)
@@ -46,7 +52,10 @@ export function aborted(signal: AbortSignal): Promise<void> {
   })
 }
 
-/** Bytes for a stream that takes them one part after the other. @param moved gets the progress */
+/**
+ * Yields the bytes in chunks of at most `partBytes`, for piping into a stream.
+ * @param moved is called for each chunk, with its size and the number of bytes so far
+ */
 export function* partsOf(
   bytes: Uint8Array,
   partBytes: number,

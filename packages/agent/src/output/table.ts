@@ -7,22 +7,25 @@ export type Cell = string | { readonly text: string; readonly hue: Hue }
 export interface TableOptions {
   readonly paint?: Paint
   /**
-   * Columns of the terminal; the widest ones give way, and where that leaves them unreadable, the
-   * last ones are left out. Default: no bound.
+   * The maximum width of the table, unlimited by default. The widest columns are narrowed first. If
+   * that would make them unreadable, columns are dropped from the right.
    */
   readonly width?: number
-  /** The text of the last column goes on below where it does not fit. */
+  /** Whether text in the last column wraps onto further lines instead of being cut off. */
   readonly wraps?: boolean
 }
 
 const gap = 2
-/** A column of fewer characters than its text has and than these tells nothing. */
+/** The minimum width at which a truncated column is still readable. */
 const readable = 8
 const more = ' …'
-/** These columns have names, which often differ only near their end. */
+/**
+ * The headings of columns with names. Names often differ only near their end, so they are not
+ * simply cut off there.
+ */
 const nameHeadings = ['NAME', 'MEMBER', 'HOLDER', 'FROM', 'RUNS AT']
 
-/** Lines of a table with a heading, columns aligned, nothing wider than the terminal. */
+/** Renders a table with a heading row and aligned columns, no wider than `options.width`. */
 export function tableLines(
   titles: readonly string[],
   rows: readonly (readonly Cell[])[],
@@ -73,7 +76,10 @@ function cellText(cell: Cell): string {
   return printable(typeof cell === 'string' ? cell : cell.text)
 }
 
-/** How many columns, from the first on, can be had so that one can read them; one at the least. */
+/**
+ * Returns how many columns, counted from the left, fit into `total` at a readable width. The result
+ * is at least 1.
+ */
 function countFitting(widths: readonly number[], total: number): number {
   const needs = widths.map((width) => Math.min(width, readable) + gap)
   const sum = (count: number) => needs.slice(0, count).reduce((all, each) => all + each, -gap)
@@ -83,7 +89,10 @@ function countFitting(widths: readonly number[], total: number): number {
   return Math.max(1, count)
 }
 
-/** Takes from the widest column, one at a time, until the whole fits or nothing more can give. */
+/**
+ * Narrows the widest column by one character at a time, until the table fits or no column can be
+ * narrowed further.
+ */
 function shrink(widths: number[], total: number): void {
   if (Number.isFinite(total))
     widths.forEach((width, at) => {

@@ -1,5 +1,6 @@
-// Reads and writes entries in batches. Large values take a call each, and so do all keys of an agent
-// of 0.6 or earlier, through calls that every release has.
+// Moves entries between an agent and an export file, in batches. A large value needs an HTTP
+// request of its own. So does every key of an agent of 0.6 or earlier, which has no batch routes.
+// These single requests use routes that every release has.
 import { kvLimits } from '@hearsay/kv'
 import { z } from 'zod'
 import {
@@ -22,10 +23,10 @@ import { keyPath, queryText } from '../client/kv-key.ts'
 import { pages } from '../client/kv-pages.ts'
 
 const MAX_CALLS = 32
-/** nginx refuses a larger body by default. */
+/** The largest request body that nginx accepts by default. */
 const PROXY_BODY_BYTES = 1_048_576
 
-// Later agents may add fields.
+// The schema allows unknown fields, because agents of later releases may add some.
 const importedSchema = z.object({
   ...kvImportedSchema.shape,
   failure: z.object(kvImportedSchema.shape.failure.unwrap().shape).optional(),
@@ -33,26 +34,27 @@ const importedSchema = z.object({
 
 type Listed = Pick<KvEntryJson, 'key' | 'bytes' | 'expiresAt'>
 
-/** What an agent says about keys that it may lack. */
+/** The fields in which an agent reports that it may be missing keys. */
 export type Caveats = Pick<KvPageEndJson, 'incomplete' | 'remedy' | 'copyOf'>
 
 export interface ImportTotals {
   keys: number
   bytes: number
-  /** Entries that have expired since the export, and are not written. */
+  /** The number of entries that were skipped because they have expired since the export. */
   expired: number
 }
 
 /**
- * Yields every key that exists from the start of the export to its end. It is not a snapshot.
- * @param check is called before each page, and may throw
+ * Yields every key that exists from the start of the export to its end. The result is not a
+ * snapshot.
+ * @param check is called before each page is yielded, and may throw to stop the export
  */
 export async function* readEntries(
   client: ApiClient,
   prefix: string | undefined,
   check: (caveats: Caveats) => void,
 ): AsyncGenerator<ExportPart> {
-  // Agents of 0.7 and earlier say it only by a header.
+  // Agents of 0.7 and earlier report missing keys only in a response header.
   let byHeader: string | false = false
   client.onIncomplete = () => {
     byHeader = 'it has not caught up with the other members'
@@ -87,7 +89,10 @@ async function* readEach(client: ApiClient, page: readonly Listed[]): AsyncGener
   }
 }
 
-/** Writes the entries of these lines. Counts also those that succeed beside one that fails. */
+/**
+ * Writes the entries on these export lines to the agent. If one write fails, `totals` still counts
+ * the concurrent writes that succeeded.
+ */
 export async function writeEntries(
   client: ApiClient,
   parts: AsyncIterable<string[]>,
@@ -99,7 +104,8 @@ export async function writeEntries(
     ? [batchKeys, batchBytes]
     : [MAX_CALLS, kvLimits.valueBytes]
   for await (const lines of groups(parts, maxLines, maxBytes, (line) => Buffer.byteLength(line))) {
-    // Only the last line can make a group too large. The others are within `batchBytes`.
+    // Only the last line of a group can make the body too large for a proxy, because the lines
+    // before it fit into `batchBytes`. In that case the last line is sent separately.
     const bodyBytes = lines.reduce(
       (sum, line) => sum + Buffer.byteLength(line) + 1,
       bodyOf([]).length,
@@ -114,13 +120,16 @@ export async function writeEntries(
         totals.bytes += entry.value.length
       } else totals.expired++
     })
-    // After a failure the count is only right once the other writes have ended.
+    // Wait for all writes before throwing a failure, so that `totals` is correct.
     await Promise.allSettled(writes)
     await Promise.all(writes)
   }
 }
 
-/** Groups the items that are sent together, with a bound on their number and their memory. */
+/**
+ * Splits the items into groups that are sent together. A group ends as soon as it reaches
+ * `maxItems` or `maxBytes`.
+ */
 async function* groups<Item>(
   parts: AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>,
   maxItems: number,
@@ -140,14 +149,18 @@ async function* groups<Item>(
       }
     }
   } catch (error) {
-    // A pipe is the only way to restore what is left of a damaged backup.
+    // Yield the items that were read before the error. This lets a user restore the intact part of
+    // a damaged backup, which is only possible by piping it in.
     yield group
     throw error
   }
   yield group
 }
 
-/** Asks with no entries, because an older agent may cut off a large body that it has no use for. */
+/**
+ * Checks whether the agent has the batch import route. The request contains no entries, because an
+ * older agent may close the connection on a large body for an unknown route.
+ */
 async function hasImportRoute(client: ApiClient): Promise<boolean> {
   try {
     await client.call({ method: 'POST', path: '/v1/import', json: { entries: [] } }, importedSchema)
@@ -183,10 +196,11 @@ async function writeBatch(client: ApiClient, lines: string[], totals: ImportTota
 async function readEntry(client: ApiClient, head: Listed): Promise<ExportEntry | undefined> {
   const { key } = head
   try {
-    // The first release also finds no route for a path with a line break.
+    // Keys that do not fit into a path are read with `/get`. This includes keys with a line break,
+    // for which the first release finds no route.
     if (!fitsPath(key) || /[\n\r\u2028\u2029]/.test(key)) {
       const { value } = await exchange(client, { path: `/get${queryText({ key })}` })
-      // This call answers with no bytes if the key has been deleted.
+      // `/get` returns an empty body if the key has been deleted since it was listed.
       return value.length === 0 && head.bytes > 0
         ? undefined
         : { key, value, expiresAt: head.expiresAt }
@@ -208,11 +222,12 @@ async function writeEntry(
   const put = (query: Query): Promise<unknown> =>
     exchangeKey(client, key, query, { method: 'PUT', bytes: value })
   try {
-    // Only the wire of the Go example has an empty key, and only its call accepts one.
+    // An empty key exists only with `--kv go-example`, and only that example's `/add` route accepts
+    // it.
     if (key === '') await exchange(client, { path: `/add${queryText({ val: value.toString() })}` })
     else await put({ expires: expiresAt })
   } catch (error) {
-    // The agents of earlier releases take a time to live, but no expiry time.
+    // Agents of earlier releases reject the `expires` parameter, so retry with a time to live.
     if (ttl === undefined || !hasCode(error, 'ERR_QUERY')) throw error
     await put({ ttl: `${ttl}ms` })
   }
@@ -228,8 +243,9 @@ async function exchange(client: ApiClient, call: Call): Promise<Omit<ExportEntry
 type Query = Parameters<typeof queryText>[0]
 
 /**
- * A proxy may tidy a path, so that `a//b` becomes another key. Such keys go in the query, except
- * to the first release, which takes a key only in the path.
+ * Sends a request for one key. A proxy may normalize the path and so turn a key such as `a//b` into
+ * another key. Such keys are therefore sent in the query string. If that fails, the key is sent in
+ * the path, which is the only form that the first release accepts.
  */
 async function exchangeKey(
   client: ApiClient,

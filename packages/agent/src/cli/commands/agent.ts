@@ -43,7 +43,7 @@ export const agent = command({
       settings: reportSettings(profile, configuration.settings, set, resolved.origins.set),
     }
     if (!values.check) {
-      // Loaded here, because the other commands start sooner without it.
+      // The daemon is imported only when it is needed, so that the other commands start faster.
       const { runAgent } = await import('../../daemon/run.ts')
       return runAgent({ configuration, report, notes, output, surroundings })
     }

@@ -17,9 +17,9 @@ const sim: File = () => import('./sim.ts')
 type Section = Readonly<Record<string, readonly [summary: string, file: File]>>
 
 /**
- * Every command under its heading, in the order of the help. Each has a summary, and the file that
- * exports it (`kv get` as `kvGet`). A file is loaded only when one of its commands runs, so that
- * `hearsay members` does not load the simulator.
+ * All commands, grouped by heading in the order of `--help`. Each command has a summary and a
+ * function that imports its file, which exports `kv get` as `kvGet`, for example. A file is loaded
+ * only when one of its commands runs, so that `hearsay members` does not load the simulator.
  */
 const sections: Readonly<Record<string, Section>> = {
   'Run agents:': {
@@ -96,7 +96,10 @@ export const commands = Object.entries(sections).flatMap(([heading, section]) =>
   Object.entries(section).map(([name, [summary, file]]) => ({ name, summary, heading, file })),
 )
 
-/** The commands that a command line may mean, or all of them. */
+/**
+ * Loads the commands whose names match the first words of a command line. Without `words`, it loads
+ * all commands.
+ */
 export async function loadCommands(words?: readonly string[]): Promise<NamedCommand[]> {
   const [first = '', second = ''] = words ?? []
   const exact = `${first} ${second}`
@@ -116,7 +119,10 @@ export async function loadCommands(words?: readonly string[]): Promise<NamedComm
 interface Group {
   readonly summary: string
   readonly examples: AnyCommand['examples']
-  /** The read that is probably meant if the command was left out, by the number of operands from 1. */
+  /**
+   * The read-only subcommand to suggest if the user left out the subcommand. The first item applies
+   * to one operand, the second to two.
+   */
   readonly guesses?: readonly ('get' | 'list' | undefined)[]
 }
 

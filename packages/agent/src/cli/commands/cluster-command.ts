@@ -21,7 +21,10 @@ import {
 } from './command.ts'
 
 export interface ClusterInvocation<Own extends Flags> extends ClientInvocation<Own> {
-  /** Undefined if a running agent is asked. */
+  /**
+   * The temporary agent that was started for this command. It is undefined if the command uses a
+   * running agent.
+   */
   readonly visitor: Visitor | undefined
 }
 
@@ -30,16 +33,23 @@ export const limitFlags = {
 }
 
 const joinMs = 10_000
-/** What the agent may need beyond its wait for the processes. */
+/**
+ * The extra time that the agent gets to reply, after its own timeout for the application's
+ * processes has passed.
+ */
 const answerMs = 2_000
 
 /**
- * A command that needs no agent. If none was named, and none at the default address matches the
- * variables, it joins the application's cluster for a moment and asks an agent in its own process.
+ * Defines a command that works without a running agent. If the user named no agent, and no agent at
+ * the default address matches the `HEARSAY_` environment variables, the command starts a temporary
+ * agent in its own process. That agent joins the application's cluster until the command ends.
  */
 export function clusterCommand<Own extends Flags, Input = undefined>(
   specification: Omit<ClientSpecification<Own>, 'run' | 'changes'> & {
-    /** Reads and checks what the user gave, before any cluster is joined for it. */
+    /**
+     * Reads and validates the user's input. It runs first, so that invalid input fails before the
+     * command joins a cluster.
+     */
     readonly readInput?: (invocation: Invocation<ClientFlags<Own>>) => Promise<Input>
     readonly run: (
       invocation: ClusterInvocation<Own>,
@@ -76,7 +86,11 @@ export function clusterCommand<Own extends Flags, Input = undefined>(
   })
 }
 
-/** Undefined if the agent at the default address may be asked. In doubt, joining is the safe way. */
+/**
+ * Returns the reason why the agent at the default address must not be used, or undefined if it may
+ * be used. If that agent's cluster is uncertain, it is not used, because joining the cluster
+ * directly is safer.
+ */
 async function whyNotDefaultAgent({
   surroundings: { environment, interrupted },
   values: { http, token },
@@ -97,7 +111,10 @@ async function whyNotDefaultAgent({
   }
 }
 
-/** The application itself may listen at the agent's default port, and must not get a write. */
+/**
+ * Checks that the server at this address is a hearsay agent. The application itself may listen on
+ * the agent's default port, and must not receive our write requests.
+ */
 async function isAgent(http: string, signal: AbortSignal): Promise<boolean> {
   const client = new ApiClient({ http, token: undefined, timeout: probeMs }, signal)
   const document = z.object({ info: z.object({ title: z.string().regex(/hearsay/i) }) })
@@ -107,7 +124,10 @@ async function isAgent(http: string, signal: AbortSignal): Promise<boolean> {
   )
 }
 
-/** Says on stderr what an answer lacks, so that stdout has only its rows. */
+/**
+ * Warns that some members did not answer. The warning goes to stderr, so that stdout contains only
+ * the result.
+ */
 export function noteSilent(output: Output, silent: readonly string[], consequence: string): void {
   if (silent.length === 0) return
   output.narrate(
@@ -115,7 +135,10 @@ export function noteSilent(output: Output, silent: readonly string[], consequenc
   )
 }
 
-/** A call for which the agent asks the processes. `--timeout` is how long it waits for them. */
+/**
+ * Builds a request that the agent answers by querying the application's processes. `--timeout` sets
+ * how long the agent waits for their replies.
+ */
 export function askPath(
   { values: { timeout } }: { readonly values: { readonly timeout: number } },
   path: string,

@@ -9,7 +9,7 @@ import { ApiClient } from '../client/api-client.ts'
 import { type ClusterVariable, clusterVariablesOf } from '../client/cluster-variables.ts'
 
 interface Operand {
-  /** `<name>`, `[message]` or `<address...>`. */
+  /** The operand as the help shows it: `<name>`, `[message]` or `<address...>`. */
   readonly form: string
   readonly meaning: string
 }
@@ -18,9 +18,12 @@ interface CommandSpecification<F extends Flags, Given = Invocation<F>> {
   readonly description?: string
   readonly operands?: readonly Operand[]
   readonly flags: F
-  /** At least two, each a command line that works, with what it does. */
+  /** At least two examples for the help. Each has a working command line and a description. */
   readonly examples: readonly (readonly [line: string, meaning: string])[]
-  /** Whether it writes as things happen. Default: it writes one answer. */
+  /**
+   * Returns whether the command prints a stream of results as they occur. By default a command
+   * prints a single result.
+   */
   readonly streams?: (values: Values<F>) => boolean
   readonly run: (invocation: Given) => Promise<ExitCode | undefined> | ExitCode | undefined
 }
@@ -33,10 +36,10 @@ export interface Invocation<F extends Flags> {
   readonly output: Output
 }
 
-/** A command with its types forgotten, as the program keeps it. */
+/** A command without its specific flag types, so that all commands fit into one list. */
 export type AnyCommand = CommandSpecification<Flags>
 export interface NamedCommand extends AnyCommand {
-  /** `members`, or `keys add` for a command within another. */
+  /** The command's full name, such as `members`, or `keys add` for a subcommand. */
   readonly name: string
   readonly summary: string
 }
@@ -53,21 +56,31 @@ export interface ClientInvocation<Own extends Flags> extends Invocation<ClientFl
 export interface ClientSpecification<Own extends Flags>
   extends Omit<CommandSpecification<ClientFlags<Own>, ClientInvocation<Own>>, 'flags'> {
   readonly flags?: Own
-  /** A variable that the agent need not match, because this command is how it comes to match. */
+  /**
+   * An environment variable that is not compared with the agent's configuration, because this
+   * command changes that part of the configuration.
+   */
   readonly changes?: ClusterVariable
-  /** The command calls `introduceAgent` itself, if that cannot spoil its output. */
+  /**
+   * If true, the command calls `introduceAgent` itself, so that it can skip the introduction when
+   * that would corrupt its output.
+   */
   readonly introducesAgent?: boolean
 }
 
 const incompleteWarning =
   'Warning: this agent has not copied the keys of the others yet, so some may be missing or out of date.'
 
-/** On loopback, an agent that runs answers at once. */
+/**
+ * The timeout for identifying an agent. It is short, because a running agent on loopback answers
+ * immediately.
+ */
 export const probeMs = 2_000
 
 /**
- * A command that asks a running agent. It has the flags for that, and its own. An agent that was not
- * named may belong to another application on this machine, so it must match the variables.
+ * Defines a command that sends requests to a running agent, and adds the flags for connecting to
+ * it. An agent at the default address may belong to another application on this machine, so the
+ * command fails unless that agent matches the `HEARSAY_` environment variables.
  */
 export function clientCommand<Own extends Flags>(
   specification: ClientSpecification<Own>,
@@ -91,7 +104,10 @@ export function clientCommand<Own extends Flags>(
   })
 }
 
-/** Tells a person which cluster answers. A cluster without a label has no name to tell. */
+/**
+ * Prints the name of the cluster and of the agent that the command talks to. It prints nothing if
+ * the output format is not `table`, or if the cluster has no label.
+ */
 export async function introduceAgent({
   output,
   surroundings,
@@ -100,13 +116,16 @@ export async function introduceAgent({
   if (output.format !== 'table') return
   const timeout = Math.min(values.timeout, probeMs)
   const client = new ApiClient({ ...values, timeout }, surroundings.interrupted)
-  // If the agent does not answer, the command's own call says so.
+  // An error is ignored here, because the command's own request will report an unreachable agent.
   const agent = await identify(client).catch(() => undefined)
   if (agent?.label === undefined) return
   output.narrate(`Cluster "${agent.label}", through the agent ${agent.name} at ${values.http}.`)
 }
 
-/** Loaded on demand, because zod takes longer to load than all the rest of `kv get`. */
+/**
+ * Asks the agent for its identity. The module is imported on demand, because it needs zod, which
+ * takes longer to load than all the rest of `kv get`.
+ */
 async function identify(client: ApiClient): Promise<AgentIdentity> {
   return await (await import('../client/agent-identity.ts')).AgentIdentity.read(client)
 }

@@ -6,7 +6,10 @@ import { vocabularyOf } from '../completion/vocabulary.ts'
 import { zshScript } from '../completion/zsh.ts'
 import { command, type NamedCommand } from './command.ts'
 
-/** The command `completion`. It needs the list of all commands, which includes itself. */
+/**
+ * Creates the `completion` command. The list of all commands is passed in, because that list
+ * includes this command.
+ */
 export const completionOf = (
   loadCommands: () => Promise<readonly NamedCommand[]>,
   groups: Readonly<Record<string, { readonly summary: string }>>,

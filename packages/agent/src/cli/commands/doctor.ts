@@ -14,7 +14,8 @@ import { withClientFlags } from './suggested-commands.ts'
 export const doctor = clusterCommand({
   description:
     'Asks all members whom they see and what is stuck, tries to connect to those that are lost, and explains each problem with what to do next. Also lists where each singleton runs. Exits with 1 if something is certainly wrong, 3 if nobody answers, and otherwise 0. A notice, marked with !, may be intended and does not change the exit code.',
-  // An agent that hangs is what one looks for: no long wait.
+  // The default timeout is short, because a hung agent is one of the problems that `doctor` should
+  // report.
   flags: { timeout: timeoutFlag('8s') },
   examples: [
     ['hearsay doctor', 'what the agent at 127.0.0.1:4001 finds out'],
@@ -22,8 +23,9 @@ export const doctor = clusterCommand({
   ],
   run: async (invocation) => {
     const { client, output, resolved, values, visitor } = invocation
-    // A busy member that dials us through a firewall takes our link only once its own dial has ended.
-    // Waiting that long by default would delay every report on a frozen member.
+    // If a busy member is dialing us through a firewall, it accepts our link only after its own
+    // attempt has ended. We wait that long only if the user sets `--timeout`, because a long
+    // default would delay every report on a frozen member.
     const hasTimeout = resolved.origins.timeout.source !== 'default'
     await visitor?.connected(hasTimeout ? values.timeout : undefined)
     const whole = await viewOf(client)
@@ -35,7 +37,7 @@ export const doctor = clusterCommand({
     const findings = findingsOf(view)
     if (output.format !== 'table') {
       output.list(view.verdicts, [], () => [])
-      // Scripts take each item of the list for a fault, so notices go to stderr.
+      // Notices go to stderr, because scripts treat every item of the list on stdout as a fault.
       for (const notice of findings.filter(({ isNotice }) => isNotice)) {
         for (const line of verdictLines(notice, now, plain)) output.narrate(line)
       }
@@ -43,13 +45,14 @@ export const doctor = clusterCommand({
       const blocks = findings.map((finding) => verdictLines(finding, now, output.paint))
       if (view.verdicts.length === 0) blocks.push([noVerdictLine(view)])
       output.lines(blocks.flatMap((lines, index) => (index === 0 ? lines : ['', ...lines])))
-      // People paste this output into tickets, so it never has the token.
+      // Suggested commands never include the token, because people paste this output into tickets.
       if (findings.length > 0 && resolved.origins.token.source === 'flag') {
         output.narrate('Set HEARSAY_TOKEN before you run a suggested hearsay command.')
       }
     }
     if (output.format === 'table') {
-      // The verdicts stand without this, and early agents do not have the route.
+      // Errors are ignored, because the list of singletons is optional, and agents of early
+      // releases do not have its route.
       const singletons = await singletonsOf(client, visitor !== undefined).catch(() => [])
       const isFailing = ({ name }: Singleton) =>
         view.verdicts.some(({ code, subject }) => code === 'singleton-failing' && subject === name)
@@ -59,7 +62,10 @@ export const doctor = clusterCommand({
   },
 })
 
-/** An agent that is loading its keys answers only health checks, which tells it from one that hangs. */
+/**
+ * Fetches the agent's view of the cluster. An agent that is still loading its keys answers only
+ * health checks, so a parallel health check distinguishes it from a hung agent.
+ */
 async function viewOf(client: ApiClient): Promise<ViewJson> {
   const health = client.call({ path: '/healthz' }, healthSchema.loose()).catch(() => undefined)
   try {
@@ -73,7 +79,11 @@ async function viewOf(client: ApiClient): Promise<ViewJson> {
   }
 }
 
-/** The visitor is gone in a moment, so it is neither counted nor judged, and takes no advice. */
+/**
+ * Removes the visitor (this command's temporary agent) from the members and verdicts. It also
+ * removes suggested commands that need a running agent, because the visitor exits with this
+ * command.
+ */
 function withoutVisitor(view: ViewJson, visitor: string): ViewJson {
   const needsAgent = ({ command = '' }) => /^hearsay (forget|join|events|keys) /.test(command)
   const needsStore = ({ command = '' }) => /^hearsay kv (?!.*--http)/.test(command)
@@ -97,7 +107,10 @@ function withoutVisitor(view: ViewJson, visitor: string): ViewJson {
 
 type Singleton = Pick<OwnersJson['singletons'][number], 'name' | 'runsAt'>
 
-/** An agent has them in the state of the members, which a visitor does not copy. */
+/**
+ * Lists the singletons and where they run. A regular agent reads them from its copy of the member
+ * state. A temporary agent (visitor) has no such copy, so it queries the processes.
+ */
 async function singletonsOf(client: ApiClient, isVisitor: boolean): Promise<Singleton[]> {
   if (!isVisitor)
     return (await client.call({ path: '/v1/owners' }, ownersSchema.loose())).singletons

@@ -4,7 +4,10 @@ import { limits } from '@hearsay/memberlist'
 import { CommandFailure, exitCodes, failureOf, reasonOf, usageFailure } from '../../failure.ts'
 import type { Surroundings } from '../../output/streams.ts'
 
-/** The argument, or stdin if that is `-`, or missing while stdin is no terminal. */
+/**
+ * Returns the message from the operand. It reads stdin instead if the operand is `-`, or if the
+ * operand is missing and stdin is not a terminal.
+ */
 export async function readMessage(
   operand: string | undefined,
   { stdin }: Surroundings,
@@ -35,7 +38,10 @@ export async function readText(stdin: Surroundings['stdin'], maxBytes: number): 
   return decodeText(await readAll(stdin, maxBytes), 'stdin')
 }
 
-/** The bytes of a file. @throws CommandFailure when it cannot be read or has more than `maxBytes` */
+/**
+ * Reads the file given with `--file`.
+ * @throws CommandFailure if the file cannot be read or is larger than `maxBytes`
+ */
 export function readFileBytes(path: string, maxBytes: number): Uint8Array {
   try {
     return readInputFile(path, maxBytes)
@@ -67,10 +73,13 @@ export function readJson(text: string, isText: boolean, where = ''): unknown {
   }
 }
 
-/** Input without line ends must not fill the memory. */
+/** The maximum length of a line, so that input without line breaks cannot exhaust the memory. */
 const maxLineBytes = 1_048_576
 
-/** The lines of stdin, in batches of those that are available. @throws CommandFailure */
+/**
+ * Yields the lines of stdin in batches, as soon as they arrive.
+ * @throws CommandFailure
+ */
 export async function* readLines(stdin: Readable, signal: AbortSignal): AsyncGenerator<string[]> {
   let rest = ''
   const reader = new TextReader('stdin')

@@ -14,7 +14,10 @@ import { isCapture } from '../inspect/pcap.ts'
 import { command, type Invocation } from './command.ts'
 import { readAll } from './input.ts'
 
-/** An input is read whole, and a longer text would not fit into one string. */
+/**
+ * The maximum size of an input. Each input is read completely, and a longer text would not fit into
+ * a JavaScript string.
+ */
 const MAX_INPUT_BYTES = 500 * 1_048_576
 
 const flags = {

@@ -38,7 +38,8 @@ export const kvExport = clientCommand({
   run: async (invocation) => {
     const { client, operands, output, surroundings, values } = invocation
     const [file = '-'] = operands
-    // A terminal merges stderr into the data, as in `docker exec -it … > file`.
+    // If the export goes to a terminal, print no messages. The terminal would mix stderr into the
+    // data, as in `docker exec -it … > file`.
     const isQuiet = file === '-' && output.isTerminal
     if (!isQuiet) await introduceAgent(invocation)
     let lack: string | undefined
@@ -65,7 +66,8 @@ export const kvExport = clientCommand({
     const totals = { keys: 0, bytes: 0 }
     const write = (progress?: Progress): Promise<void> => {
       async function* lines(): Lines {
-        // The header waits for the agent's first answer, so that a failure prints nothing.
+        // The header line is written only after the agent's first reply, so that an export that
+        // fails immediately prints nothing.
         let header = headerLine()
         for await (const part of readEntries(client, values.prefix, check)) {
           totals.keys += part.keys
@@ -105,7 +107,8 @@ export const kvImport = clientCommand({
     if (file === '-' && stdin.isTTY === true) {
       throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
     }
-    // A script may have set the variable for its exports, and earlier releases imported all keys.
+    // An import uses the prefix only if it comes from the `--prefix` flag. A script may have set
+    // `HEARSAY_PREFIX` for its exports, and earlier releases then still imported all keys.
     const { source, label } = resolved.origins.prefix
     const prefix = source === 'flag' ? values.prefix : undefined
     if (prefix !== values.prefix) output.narrate(`${label} does not limit an import. Use --prefix.`)
@@ -124,7 +127,8 @@ export const kvImport = clientCommand({
           yield wanted
         }
       } finally {
-        // A fault leaves the file open. A pipe is not waited for, since a read of it may never end.
+        // After an error the file is still open, so close it. We do not wait for a pipe to close,
+        // because a pending read from a pipe may never finish.
         if (isFile) await finished(input.destroy()).catch(() => undefined)
       }
     }
@@ -140,7 +144,7 @@ export const kvImport = clientCommand({
         totals.keys === 0
           ? 'Nothing was imported.'
           : `The import stopped after ${totalsText(totals)}.`
-      // A signal ends the command without a failure to print.
+      // After a signal the program prints no error, so report here how far the import got.
       if (interrupted.aborted)
         output.narrate(
           `Interrupted after at least ${totalsText(totals)}. You can repeat the import.`,
@@ -165,16 +169,22 @@ async function writeTo(sink: Sink, lines: Lines): Promise<void> {
   }
 }
 
-/** An empty file, as from `mktemp`, is no backup. */
+/**
+ * Returns whether the file exists and is not empty. An empty file, such as one from `mktemp`, is
+ * safe to overwrite.
+ */
 function hasContent(file: string): boolean {
   const existing = file === '-' ? undefined : statSync(file, { throwIfNoEntry: false })
   return existing?.isFile() === true && existing.size > 0
 }
 
-/** A failed export must not destroy the previous one, so the file gets its name at the end. */
+/**
+ * Writes to a temporary file and renames it at the end, so that a failed export does not destroy
+ * the previous one.
+ */
 async function replaceFile(file: string, lines: Lines): Promise<void> {
   const existing = statSync(file, { throwIfNoEntry: false })
-  // A pipe or a device is written to, not replaced.
+  // A pipe or a device cannot be replaced, so write to it directly.
   if (existing?.isFile() === false) return pipeline(lines, createWriteStream(file))
   const path = existing === undefined ? file : await realpath(file)
   const partial = `${path}.${process.pid}.partial`
@@ -186,7 +196,7 @@ async function replaceFile(file: string, lines: Lines): Promise<void> {
   }
 }
 
-/** Adds to a failure how far the command got. */
+/** Appends `outcome`, which says how far the command got, to the error's message. */
 function explained(error: unknown, file: string, outcome: string): unknown {
   if (error instanceof CommandFailure) {
     return new CommandFailure(error.exitCode, error.code, `${error.message} ${outcome}`, error.hint)

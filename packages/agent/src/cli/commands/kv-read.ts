@@ -33,7 +33,8 @@ export const kvList = clientCommand({
     const [prefix = values.prefix] = operands
     const entries: KvEntryJson[] = []
     for await (const page of pages(client, { ...values, prefix })) {
-      // Written as they arrive, unless a table has to know the widest one first.
+      // NDJSON is printed page by page. The other formats need all entries first, for example to
+      // size a table's columns.
       if (output.format === 'ndjson') for (const entry of page) output.json(entry)
       else entries.push(...page)
     }
@@ -80,7 +81,8 @@ export const kvWatch = clientCommand({
     }
     const query = { prefix, watch: '' }
     const path = key === undefined ? `/v1/kv${queryText(query)}` : keyPath(key, query)
-    // Agents before 0.10 give no opening position. The id 0 then resumes with the whole state.
+    // Agents before 0.10 send no position when the stream opens. If the connection breaks before
+    // their first event, resuming from id 0 replays the whole state.
     const followed = { path, lastId: since ?? (replay ? '0' : undefined), idAfterwards: '0' }
     let shown = 0
     for await (const { data, id } of follow(client, followed, reconnect, interrupted)) {

@@ -65,7 +65,7 @@ export const kvPut = clientCommand({
       ),
     )
     tell(output, answer, `${byteSizeText(value.length)} written as version`)
-    // Consul and curl read a file for this form.
+    // Consul and curl treat `@name` as a file to read, so warn users who may expect that.
     if (/^@./.test(operand ?? '')) {
       output.narrate(
         "The value was written as it is, with its @. For a file's content, use --file.",
@@ -94,7 +94,10 @@ export const kvDel = clientCommand({
   },
 })
 
-/** Progress of what can take long: the upload, then the acknowledgements of other members. */
+/**
+ * Returns the progress text of a write, which first shows the upload and then the wait for
+ * acknowledgements.
+ */
 export function sentText(bytes: number, total: number, acks: number | undefined): string {
   const size = byteSizeText(total)
   if (bytes < total) return `Sent ${byteSizeText(bytes)} of ${size}`

@@ -47,7 +47,8 @@ export const leave = clientCommand({
     ['hearsay leave --http 127.0.0.1:4002', 'another one does'],
   ],
   run: async ({ client, output, surroundings }) => {
-    // The agent may first have to hand its keys over.
+    // The timeout is long, because the agent may have to hand its keys over to another member
+    // before it leaves.
     const call = { method: 'POST', path: '/v1/leave', takesMs: 30_000 } as const
     const answer = await withProgress(surroundings, 'Telling the others', () =>
       client.call(call, leftSchema.loose()),

@@ -1,5 +1,6 @@
-// How Consul, etcdctl and shells spell what we have. A spelling is listed only if it does the same
-// here: Consul's `keyring -use` changes every member, so it is not our `keys use`, which changes one.
+// Translates the command and flag names of Consul, etcdctl and shells into ours. An alias is listed
+// only if it does the same as our command. For example, Consul's `keyring -use` changes every
+// member, so it is not an alias of `keys use`, which changes one.
 import { flagName } from '../../configuration/flag.ts'
 import type { NamedCommand } from './command.ts'
 
@@ -37,7 +38,10 @@ export function withOurCommand(words: readonly string[]): readonly string[] {
   return words
 }
 
-/** Also accepts Go's single dash, as in `-token=T`. Operands and the values of flags stay as they are. */
+/**
+ * Rewrites flag aliases to our flag names, and Go-style flags such as `-token=T` to the form with
+ * two dashes. Operands and flag values are not changed.
+ */
 export function withOurFlags(words: readonly string[], asked: readonly NamedCommand[]): string[] {
   const meant = asked.findLast(({ name }) => `${words.join(' ')} `.startsWith(`${name} `))
   const flags = new Map(Object.entries(meant?.flags ?? {}).map(([key, it]) => [flagName(key), it]))

@@ -3,12 +3,17 @@ import type { ViewJson } from '../../contract/diagnosis-schemas.ts'
 import { shellQuote } from '../../output/shell-quote.ts'
 import type { Invocation } from './command.ts'
 
-/** Makes the suggested commands reach the agent that was asked, which cannot know how it was reached. */
+/**
+ * Adds the user's `--http` and `--config` flags to the commands that the agent suggests, so that
+ * they reach the same agent. The agent cannot do this, because it does not know how the client
+ * reached it.
+ */
 export function withClientFlags(
   view: ViewJson,
   { resolved: { origins }, values: { config, http } }: Invocation<typeof clientFlags>,
 ): ViewJson {
-  // A variable counts too: it may have been set for this one command.
+  // An address from `HEARSAY_HTTP` is added too, because the variable may have been set for this
+  // one command only.
   const isNamed = origins.http.source === 'flag' || http !== clientFlags.http.initial
   const agent = http.replace(/^http:\/\/(?=[^/]+:\d+$)/, '')
   const complete = (command: string): string => {
@@ -16,7 +21,7 @@ export function withClientFlags(
     const namesAgent = /^hearsay (doctor|kv) .*--http /.test(command)
     const address = isNamed && !namesAgent ? ` --http ${shellQuote(agent)}` : ''
     const file = config ? ` --config ${shellQuote(config)}` : ''
-    // After `--`, flags would be taken for operands.
+    // Insert the flags before any `--`, because words after it are parsed as operands.
     return command.replace(/^hearsay \w+(?= -- )|$/, (start) => start + address + file)
   }
   const completed = (verdicts: ViewJson['verdicts'] = []) =>

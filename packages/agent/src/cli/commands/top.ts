@@ -29,7 +29,8 @@ export const top = clientCommand({
   run: async (invocation) => {
     const { output, values } = invocation
     const { interrupted, stdin, stdout } = invocation.surroundings
-    // If no agent answers at the start, it fails like every other command.
+    // The first request is outside the retry loop, so `top` fails like any other command if no
+    // agent answers at the start.
     let latest = await look(invocation)
     const screen = output.format === 'table' && output.isTerminal ? new Screen(stdout) : undefined
     const quit = new AbortController()
@@ -37,7 +38,8 @@ export const top = clientCommand({
     const hasKeys = screen !== undefined && stdin.isTTY === true
     const keyboard = hasKeys ? new Keyboard(stdin, () => quit.abort()) : undefined
     const footer = ['', ` ${output.paint('dim', `Press ${hasKeys ? 'q' : 'Ctrl-C'} to quit.`)}`]
-    // This client's calls end when the user quits, even if the agent hangs.
+    // This client aborts its requests when the user quits, so that a hung agent cannot block the
+    // exit.
     const client = new ApiClient(values, ended)
     let trouble: string | undefined
     try {
@@ -54,7 +56,8 @@ export const top = clientCommand({
           latest = await look({ ...invocation, client })
           trouble = undefined
         } catch (error) {
-          // Elsewhere an old view would look like a new one.
+          // Only the live screen can mark its data as outdated. Other outputs fail instead, because
+          // old data would look current there.
           if (screen === undefined || !(error instanceof CommandFailure)) throw error
           trouble = `This data is from ${new Date(latest.now).toISOString().slice(11, 19)} UTC. ${printable(error.message)}`
         }

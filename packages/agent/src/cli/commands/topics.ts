@@ -74,7 +74,7 @@ async function publishAll({
         if (text.trim() !== '' || isText) messages.push(readJson(text, isText, `Line ${line}`))
       }
     } finally {
-      // If a line is refused, those before it are published.
+      // If a line is invalid, the lines before it are still published.
       if (messages.length > 0) total.receivers = (await publishData(messages)).receivers
       total.messages += messages.length
     }
@@ -104,7 +104,8 @@ export const sub = clientCommand({
     const followed = {
       path: `/v1/topics/${namePath(topic)}`,
       lastId: undefined,
-      // After a reconnect, the stream says that messages may be missing.
+      // Resuming with any id makes the agent send a `gap` event after a reconnect, because messages
+      // may have been missed.
       idAfterwards: '0',
       opened: () => output.narrate(`Subscribed to ${printable(topic)}.`),
     }
@@ -190,7 +191,10 @@ export const ask = clientCommand({
   },
 })
 
-/** Nothing, JSON or bytes. Stdin only where it is asked for: a loop in a shell may read from it, too. */
+/**
+ * Returns the request's body, which is empty, JSON or bytes. Stdin is read only with `-` or
+ * `--bytes`, because a surrounding shell loop may be reading from it too.
+ */
 async function contentOf(
   { surroundings, values }: ClientInvocation<typeof askFlags>,
   operand: string | undefined,

@@ -7,17 +7,26 @@ import { groups } from './all.ts'
 const guessedWrite =
   /\n\(Did you mean.* (put|set|del|import|reset|add|use|remove|join|leave|forget|pub|ask|send|broadcast)[,?].*/
 
-/** Commander suggests any similar word: `set` for `unset`, and `leave` for `lease`. */
+/**
+ * Removes commander's "Did you mean" hint if it suggests a command that changes something.
+ * Commander suggests any similar word, such as `set` for `unset`, or `leave` for `lease`.
+ */
 export function withoutGuessedWrite(message: string): string {
   return message.replace(guessedWrite, '')
 }
 
-/** Commander quotes an unknown flag with its value, as in Consul's `-encrypt=KEY`. */
+/**
+ * Removes flag values and secrets from an error message. Commander quotes an unknown flag together
+ * with its value, which may be a key, as in Consul's `-encrypt=KEY`.
+ */
 export function withoutValues(message: string): string {
   return withoutSecrets(message.replace(/(unknown option '[\w-]{1,21})=.*'/s, "$1'"))
 }
 
-/** What to type instead, for mistakes that commander's search for a similar word cannot explain. */
+/**
+ * Returns a hint on what to type instead, for mistakes that commander's "Did you mean" suggestion
+ * does not cover.
+ */
 export function usageHint(
   { code, message }: CommanderError,
   [group = '', ...rest]: readonly string[],

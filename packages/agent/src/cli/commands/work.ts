@@ -34,7 +34,7 @@ async function readOverview(
   return overview
 }
 
-/** Like `output.list`, but a person gets a sentence instead of an empty table. */
+/** Like `output.list`, but prints the sentence `none` instead of an empty table. */
 function listOr<Row>(
   output: Output,
   none: string,
@@ -46,7 +46,10 @@ function listOr<Row>(
   else output.list(rows, headings, cells)
 }
 
-/** A silent member may have what was asked for. */
+/**
+ * Returns the sentence for an empty result. If some members did not answer, it uses a weaker
+ * sentence, because those members may have matching items.
+ */
 function absence(sentence: string, silent: readonly string[]): string {
   return silent.length === 0 ? sentence : 'The members that answered have none.'
 }
@@ -85,7 +88,8 @@ export const objects = clusterCommand({
   ],
   run: async (invocation) => {
     const [type, id] = invocation.operands
-    // A type may have slashes too, so one operand with a slash is read in both ways.
+    // An object type may itself contain slashes, so a single operand with a slash is matched both
+    // as TYPE and as TYPE/ID.
     const isName = id === undefined && type?.includes('/') === true
     const prefix = isName ? type : type && `${type}/${id ?? ''}`
     const all = await readOverview(invocation, ['objects'], prefix)

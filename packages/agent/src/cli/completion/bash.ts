@@ -1,6 +1,9 @@
 import { choicesOf, type Vocabulary, type Word } from './vocabulary.ts'
 
-/** bash cannot show descriptions. If no word fits, it completes file names. */
+/**
+ * Builds the completion script for bash, which cannot show descriptions. If no word matches, bash
+ * completes file names.
+ */
 export function bashScript({ next, flags }: Vocabulary): string {
   return `_hearsay() {
   local current="\${COMP_WORDS[COMP_CWORD]}" previous="\${COMP_WORDS[COMP_CWORD-1]}"

@@ -1,6 +1,9 @@
 import type { Vocabulary } from './vocabulary.ts'
 
-/** As the other shells do, fish completes file names where no word is expected. */
+/**
+ * Builds the completion script for fish. Like the other scripts, it completes file names where no
+ * fixed word is expected.
+ */
 export function fishScript({ next, flags }: Vocabulary): string {
   const lines = [helpers([...flags.keys()])]
   for (const [path, words] of next) {
@@ -15,7 +18,8 @@ export function fishScript({ next, flags }: Vocabulary): string {
     const condition = `-n ${quoted(`string match -q -- '${name}' (__hearsay_command)`)}`
     for (const { meaning, short, takesValue, text, values } of words) {
       const letter = short === undefined ? '' : ` -s ${short}`
-      // Some words, or anything: file names then.
+      // A flag with fixed choices completes to those choices. Any other flag with a value completes
+      // file names.
       const taken = values ? ` -x -a ${quoted(values.join(' '))}` : takesValue ? ' -r -F' : ''
       const parts = `${condition} -l ${text.slice(2)}${letter}${taken} -d ${quoted(meaning)}`
       lines.push(`complete -c hearsay ${parts}`)
@@ -24,7 +28,11 @@ export function fishScript({ next, flags }: Vocabulary): string {
   return lines.join('\n')
 }
 
-/** The words up to the first flag, which stands before them where there is one; and whose flags count. */
+/**
+ * Returns the fish functions that the conditions call. `__hearsay_path` prints the words before the
+ * first flag, with the prefix `flagged` if the line has a flag. `__hearsay_command` prints the
+ * command whose flags should be offered.
+ */
 function helpers(names: readonly string[]): string {
   return `function __hearsay_words
   set -l path

@@ -9,17 +9,26 @@ interface CommandSummary {
 export interface Word {
   readonly text: string
   readonly meaning: string
-  /** Only for flags: the short form, whether a value follows, and the values to choose from. */
+  /** The flag's one-letter form. This field and the next two are set only if the word is a flag. */
   readonly short?: string | undefined
   readonly takesValue?: boolean
   readonly values?: readonly string[] | undefined
 }
 
-/** The words that may follow, by the command words so far. The scripts of all shells are built from it. */
+/**
+ * The words that can be completed after each command. The completion scripts of all shells are
+ * generated from this.
+ */
 export interface Vocabulary {
-  /** The commands that may follow `hearsay` itself (the empty path) or a group. */
+  /**
+   * The words that can follow each command. The key is the command typed so far, or the empty
+   * string directly after `hearsay`.
+   */
   readonly next: ReadonlyMap<string, readonly Word[]>
-  /** The flags of each command. `sim list` comes before `sim`, because the first match is taken. */
+  /**
+   * The flags of each command. Subcommands such as `sim list` come before their parent, because the
+   * scripts use the first match.
+   */
   readonly flags: ReadonlyMap<string, readonly Word[]>
 }
 

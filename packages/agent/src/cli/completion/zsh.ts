@@ -1,6 +1,9 @@
 import { choicesOf, type Vocabulary, type Word } from './vocabulary.ts'
 
-/** For `source <(…)` after compinit, and as a file `_hearsay` in a folder of `$fpath`. */
+/**
+ * Builds the completion script for zsh. It works both with `source <(…)` after compinit, and as a
+ * file named `_hearsay` in a folder of `$fpath`.
+ */
 export function zshScript({ next, flags }: Vocabulary): string {
   return `#compdef hearsay
 _hearsay() {
@@ -32,7 +35,7 @@ function commandCase(name: string, flags: readonly Word[]): string {
       case "$previous" in ${values.join('')}esac ;;`
 }
 
-/** `word:what it means`, as `_describe` takes them. */
+/** Formats the words as `word:description`, the form that zsh's `_describe` expects. */
 function described(words: readonly Word[]): string {
   const quoted = (text: string) => `'${text.replaceAll("'", "'\\''")}'`
   const plain = (text: string) => text.replaceAll('\\', '\\\\').replaceAll(':', '\\:')

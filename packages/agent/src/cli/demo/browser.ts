@@ -8,8 +8,8 @@ export interface Desk {
 }
 
 /**
- * Whether a page is to be opened in a browser: by itself only where somebody sits at this machine's
- * own desktop, not over SSH, not in CI, not where the output goes elsewhere.
+ * Decides whether to open the dashboard in a browser. With `auto`, it opens only on a local
+ * desktop: not over SSH, not in CI, and not if the output is redirected.
  */
 export function opensPage(
   choice: OpenChoice,
@@ -31,8 +31,9 @@ export async function openPage(url: string): Promise<void> {
 const lookEveryMs = 500
 
 /**
- * Fires when the process that started this one is gone. npm starts a shell that starts us, and a
- * signal to npm ends the shell without reaching us: nobody would be left to stop the cluster.
+ * Returns a signal that aborts when the parent process has exited. npm runs this program through a
+ * shell, and a signal sent to npm kills that shell but does not reach us. Without this check, the
+ * cluster would keep running.
  */
 export function launcherGone(): AbortSignal {
   const gone = new AbortController()

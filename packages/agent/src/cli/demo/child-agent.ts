@@ -10,18 +10,18 @@ export interface Exit {
   readonly signal: NodeJS.Signals | null
 }
 
-/** Lines of a child's narration that are kept, to say why it ended. */
+/** The number of recent stderr lines that are kept for each agent, to explain why it exited. */
 const keptLines = 8
 
 /**
- * One agent as a process of its own, and the cluster as that agent sees it. It is not in our
- * process group, so that Ctrl-C reaches it through us alone; when we end in any way, the channel
- * to it closes and it leaves.
+ * An agent that runs as a child process, together with its view of the cluster. The child has its
+ * own process group, so Ctrl-C reaches only the parent, which then stops it. If the parent exits
+ * for any reason, the IPC channel closes and the agent leaves the cluster.
  */
 export class ChildAgent {
   readonly name: string
   readonly pid: number | undefined
-  /** Known members by name; bounded by what the agent itself remembers. */
+  /** The members that the agent knows, by name. A member is removed when the agent forgets it. */
   readonly view = new Map<string, MemberJson>()
   ready: Ready | undefined
   exit: Exit | undefined
@@ -42,13 +42,14 @@ export class ChildAgent {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       detached: true,
       windowsHide: true,
-      // With our variables, all children would have the same name and port.
+      // Remove the `HEARSAY_` variables, which would give all children the same name and port.
       env: Object.fromEntries(
         Object.entries(environment).filter(([key]) => !key.startsWith('HEARSAY_')),
       ),
     })
     this.pid = this.process.pid
-    // 'close' comes after the last line of its output.
+    // Wait for 'close' instead of 'exit', because 'close' is emitted after the child's last line of
+    // output.
     this.exited = once(this.process, 'close')
       .catch((error: Error) => {
         this.narrate(error.message)

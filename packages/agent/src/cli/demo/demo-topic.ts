@@ -6,7 +6,7 @@ import { clientOf } from './shared-keys.ts'
 
 export const demoPath = '/v1/topics/demo'
 
-/** A message of the topic, as one agent got it. */
+/** A message on the demo topic, and the agent that received it. */
 export interface Heard {
   readonly agent: string
   readonly from: string
@@ -14,8 +14,8 @@ export interface Heard {
 }
 
 /**
- * Subscribes at every agent, and publishes one message at the first. `heard` gets that one, and
- * all that anybody publishes later.
+ * Subscribes to the demo topic on every agent, and publishes one message through the first agent.
+ * The callback receives that message and all later ones.
  */
 export async function showTopic(
   agents: readonly ChildAgent[],
@@ -30,7 +30,7 @@ export async function showTopic(
         heard({ agent: agent.name, from: event.from, data: event.data })
     }
   }
-  // A stream that ends later is no failure: agents are there to be killed.
+  // Errors after the stream has opened are ignored, because the demo invites users to kill agents.
   const subscribe = (agent: ChildAgent) =>
     new Promise<void>((resolve, reject) => void listen(agent, resolve).then(resolve, reject))
   await Promise.all(agents.map(subscribe))

@@ -25,11 +25,15 @@ export interface FrameSize {
   readonly rows: number
 }
 
-/** The live picture: who is there, what can be done, what happened last. Fits the size. */
+/**
+ * Renders one frame of the live view, cut to fit `size`: the member table, the suggested commands,
+ * the demo keys and the latest events.
+ */
 export function frameLines(input: FrameInput, size: FrameSize, paint: Paint): string[] {
   const table = tableLines(headings, memberRows(input), { paint, width: size.columns - 2 })
   const hints = hintLines(input, size.columns - 2, paint).slice(0, Math.max(1, size.rows - 4))
-  // Two blank lines, the hints, and one line to spare for the cursor.
+  // The table gets the rows that remain after the hints, two blank lines and one line for the
+  // cursor.
   const room = Math.max(2, size.rows - hints.length - 3)
   const shownTable =
     table.length <= room
@@ -53,7 +57,8 @@ function memberRows({ children, reporter, now }: FrameInput): Cell[][] {
   const running = children.filter((child) => child.isRunning)
   const row = (name: string, member?: MemberJson, child?: ChildAgent): Cell[] => {
     const state = member?.state ?? (child?.isRunning === true ? 'starting' : 'forgotten')
-    // The news is still spreading where not all see the same.
+    // Count the agents that see the member in this state. If some do not, the change is still
+    // spreading by gossip.
     const same = running.filter((each) => each.view.get(name)?.state === state)
     return [
       name,
@@ -71,7 +76,10 @@ function memberRows({ children, reporter, now }: FrameInput): Cell[][] {
   return [...own, ...Array.from(view, ([name, member]) => row(name, member))]
 }
 
-/** The port alone where the host is that of the gossip beside it. */
+/**
+ * Returns the agent's HTTP address, shortened to `:PORT` if its host is the same as in the gossip
+ * column.
+ */
 function httpCell(child: ChildAgent | undefined): string {
   if (child?.ready === undefined) return ''
   const { gossip, http } = child.ready
@@ -96,7 +104,7 @@ function hintLines(input: FrameInput, width: number, paint: Paint): string[] {
     return [paint('dim', isStarting ? 'Starting the agents …' : 'No agent runs.')]
   }
   const other = children.findLast(({ isRunning }) => isRunning)?.ready?.http ?? ready.http
-  // The forms for Windows work in both cmd and PowerShell, which treat nested quotes differently.
+  // The Windows commands avoid nested quotes, which cmd and PowerShell treat differently.
   const [kill, curl, quote, data] =
     input.platform === 'win32'
       ? ['taskkill /F /PID', 'curl.exe', '"', '42']

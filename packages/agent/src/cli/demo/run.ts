@@ -27,9 +27,9 @@ const keptEvents = 16
 const drawn = new Set<AgentEvent['event']>(['join', 'suspect', 'alive', 'fail', 'leave', 'message'])
 
 /**
- * Runs `hearsay cluster` until it is interrupted, or until no agent runs any more. On a
- * terminal it draws a live table. Elsewhere it prints lines: the events of the first agent,
- * and the coming and going of the processes.
+ * Runs `hearsay cluster` until it is interrupted or all agents have exited. On a terminal it draws
+ * a live table. Otherwise it prints a line for each event of the first running agent, and reports
+ * when the processes are ready and when one exits.
  */
 export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
   const { hints, interrupted, nodes, output } = options
@@ -73,7 +73,7 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
   }
   const draw = () => screen?.draw(frame(screen.size, output.paint))
   const clock = setInterval(draw, frameMs)
-  /** A demonstration that fails is reported, and the cluster keeps running. */
+  /** Reports a failed step of the demo without throwing, so that the cluster keeps running. */
   const attempt = (failure: string, work: Promise<void>) =>
     work.catch((error: unknown) => {
       if (!interrupted.aborted) output.narrate(`${failure}: ${reasonOf(error)}`)
@@ -87,7 +87,8 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
     })
     tell({ event: 'ready', name: first.name, gossip: first.gossip, http: first.http, agents }, '')
     if (!isLive) {
-      // This table is never redrawn.
+      // Without a live view the table is printed only once, so wait until all agents see each
+      // other.
       await supervisor.converged(interrupted)
       const size = { columns: 120, rows: children.length + 16 }
       for (const line of frame(size, output.narrationPaint)) output.narratePainted(line)

@@ -4,7 +4,7 @@ import { httpLimits } from '../../contract/limits.ts'
 import { ApiClient } from '../client/api-client.ts'
 import type { ChildAgent } from './child-agent.ts'
 
-/** What is shown of a key: where it was written, and how soon the others had it. */
+/** A demo key, with the agent that wrote it and the time until each other agent could read it. */
 export interface SharedKey {
   readonly key: string
   readonly value: string
@@ -12,7 +12,10 @@ export interface SharedKey {
   readonly readOn: readonly { readonly name: string; readonly afterMs: number }[]
 }
 
-/** An agent that has just started may make a request wait for its first copy of the keys. */
+/**
+ * The request timeout. It is long, because an agent that has just started may delay requests until
+ * it has copied the keys.
+ */
 const timeoutMs = httpLimits.firstCopyMs + 3_000
 const pollMs = 2
 const values = { greeting: 'hello', 'fruit/apple': 'red', 'fruit/pear': 'green' }
@@ -23,8 +26,8 @@ export function clientOf(agent: ChildAgent | undefined, signal: AbortSignal): Ap
 }
 
 /**
- * Writes a few keys on the first agent and reads them on the others, as anybody would who tries it
- * out. Rejects when an agent does not have a key in time.
+ * Writes a few keys through the first agent's HTTP API, and polls the other agents until they
+ * return them. Rejects if a key does not reach an agent in time.
  */
 export async function shareKeys(
   [first, ...others]: readonly ChildAgent[],

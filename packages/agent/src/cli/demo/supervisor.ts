@@ -11,7 +11,10 @@ export interface SupervisorOptions {
   readonly onExit: (child: ChildAgent) => void
 }
 
-/** Up to so many start one after the other, so that the ports are in the order of the names. */
+/**
+ * Clusters of up to this size start their agents one at a time, so that the ports are assigned in
+ * the order of the names.
+ */
 const mostInOrder = 5
 const startTimeoutMs = 30_000
 const convergenceTimeoutMs = 5_000
@@ -26,7 +29,11 @@ export class Supervisor implements AsyncDisposable {
     this.options = options
   }
 
-  /** Resolves with the first agent when that one sees all the others alive. @throws CommandFailure */
+  /**
+   * Starts all agents. Resolves with the first agent's `ready` event once that agent sees all the
+   * others as alive.
+   * @throws CommandFailure
+   */
   async start(signal: AbortSignal): Promise<Ready> {
     const { nodes } = this.options
     const first = await this.ready(this.launch('node-1', []), signal)
@@ -39,7 +46,10 @@ export class Supervisor implements AsyncDisposable {
     return first
   }
 
-  /** Waits until every agent sees all the others, or gossip has had enough time for that. */
+  /**
+   * Waits until every agent sees all the others as alive, or until `convergenceTimeoutMs` has
+   * passed.
+   */
   async converged(signal: AbortSignal): Promise<void> {
     const deadline = performance.now() + convergenceTimeoutMs
     while (!this.children.every((child) => this.seesAll(child)) && performance.now() < deadline) {
@@ -52,7 +62,9 @@ export class Supervisor implements AsyncDisposable {
     return [...(child?.view.values() ?? [])].filter(isAlive).length >= this.options.nodes
   }
 
-  /** The first agent that runs: the table shows its view of the others. */
+  /**
+   * The first agent that is running and ready. The table shows this agent's view of the cluster.
+   */
   get reporter(): ChildAgent | undefined {
     return this.children.find((child) => child.isRunning && child.ready !== undefined)
   }
@@ -91,8 +103,9 @@ export class Supervisor implements AsyncDisposable {
   }
 
   /**
-   * All leave in good order; what does not in time is killed. One stays until the others are gone:
-   * a member that leaves tells somebody, and would wait in vain if all left at once.
+   * Stops all agents gracefully, and kills any that have not exited after `stopTimeoutMs`. One
+   * agent is stopped last, because a leaving member waits until it has told another member, and
+   * would wait in vain if all left at once.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.isStopping = true

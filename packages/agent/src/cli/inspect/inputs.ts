@@ -18,7 +18,10 @@ export interface InspectInput {
 
 export type InspectDefaults = Omit<InspectInput, 'bytes' | 'seen'>
 
-/** Null and the empty text say that there is none: programs that capture write every field. */
+/**
+ * The schema of one JSON input line. Optional fields may also be null or empty, because capture
+ * tools tend to write every field.
+ */
 const lineSchema = z.looseObject({
   hex: z.string(),
   channel: z.enum(channels).nullish(),
@@ -26,14 +29,20 @@ const lineSchema = z.looseObject({
   label: z.string().nullish(),
 })
 
-/** Hexadecimal digits, with spaces or colons between bytes where one likes. */
+/**
+ * Parses hexadecimal digits, optionally separated by spaces or colons. Returns undefined if the
+ * text is not valid hex.
+ */
 export function bytesFromHex(text: string): Uint8Array | undefined {
   const digits = text.replace(/^0x/i, '').replace(/[\s:]/g, '')
   if (digits.length % 2 !== 0 || !/^[0-9a-f]*$/i.test(digits)) return undefined
   return Uint8Array.from(Buffer.from(digits, 'hex'))
 }
 
-/** The inputs in a text: on each line hexadecimal digits, or a JSON object with a `hex` field. */
+/**
+ * Parses a text with one input on each line: either hexadecimal digits, or a JSON object with a
+ * `hex` field.
+ */
 export function* textInputs(
   text: string,
   source: string,
@@ -78,7 +87,10 @@ function keyOf(text: string, where: string): Uint8Array {
   return readGiven(`${where}: key`, () => readKey(text))
 }
 
-/** What is in a pcap or pcapng, and notes that say what is not shown. */
+/**
+ * Extracts the inputs from a pcap or pcapng file. `notes` reports skipped frames and a truncated
+ * file.
+ */
 export function captureInputs(
   content: Uint8Array,
   source: string,

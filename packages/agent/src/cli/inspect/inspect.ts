@@ -5,20 +5,22 @@ import { inspectStream } from './stream.ts'
 
 export interface InspectOptions {
   readonly channel?: Channel | undefined
-  /** Keys to try. A `Keyring` can be used for several inputs. */
+  /** The gossip keys to try for decryption. A `Keyring` can be reused for several inputs. */
   readonly keys?: Keyring | readonly Uint8Array[] | undefined
   /**
-   * The cluster's label, which encryption authenticates. It is needed if the bytes do not begin with
-   * it: in replies on streams, and behind a proxy that removes labels.
+   * The cluster's label, which is needed for decryption because it is authenticated data. Pass it
+   * if the bytes do not start with the label, as in stream replies, or behind a proxy that removes
+   * labels.
    */
   readonly label?: string | undefined
 }
 
 /**
- * Shows what is in bytes taken from the network: the layers around the messages, and the messages as
- * plain objects. Bytes never make it throw: what does not decode becomes a message of type `error`.
+ * Decodes captured network bytes into their layers (label, encryption and so on) and their
+ * messages, as plain objects. Invalid bytes never cause an exception: they produce a message of
+ * type `error`.
  *
- * @throws MemberlistError ERR_KEY: a key of another length
+ * @throws MemberlistError ERR_KEY if a key has an invalid length
  */
 export function inspect(bytes: Uint8Array, options: InspectOptions = {}): Inspection {
   const { channel = 'packet', keys = [], label } = options

@@ -2,7 +2,10 @@ import type { Keyring, RejectionReason } from '@hearsay/memberlist/wire'
 import type { InspectedStruct } from './message.ts'
 import { Undecodable } from './undecodable.ts'
 
-/** Where bytes were seen: one datagram, or all that one side of a connection sent. */
+/**
+ * The kinds of input: a single datagram, or everything that the client or the server sent on one
+ * TCP connection.
+ */
 export const channels = ['packet', 'stream-request', 'stream-reply'] as const
 
 export type Channel = (typeof channels)[number]
@@ -11,36 +14,41 @@ export type InspectedLayer =
   | { type: 'label'; label: string }
   | { type: 'encrypt'; version: 0 | 1 }
   | { type: 'crc'; ok: boolean }
-  /** `bytes`: after decompression; 0 if that failed. */
+  /** `bytes` is the decompressed size, or 0 if decompression failed. */
   | { type: 'compress'; algo: number; bytes: number }
-  /** `count`: what the header says. */
+  /** `count` is the number of parts according to the compound header. */
   | { type: 'compound'; count: number }
 
 export type InspectedMessage =
   | InspectedStruct
   | { type: 'user'; payload: string }
   /**
-   * Something did not decode. `offset` counts from the start of the innermost decrypted or
-   * decompressed bytes around it, or of the input if there are none.
+   * A decoding error. `offset` is relative to the innermost decrypted or decompressed buffer, or to
+   * the input if it is neither encrypted nor compressed.
    */
   | { type: 'error'; reason: RejectionReason; offset: number }
 
 export interface Inspection {
   channel: Channel
-  /** Outermost first. The layers of a compound's parts follow in the order of the parts. */
+  /** The layers, outermost first. After a compound layer come the layers of its parts, in order. */
   layers: InspectedLayer[]
   messages: InspectedMessage[]
 }
 
-/** What is known about the sender's settings, and what was found so far. */
+/** The state of one inspection: the sender's keys and label, and the layers decoded so far. */
 export interface Context {
   readonly keyring: Keyring
-  /** The label to use if the bytes have none of their own: replies never do. */
+  /**
+   * The label to assume if the bytes do not start with one. Stream replies never contain a label.
+   */
   readonly label: Uint8Array
   readonly layers: InspectedLayer[]
 }
 
-/** Reads messages. If something does not decode, an error follows those before it. */
+/**
+ * Runs `read`. If it hits undecodable bytes, an `error` message is appended after the messages that
+ * were already decoded.
+ */
 export function attempt(messages: InspectedMessage[], read: () => void): void {
   try {
     read()

@@ -8,7 +8,9 @@ export interface Labelled {
   readonly label: Uint8Array
 }
 
-/** Removes a label, whatever it is. An inspection does not check who belongs to the cluster. */
+/**
+ * Strips the label header, if there is one. Unlike a real member, the inspector accepts any label.
+ */
 export function peelLabel({ label: fallback, layers }: Context, bytes: Uint8Array): Labelled {
   if (bytes[0] !== wire.HAS_LABEL) return { bytes, position: 0, label: fallback }
   const position = 2 + (bytes[1] ?? 0)

@@ -2,14 +2,17 @@ import { Buffer } from 'node:buffer'
 import * as wire from '@hearsay/memberlist/wire'
 import { read, Undecodable } from './undecodable.ts'
 
-// Messages as plain objects, for people and for JSON. They have the fields of Go's structs, with the
-// same names and in the same order. A field that was absent has its zero value.
+// Converts decoded messages into plain objects, for display and for JSON. The objects have the
+// fields of Go's structs, with the same names and in the same order. A missing field has its zero
+// value.
 //
-//   strings    text; a byte that is no UTF-8 as the lone surrogate U+DC80 to U+DCFF, which JSON
-//              writes as "\udc80" to "\udcff": nothing is lost, and no two names look alike
-//   addresses  text, "" when empty; IPv4 in its 16-byte form as IPv4; of another length "?" and hex
-//   Vsn        numbers
-//   others     lower-case hex
+// Strings become text. A byte that is not valid UTF-8 becomes a lone surrogate from U+DC80 to
+// U+DCFF, which JSON writes as "\udc80" to "\udcff", so no byte is lost and different names stay
+// different.
+//
+// Addresses become text, or "" if they are empty. An IPv4 address in its 16-byte form is shown as
+// IPv4, and an address of an invalid length as "?" followed by hex. `Vsn` becomes a list of
+// numbers, and all other byte fields become lower-case hex.
 
 export type InspectedStruct = ReturnType<typeof inspectStruct>
 
@@ -34,7 +37,11 @@ function source(view: wire.PingView) {
   }
 }
 
-/** Reads a message after its type byte. Not for user messages. @throws Undecodable */
+/**
+ * Decodes the body of a message of the given type. The reader must be positioned after the type
+ * byte. User messages are not handled here.
+ * @throws Undecodable
+ */
 export function inspectStruct(reader: wire.Reader, type: number) {
   switch (type) {
     case wire.PING: {
@@ -110,12 +117,15 @@ function inspectPushPull(reader: wire.Reader) {
     Join: view.join,
     Nodes: nodes,
     UserState: hexOf(bytes, position, position + view.userStateLength),
-    // Only from members that run hearsay: 8 bytes for each part of their table.
+    // Only hearsay members send a digest. It has 8 bytes for each part of their member table.
     ...(!view.digest.isNil && { Digest: hex(view.digest) }),
   }
 }
 
-/** `State`: 0 alive, 1 suspect, 2 dead, 3 left. */
+/**
+ * Decodes one member of a push/pull message. `State` is 0 for alive, 1 for suspect, 2 for dead and
+ * 3 for left.
+ */
 function inspectNode(reader: wire.Reader) {
   const view = read(reader, new wire.AliveView(), wire.decodeAlive)
   return {

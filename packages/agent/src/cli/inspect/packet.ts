@@ -6,7 +6,9 @@ import { Undecodable } from './undecodable.ts'
 
 type Position = Omit<Labelled, 'label'>
 
-/** Reads a packet as a member does: the same layers as `PacketOpener` and `MessageCursor`. */
+/**
+ * Decodes a packet through the same layers that a member's `PacketOpener` and `MessageCursor` use.
+ */
 export function inspectPacket(
   context: Context,
   packet: Uint8Array,
@@ -44,7 +46,8 @@ export function inspectPacket(
     walk(bytes, position, bytes.length, wire.MAX_NESTED_LAYERS)
     return
   }
-  // The outermost compression counts neither as a layer nor against what may come out of others.
+  // The outermost compression does not count against the nesting limit, or against the size limit
+  // that the inner compressed layers share.
   const content = peelCompression(context, bytes, position + 1, bytes.length, allowance)
   walk(content, 0, content.length, wire.MAX_NESTED_LAYERS)
 }
@@ -52,7 +55,7 @@ export function inspectPacket(
 function inspectMessage(bytes: Uint8Array, start: number, end: number): InspectedMessage {
   const type = bytes[start]
   if (type === wire.USER) return { type: 'user', payload: hexOf(bytes, start + 1, end) }
-  // These come only on streams.
+  // Error and push/pull messages are valid only on streams.
   if (type === wire.ERR || type === wire.PUSH_PULL) throw new Undecodable('unknown-type', start)
   const reader = new wire.Reader()
   reader.reset(bytes, start + 1, end)
@@ -60,8 +63,9 @@ function inspectMessage(bytes: Uint8Array, start: number, end: number): Inspecte
 }
 
 /**
- * Encryption has no type byte: what decrypts is encrypted. Anything else may be plaintext, as for a
- * member that does not verify incoming packets.
+ * Decrypts the packet if it is encrypted. Packets have no type byte for encryption, so the only way
+ * to find out is to try the keys. If no key fits and the bytes do not look encrypted, they are
+ * treated as plaintext, as by a member that does not verify incoming packets.
  */
 function peelEncryption(
   { keyring, layers }: Context,

@@ -1,30 +1,30 @@
 /*
- * The two capture file formats, as far as frames go.
+ * Extracts the frames from pcap and pcapng files. These are the parts of each format that are used:
  *
- *   pcap    magic u32 (also says the byte order, and micro- or nanoseconds), 16 bytes, link type u32
+ *   pcap    magic u32 (also gives the byte order, and micro- or nanoseconds), 16 bytes, link type u32
  *           then frames: seconds u32, fraction u32, captured u32, original u32, bytes
  *   pcapng  blocks: type u32, length u32, body padded to 4, length u32 again
- *           section header  0a0d0d0a  byte order magic 1a2b3c4d; interfaces are counted anew
+ *           section header  0a0d0d0a  byte order magic 1a2b3c4d; resets the interface numbers
  *           interface       1         link type u16, 2 bytes, snap length u32, options
  *           packet          6         interface u32, time high u32, low u32, captured u32, original u32
  */
 export interface Frame {
-  /** Milliseconds since 1970. */
+  /** The capture time in milliseconds since the Unix epoch. */
   readonly timeMs: number
-  /** LINKTYPE_ number of the tcpdump registry. */
+  /** The frame's link-layer type, as a LINKTYPE_ number from tcpdump's registry. */
   readonly linkType: number
   readonly bytes: Uint8Array
 }
 
 export interface FrameFile {
   readonly frames: readonly Frame[]
-  /** It ends in the middle of a frame; the whole ones before are there. */
+  /** Whether the file ends in the middle of a frame. `frames` still has all complete frames. */
   readonly truncated: boolean
 }
 
 const SECTION = 0x0a0d0d0a
 const BYTE_ORDER = 0x1a2b3c4d
-/** Fractions in a millisecond, by the magic number of a pcap. */
+/** Maps each pcap magic number to the number of timestamp units in a millisecond. */
 const resolutions = new Map([
   [0xa1b2c3d4, 1_000],
   [0xa1b23c4d, 1_000_000],
@@ -65,7 +65,10 @@ function readClassic(bytes: Uint8Array): FrameFile {
   return { frames, truncated: position !== bytes.length }
 }
 
-/** Walks over the blocks of a pcapng file. Bounded by the file: a block has 12 bytes at least. */
+/**
+ * Reads the frames of a pcapng file. The loop always ends, because every block must be at least 12
+ * bytes long.
+ */
 function readBlocks(bytes: Uint8Array): FrameFile {
   const view = viewOf(bytes)
   const frames: Frame[] = []
@@ -90,7 +93,8 @@ function readBlocks(bytes: Uint8Array): FrameFile {
     if (from !== undefined) {
       const units = block.getUint32(4, little) * 2 ** 32 + block.getUint32(8, little)
       const captured = body.subarray(20, 20 + block.getUint32(12, little))
-      // More digits than a double has would show as a fraction of a microsecond.
+      // Round to whole milliseconds, because the timestamp can have more digits than a double
+      // holds, which would show up as a tiny fractional error.
       const timeMs = Math.round(units / from.perMs)
       frames.push({ timeMs, linkType: from.linkType, bytes: captured })
     }
@@ -99,7 +103,10 @@ function readBlocks(bytes: Uint8Array): FrameFile {
   return { frames, truncated: position < bytes.length }
 }
 
-/** The option if_tsresol: a negative power of 10, or of 2 with the top bit set. */
+/**
+ * Returns the number of timestamp units in a millisecond, from the interface's `if_tsresol` option.
+ * That option gives the unit as a negative power of 10, or of 2 if its top bit is set.
+ */
 function unitsPerMs(block: DataView, little: boolean): number {
   for (let at = 8; at + 4 < block.byteLength; ) {
     const length = block.getUint16(at + 2, little)

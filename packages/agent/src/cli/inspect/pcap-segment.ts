@@ -12,23 +12,23 @@ export interface Segment {
 }
 
 export type SkipReason =
-  /** A link type, network or transport protocol that is not read. */
+  /** The frame uses an unsupported link type, network protocol or transport protocol. */
   | 'other-protocol'
   | 'fragment'
-  /** Cut off by the capture, or not what it says it is. */
+  /** The frame was truncated during the capture, or its headers are inconsistent. */
   | 'malformed'
 
 const UDP = 17
 const TCP = 6
 
-/** Where IP begins, after the header of the link, by LINKTYPE_ number. */
+/** The length of the link-layer header that precedes the IP header, for each LINKTYPE_ number. */
 const linkHeaders: Readonly<Record<number, number>> = {
-  0: 4, // loopback of BSD
-  108: 4, // loopback of OpenBSD
+  0: 4, // BSD loopback
+  108: 4, // OpenBSD loopback
   1: 14, // Ethernet
-  113: 16, // all devices of Linux
-  276: 20, // the same, version 2
-  ...{ 12: 0, 14: 0, 101: 0, 228: 0, 229: 0 }, // IP alone
+  113: 16, // Linux cooked capture (tcpdump -i any)
+  276: 20, // Linux cooked capture, version 2
+  ...{ 12: 0, 14: 0, 101: 0, 228: 0, 229: 0 }, // raw IP without a link-layer header
 }
 const vlanTags = new Set([0x8100, 0x88a8, 0x9100])
 
@@ -43,7 +43,7 @@ export function readSegment({ linkType, bytes }: Frame): Segment | SkipReason {
 
 function readIpv4(bytes: Uint8Array, position: number): Segment | SkipReason {
   const headerLength = (bytes[position] & 0x0f) * 4
-  // With segmentation by the network card the length is 0, and what was captured counts.
+  // With TCP segmentation offload the length field is 0, so use the captured length instead.
   const length = u16(bytes, position + 2) || bytes.length - position
   const start = position + headerLength
   const end = Math.min(bytes.length, position + length)
@@ -56,7 +56,9 @@ function readIpv4(bytes: Uint8Array, position: number): Segment | SkipReason {
   return readTransport(bytes, bytes[position + 9], start, end, hosts)
 }
 
-/** Headers between that of IPv6 and the transport's: hop-by-hop, routing, destination options. */
+/**
+ * The IPv6 extension headers that are skipped: hop-by-hop options, routing and destination options.
+ */
 const extensions = new Set([0, 43, 60])
 
 function readIpv6(bytes: Uint8Array, position: number): Segment | SkipReason {
@@ -98,7 +100,7 @@ function readTransport(
   }
 }
 
-/** 0 beyond the end. */
+/** Reads a big-endian 16-bit integer. Bytes past the end of the buffer count as 0. */
 function u16(bytes: Uint8Array, at: number): number {
   return ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0)
 }

@@ -5,31 +5,31 @@ import { readSegment, type Segment, type SkipReason } from './pcap-segment.ts'
 
 export { isCapture } from './pcap-file.ts'
 
-/** One datagram, or all that one side of a connection sent. */
+/** One UDP datagram, or all bytes that one side of a TCP connection sent. */
 export interface CapturedInput {
   readonly channel: Channel
   readonly bytes: Uint8Array
-  /** Milliseconds since 1970, of the (first) frame. */
+  /** The capture time of the input's first frame, in milliseconds since the Unix epoch. */
   readonly timeMs: number
   readonly source: Endpoint
   readonly destination: Endpoint
 }
 
 interface CaptureReading {
-  /** In the order in which the first frame of each was captured. */
+  /** The inputs, in the order in which their first frames were captured. */
   readonly inputs: CapturedInput[]
   readonly skipped: Readonly<Record<SkipReason, number>>
   readonly truncated: boolean
 }
 
 /**
- * Reads a capture file: pcap of either byte order, in micro- or nanoseconds, or pcapng; Ethernet
- * (with VLAN tags), loopback, raw IP and Linux cooked frames; IPv4 and IPv6, not fragmented. UDP
- * payloads are packets. TCP is put together for each direction: what the side that opened the
- * connection sent is a request, the other's a reply.
+ * Reads a pcap file (either byte order, micro- or nanoseconds) or a pcapng file. It supports
+ * Ethernet with VLAN tags, loopback, raw IP and Linux cooked frames, carrying unfragmented IPv4 or
+ * IPv6. Each UDP payload becomes a packet. TCP is reassembled for each direction: the client's
+ * bytes become a request, and the server's bytes a reply.
  *
- * @param ports keep only traffic to or from these ports; all if it is left out
- * @returns undefined if this is no capture file
+ * @param ports keeps only traffic to or from these ports. By default all traffic is kept.
+ * @returns undefined if the bytes are not a capture file
  */
 export function readCapture(
   bytes: Uint8Array,
@@ -38,7 +38,8 @@ export function readCapture(
   const file = readFrames(bytes)
   if (file === undefined) return undefined
   const streams = new CapturedStreams()
-  // Streams go on to the end of the file.
+  // The inputs are built after the last frame, because a TCP stream can continue until the end of
+  // the file.
   const pending: (() => CapturedInput)[] = []
   const skipped = { 'other-protocol': 0, fragment: 0, malformed: 0 }
   for (const frame of file.frames) {
@@ -61,18 +62,23 @@ function isWanted({ source, destination }: Segment, ports?: readonly number[]): 
 
 const SYN = 2
 const ACK = 16
-/** The lowest port that Linux gives to clients; servers rarely listen above. */
+/**
+ * The lowest ephemeral port that Linux assigns to clients. Servers rarely listen on a higher port.
+ */
 const FIRST_EPHEMERAL = 32_768
 
-/** What one side of a connection sent: segments may come twice, overlap, and be out of order. */
+/**
+ * The TCP segments that one side of a connection sent. They may be duplicated, overlapping or out
+ * of order.
+ */
 interface Side {
-  /** The number of its first byte, where its SYN was captured. */
+  /** The sequence number of this side's first data byte, if its SYN was captured. */
   base: number | undefined
   readonly pieces: { readonly sequence: number; readonly bytes: Uint8Array }[]
 }
 
 interface Connection {
-  /** The side that asks, as far as it is known. */
+  /** The host and port of the side that opened the connection, once that is known or guessed. */
   client: string | undefined
   readonly sides: Map<string, Side>
 }
@@ -80,12 +86,16 @@ interface Connection {
 class CapturedStreams {
   private readonly connections = new Map<string, Connection>()
 
-  /** @returns with the first data of a side, what gives all that it sent */
+  /**
+   * Adds a TCP segment to its connection.
+   * @returns a function that reassembles the sender's stream, if this is the sender's first segment
+   * with data
+   */
   add(segment: Segment): (() => Pick<CapturedInput, 'channel' | 'bytes'>) | undefined {
     const { source, destination, flags, payload } = segment
     const [from = '', to = ''] = [source, destination].map(({ host, port }) => `${host} ${port}`)
     const begins = (flags & SYN) !== 0
-    // The SYN counts as one.
+    // A SYN uses up one sequence number.
     const sequence = begins ? (segment.sequence + 1) >>> 0 : segment.sequence
     const opens = begins && (flags & ACK) === 0
     const key = [from, to].sort().join(' ')
@@ -102,7 +112,8 @@ class CapturedStreams {
       connection.client = opens ? from : to
     }
     if (payload.length === 0) return undefined
-    // Without a handshake, the client is the side with an ephemeral port, or else the first sender.
+    // If the handshake was not captured, assume that the client is the side with an ephemeral port,
+    // or else the first sender.
     const isAnswer = source.port < FIRST_EPHEMERAL && destination.port >= FIRST_EPHEMERAL
     connection.client ??= isAnswer ? to : from
     if (side.pieces.push({ sequence, bytes: payload }) > 1) return undefined
@@ -114,10 +125,11 @@ class CapturedStreams {
   }
 }
 
-/** The bytes in order, up to the first that the capture does not have. */
+/** Reassembles the segments in sequence order, and stops at the first gap in the capture. */
 function assembled({ base, pieces }: Side): Uint8Array {
   const origin = base ?? pieces[0]?.sequence ?? 0
-  // Numbers wrap around.
+  // TCP sequence numbers wrap around at 32 bits, so the offsets are computed as signed 32-bit
+  // integers.
   const placed = pieces.map(({ sequence, bytes }) => ({ at: (sequence - origin) | 0, bytes }))
   placed.sort((a, b) => a.at - b.at)
   let end = base === undefined ? (placed[0]?.at ?? 0) : 0

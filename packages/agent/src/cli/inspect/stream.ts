@@ -5,7 +5,7 @@ import { type Labelled, peelCompression, peelLabel } from './layers.ts'
 import { hexOf, inspectStruct } from './message.ts'
 import { read, Undecodable } from './undecodable.ts'
 
-/** Reads a whole stream as a member does: the same layers as `StreamReader`. */
+/** Decodes a complete stream through the same layers that a member's `StreamReader` uses. */
 export function inspectStream(
   context: Context,
   stream: Uint8Array,
@@ -47,8 +47,8 @@ function inspectPlain(context: Context, bytes: Uint8Array, position: number): In
 }
 
 /**
- * Reads a message at its type byte. Both directions may have all messages that come on streams,
- * because the direction of a captured stream is often a guess.
+ * Decodes the message whose type byte is at `position`. Every stream message type is accepted in
+ * both directions, because the direction of a captured stream is often a guess.
  */
 function inspectContent(bytes: Uint8Array, position: number): InspectedMessage {
   const type = bytes[position]

@@ -1,6 +1,6 @@
 import type { Reader, RejectionReason } from '@hearsay/memberlist/wire'
 
-/** Thrown where bytes do not decode. `attempt` makes a message of it. */
+/** Thrown when bytes cannot be decoded. `attempt` turns it into a message of type `error`. */
 export class Undecodable extends Error {
   readonly reason: RejectionReason
   readonly offset: number
@@ -12,7 +12,10 @@ export class Undecodable extends Error {
   }
 }
 
-/** Reads a struct into its view. @throws Undecodable */
+/**
+ * Decodes a struct into `view` and returns that view.
+ * @throws Undecodable
+ */
 export function read<View>(
   reader: Reader,
   view: View,

@@ -2,10 +2,13 @@ import { type Flags, flagName } from '../../configuration/flag.ts'
 import type { Given } from '../../configuration/resolve.ts'
 import { shellQuote } from '../../output/shell-quote.ts'
 
-/** The flags that are left out of a command line for repeating a run. */
+/** The flags that `repeatable` omits from the command line that it builds. */
 const notRepeated = new Set('seed runs report workers force output color config shrink'.split(' '))
 
-/** The flags that somebody needs to get the same again, as they were given. */
+/**
+ * Returns the flags that are needed to repeat a simulation, as the user wrote them and quoted for a
+ * shell.
+ */
 export function repeatable(flags: Flags, texts: Given): string {
   const repeated = Object.keys(flags).filter((key) => !notRepeated.has(key))
   return repeated

@@ -13,7 +13,7 @@ export interface Execution {
 
 export type OnRun = (label: string, run: simulator.RunSummary) => void
 
-/** Runs all candidates with all seeds. At an interruption it gives what there is by then. */
+/** Runs every candidate with every seed. If it is interrupted, it returns the results so far. */
 export async function execute(
   plan: Plan,
   workers: number,
@@ -64,8 +64,10 @@ export async function execute(
 }
 
 /**
- * How many runs fit side by side.
- * @throws CommandFailure with exit code 2 where not even one does, told before it starts
+ * Returns how many simulations can run in parallel, given the free memory and the requested number
+ * of workers.
+ * @throws CommandFailure with exit code 2 if even one simulation would not fit into memory, unless
+ * `isForced` is set
  */
 export function fittingWorkers(plan: Plan, wanted: number | undefined, isForced: boolean): number {
   const usable = simulator.usableBytes()

@@ -14,11 +14,17 @@ export interface Plan {
   readonly answers: string
   readonly candidates: readonly simulator.Candidate[]
   readonly seeds: readonly number[]
-  /** The scenario of a run: the candidate's, or one that the seed draws. */
+  /**
+   * Returns the scenario for one run: the candidate's own, or with `--scenario swarm`, a random
+   * scenario generated from the seed.
+   */
   readonly scenarioFor: (candidate: simulator.Candidate, seed: number) => simulator.Scenario
 }
 
-/** @throws CommandFailure with exit code 2 */
+/**
+ * Builds the list of candidates and seeds to simulate from the flags of `hearsay sim`.
+ * @throws CommandFailure with exit code 2
+ */
 export function planOf(values: Values<typeof simFlags>, operands: readonly string[]): Plan {
   const { seed = randomInt(MAX_SEED - values.runs), runs } = values
   if (seed + runs - 1 > MAX_SEED) {
@@ -64,7 +70,10 @@ function swarmPlan(
   }
 }
 
-/** @throws CommandFailure where a flag says what the swarm draws */
+/**
+ * Rejects flags such as `--nodes`, whose values `--scenario swarm` generates from the seed.
+ * @throws CommandFailure with exit code 2
+ */
 export function refuseWithSwarm(values: ScenarioValues): void {
   const { nodes, profile, set, rules, loss, delay, checkers, for: forMs } = values
   const given = Object.entries({ nodes, profile, rules, loss, delay, checkers, for: forMs })
@@ -106,7 +115,10 @@ function candidatesOf(
   }))
 }
 
-/** The file's own name where that tells it from the others. */
+/**
+ * Returns the file's base name as its label, or the full path if another file has the same base
+ * name.
+ */
 function labelOf(file: string, files: readonly string[]): string {
   const short = (path: string) => (path.split('/').at(-1) ?? path).replace(/\.json$/, '')
   return files.filter((other) => short(other) === short(file)).length > 1 ? file : short(file)
@@ -133,7 +145,10 @@ function tooMany(count: number): CommandFailure {
   )
 }
 
-/** The scenario that the flags say: by name or from a file, single flags over it. */
+/**
+ * Loads the scenario that `--scenario` selects by name or path, and applies flags such as `--nodes`
+ * on top of it.
+ */
 export function scenarioOf(values: ScenarioValues): simulator.Scenario {
   const { nodes, profile, set, rules, scenario: given, loss, delay, checkers, for: forMs } = values
   const over: simulator.Over = {
@@ -154,7 +169,10 @@ export function scenarioOf(values: ScenarioValues): simulator.Scenario {
   return { ...scenario, ...checkedBy(checkers) }
 }
 
-/** Without checkers, a run need not wait for the members to agree at the end. */
+/**
+ * Returns the scenario fields for `--checkers`. Without checkers, a run can skip the final phase in
+ * which it waits for the members to agree.
+ */
 function checkedBy(checkers: 'all' | 'none' | undefined): Partial<simulator.Scenario> {
   if (checkers === undefined) return {}
   return checkers === 'none' ? { checkers: [], livenessMs: 0, endsAfterMs: 0 } : { checkers: 'all' }
@@ -170,7 +188,7 @@ function scenarioFromFile(path: string, over: simulator.Over): simulator.Scenari
   return told(() => simulator.scenarioFrom(readSettingsFile(path, largestFileBytes), path, over))
 }
 
-/** Reports an invalid scenario as a usage error, with its message. */
+/** Runs `make`, and turns a `ScenarioError` into a usage error with the same message. */
 function told<Value>(make: () => Value): Value {
   try {
     return make()

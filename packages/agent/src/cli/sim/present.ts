@@ -6,7 +6,10 @@ import type { Plan } from './plan.ts'
 
 export type Replay = (seed: number, outcome: simulator.Outcome) => string
 
-/** Writes what came out: failed checkers first, then the table, or all of it as JSON. */
+/**
+ * Prints the simulation's results: either the failed checks followed by a table, or everything as
+ * JSON.
+ */
 export function present(output: Output, plan: Plan, execution: Execution, replay: Replay): void {
   if (output.format === 'table') presentTable(output, plan, execution, replay)
   else output.answer(resultJson(plan, execution), [])
@@ -37,7 +40,10 @@ function presentTable(
     output.table(simulator.resultHeadings, first.results.map(simulator.resultCells))
 }
 
-/** The failing seeds, each with what failed first in it and how to see it again. */
+/**
+ * Returns two lines for each failed run: its seed and first violation, and the command that replays
+ * it.
+ */
 export function failureLines(outcomes: readonly simulator.Outcome[], replay: Replay): string[] {
   return outcomes.flatMap((outcome) =>
     outcome.runs.flatMap(({ seed, violations: [first] }) =>
@@ -71,7 +77,7 @@ function resultJson({ title, answers, seeds }: Plan, execution: Execution): obje
         label: simulator.figures[figure].label,
         unit: simulator.figures[figure].unit,
         mean: estimate.value,
-        // One run alone bounds nothing: null.
+        // A single run has no confidence interval, so its bounds become null.
         low: finiteOrNull(estimate.low),
         high: finiteOrNull(estimate.high),
         least,

@@ -6,7 +6,10 @@ import type { Execution } from './execute.ts'
 import type { Plan } from './plan.ts'
 import type { Replay } from './present.ts'
 
-/** Fails before anything has run, not after. */
+/**
+ * Checks that an output file is writable, so that a bad path fails before the simulation instead of
+ * after it.
+ */
 export function checkWritable(flag: string, path: string): void {
   try {
     writeFileSync(path, '', { flag: 'a' })
@@ -40,7 +43,10 @@ export function writeReport(
   writeFileSync(path, html)
 }
 
-/** The first run that failed, else the first one, run once more with somebody who looks. */
+/**
+ * Records a timeline for the report by repeating the first failed run, or the first run if none
+ * failed.
+ */
 function pictureOf(
   plan: Plan,
   outcomes: readonly simulator.Outcome[],

@@ -15,12 +15,12 @@ import {
 import { Refusal } from '../../configuration/refusal.ts'
 import { profileNames, readSettings } from '../../configuration/settings.ts'
 
-/** The scenario that is itself drawn from the seed. */
+/** The `--scenario` value that generates a random scenario from each seed. */
 export const SWARM = 'swarm'
 
 export const MAX_SEED = 2 ** 32 - 1
 
-/** What is simulated: the flags of `hearsay sim` and of `hearsay sim replay`. */
+/** The flags that define the scenario. `hearsay sim` and `hearsay sim replay` share them. */
 export const scenarioFlags = {
   ...commonFlags,
   nodes: single('N', 'how many members', wholeNumber(2, 100_000), {
@@ -75,7 +75,7 @@ export const simFlags = {
     'FILE FILE…',
     'files side by side: scenarios, or settings for one of the list',
     (text) => text,
-    // The name of a file may have spaces.
+    // Do not split at spaces, because a file name may contain them.
     { partsOf: (text) => text.split(/[,;]/).flatMap((path) => path.trim() || []) },
   ),
   report: single('FILE.html', 'write a report: one file, works offline', (text) => text),
@@ -94,7 +94,10 @@ function readLoss(text: string): number {
 
 const largestDelayMs = 60_000
 
-/** Reads `2ms`, `0.5..20ms` or `0.5ms..20ms`: the last unit counts for both ends. */
+/**
+ * Parses a delay such as `2ms`, `0.5..20ms` or `0.5ms..20ms`. If the lower bound has no unit, it
+ * uses the upper bound's.
+ */
 function readDelay(text: string): Range {
   const parts = text.split('..').map((part) => /^(\d+(?:\.\d+)?)(ms|s)?$/.exec(part))
   const unit = parts.at(-1)?.[2]

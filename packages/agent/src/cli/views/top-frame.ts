@@ -14,7 +14,10 @@ export interface TopInput {
 
 const headings = ['NAME', 'STATE', 'FOR', 'GOSSIP', 'HEARD BY', 'ROUND TRIP']
 
-/** The verdicts, then the members. If not all members fit, those in trouble come first. */
+/**
+ * Renders one frame of `hearsay top`: the verdicts, then the member table. If the table has to be
+ * cut, members that are not alive come first.
+ */
 export function topLines(
   { members, view, now }: TopInput,
   size: { readonly columns: number; readonly rows: number },

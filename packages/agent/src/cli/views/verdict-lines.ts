@@ -5,7 +5,7 @@ import { fit, printable } from '../../output/printable.ts'
 
 type Finding = VerdictJson & { readonly isNotice?: true }
 
-/** The verdicts, followed by the notices. */
+/** Returns the view's verdicts and notices as one list, with the verdicts first. */
 export function findingsOf({ verdicts, notices = [] }: ViewJson): Finding[] {
   return [...verdicts, ...notices.map((notice) => ({ ...notice, isNotice: true as const }))]
 }
@@ -29,7 +29,8 @@ function headline(verdict: Finding, now: number, paint: Paint): string {
 
 export function noVerdictLine({ members, notices = [], sees }: ViewJson): string {
   const observers = Object.keys(sees)
-  // A member that has just failed gets no verdict until its port has been probed.
+  // A member that has just failed has no verdict until its port has been probed, so list it as
+  // suspected.
   const suspects = members.filter((name) =>
     observers.some((observer) => /suspect|failed/.test(sees[observer]?.[name]?.state ?? '')),
   )
@@ -46,7 +47,10 @@ export function noVerdictLine({ members, notices = [], sees }: ViewJson): string
   return `All ${members.length} members are heard.${others}`
 }
 
-/** All headlines, and the steps of the first verdict only, so that they fit on a screen. */
+/**
+ * Returns a summary that fits on one screen: the headline of every finding, but the explanation and
+ * steps of only the first.
+ */
 export function briefLines(view: ViewJson, now: number, paint: Paint, width: number): string[] {
   const findings = findingsOf(view)
   const [first] = findings

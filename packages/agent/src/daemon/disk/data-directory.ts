@@ -25,28 +25,39 @@ const membersSchema = z.object({
   members: z.array(z.string().transform(readJoinAddress)).max(1_048_576),
 })
 
-/** Members that are tried at the next start; further ones are not kept. */
+/** The maximum number of members that are saved for rejoining at the next start. */
 const maxKnownMembers = 256
 
 /**
- * What outlives the process: the gossip keys, the members to join again, and the key/value store.
- * One process at a time. `open` takes a lock of the kernel, which earlier releases do not know. So
- * a file also holds the owner's process id, and when that process started where the system tells,
- * because after a crash the same id may be another program's.
+ * The directory in which an agent persists its gossip keys, the members to rejoin, and the
+ * key/value store.
+ *
+ * Only one process may use it at a time. `open` takes a kernel lock, but earlier releases do not
+ * check that lock, so the owner also writes its process id to `agent.pid`. Where the system
+ * provides it, that file includes the process's start time, because after a crash another program
+ * may get the same id.
  */
 export class DataDirectory {
   readonly keyringPath: string
   readonly path: string
   readonly membersPath: string
-  /** The agent whose directory this is a copy of. It is saved with the members. */
+  /**
+   * If this directory was copied from another agent, the name of that agent. It is saved in
+   * `members.json`.
+   */
   copyOf: string | undefined
   private readonly lockPath: string
   private saved = ''
-  /** What our lock file holds. Undefined: there is none, because the disk took no writes. */
+  /**
+   * The text that this process wrote to `agent.pid`. It is undefined if the disk refused the write.
+   */
   private locked: string | undefined
   private kernelLock: DirectoryLock | undefined
 
-  /** Changes nothing of a directory that another agent uses, even one in another container. */
+  /**
+   * Creates and locks the directory. If another agent is using it, even from another container,
+   * this throws without changing anything.
+   */
   static async open(path: string): Promise<DataDirectory> {
     try {
       makeDirectory(path)
@@ -75,14 +86,18 @@ export class DataDirectory {
       makeDirectory(path)
       this.lock(path)
     } catch (error) {
-      // If the disk takes no writes, the agent runs without the lock: nobody else can write either.
+      // If the disk refuses writes, the agent runs without the lock. That is safe, because no other
+      // process can write there either.
       if (diskRefuses(error)) return
       if (error instanceof CommandFailure) throw error
       throw unusable(path, error)
     }
   }
 
-  /** The folder of the key/value store: each wire format stores other data. */
+  /**
+   * Returns the folder of the key/value store. Each wire format has its own folder, because they
+   * store different data.
+   */
   storePath(wire: KeyValueStore['wire']): string {
     return storePathIn(this.path, wire)
   }
@@ -101,8 +116,8 @@ export class DataDirectory {
   }
 
   /**
-   * Somebody deleted it while we run. The system goes on taking writes to files that are open, and drops
-   * them when the process ends.
+   * Whether the directory was deleted or replaced while the agent was running. The operating system
+   * still accepts writes to deleted files that are open, but discards them when the process exits.
    */
   get isGone(): boolean {
     if (this.locked === undefined) return false
@@ -113,12 +128,15 @@ export class DataDirectory {
     }
   }
 
-  /** Addresses to join, `NAME/HOST:PORT`. A file that cannot be read counts as empty. */
+  /**
+   * Returns the saved members as join addresses (`NAME/HOST:PORT`), or an empty list if the file
+   * cannot be read.
+   */
   knownMembers(): string[] {
     return this.read()?.members ?? []
   }
 
-  /** When the list of members was last written, in milliseconds since the epoch. */
+  /** Returns the time at which `members.json` was last written, in milliseconds since the epoch. */
   membersSavedAt(): number | undefined {
     try {
       return statSync(this.membersPath).mtimeMs
@@ -127,12 +145,18 @@ export class DataDirectory {
     }
   }
 
-  /** The name by which those members knew this one. Releases up to 0.6 did not save it. */
+  /**
+   * Returns the name that this agent had when it saved the members. Releases up to 0.6 did not save
+   * it.
+   */
   knownAs(): string | undefined {
     return this.read()?.name
   }
 
-  /** Whether it had all keys when the last of those members went away. */
+  /**
+   * Returns whether this agent was the last member of its cluster, and had all keys when the last
+   * other member left or failed.
+   */
   wasLast(): boolean {
     return this.read()?.wasLast === true
   }
@@ -150,7 +174,8 @@ export class DataDirectory {
       .filter((member) => !member.local && member.name.isWellFormed())
       .slice(0, maxKnownMembers)
       .map(joinText)
-    // An agent that ends up alone keeps the last members it knew.
+    // If no other member is left, keep the members that were saved before, so that the agent can
+    // still rejoin them.
     const before = known.length === 0 ? this.read() : undefined
     const name = members.find(({ local }) => local)?.name
     if (known.length > 0) this.write({ name, members: known })
@@ -158,7 +183,10 @@ export class DataDirectory {
     else if (before?.copyOf !== undefined) this.write(before)
   }
 
-  /** After an intended leave, and in a copy, so that the next start does not rejoin by itself. */
+  /**
+   * Clears the saved members, so that the next start does not rejoin automatically. It is called
+   * after a deliberate leave, and when the directory turns out to be a copy.
+   */
   forgetMembers(): void {
     this.write({ members: [] })
   }
@@ -177,10 +205,13 @@ export class DataDirectory {
     this.saved = text
   }
 
-  /** If the lock cannot be removed, the next start finds that its owner is gone. */
+  /**
+   * Releases both locks. A failure to remove `agent.pid` is harmless, because the next start sees
+   * that its owner has exited.
+   */
   async release(): Promise<void> {
     try {
-      // It may be that of another agent by now.
+      // If the directory was deleted, the file at this path may now belong to another agent.
       if (!this.isGone) rmSync(this.lockPath, { force: true })
     } catch {}
     await this.kernelLock?.close()
@@ -191,7 +222,10 @@ function pidPathIn(directory: string): string {
   return join(directory, 'agent.pid')
 }
 
-/** The other process that `agent.pid` names, if it runs where we can see it. */
+/**
+ * Returns the process id in `agent.pid`, if it belongs to another running process that is visible
+ * to this one.
+ */
 function runningOwnerOf(directory: string): number | undefined {
   const text = readIfThere(pidPathIn(directory))?.toString() ?? ''
   const [owner = Number.NaN, start] = text.split(/\s+/).map(Number)
@@ -217,19 +251,28 @@ export function storePathIn(dataDir: string, wire: KeyValueStore['wire']): strin
   return join(dataDir, wire === 'native' ? 'kv' : `kv-${wire}`)
 }
 
-/** Splits an entry of `knownMembers`. A member that was saved without a name goes by its address. */
+/**
+ * Splits an entry of `knownMembers` into name and address. If the entry has no name, the address is
+ * used as the name.
+ */
 export function savedMemberOf(entry: string): { readonly name: string; readonly address: string } {
   const slash = entry.indexOf('/')
   return { name: slash < 0 ? entry : entry.slice(0, slash), address: entry.slice(slash + 1) }
 }
 
-/** With the name, so that another process at that address is not mistaken for this member. */
+/**
+ * Returns the member's join address. It includes the name, so that another process at the same
+ * address is not mistaken for this member.
+ */
 function joinText({ name, host, port }: Member): string {
   const address = addressText(host, port)
   return name.includes('/') ? address : `${name}/${address}`
 }
 
-/** @param start when it started, as `startOf` told it; 0 where that was not known */
+/**
+ * Returns whether the process is still running, and its id has not been reused.
+ * @param start the process's start time from `startOf`, or 0 if it is unknown
+ */
 function isRunning(pid: number, start = 0): boolean {
   if (!Number.isSafeInteger(pid) || pid <= 0) return false
   try {
@@ -241,13 +284,18 @@ function isRunning(pid: number, start = 0): boolean {
   return start === 0 || now === undefined || now === start
 }
 
-/** Clock ticks from the start of the system to that of the process: field 22 of Linux' `stat`. */
+/**
+ * Returns the process's start time in clock ticks since boot, from field 22 of Linux's
+ * `/proc/PID/stat`.
+ */
 function startOf(pid: number): number | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-    // The second field is the program's name in brackets, which may contain any character.
+    // Split after the last `)`, because the second field is the program's name in parentheses and
+    // may contain any character.
     const [state, ...fields] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    // A zombie holds nothing: it was killed, and its parent has not collected it yet.
+    // A zombie process has exited and no longer uses the directory. 0 matches no recorded start
+    // time.
     if (state === 'Z' || state === 'X') return 0
     const start = Number(fields[18])
     return Number.isSafeInteger(start) ? start : undefined
@@ -260,7 +308,7 @@ export function keyringPathIn(directory: string): string {
   return join(directory, 'keyring.json')
 }
 
-/** Refuses a directory that an agent could neither use nor create, and changes nothing. */
+/** Throws if an agent could neither use nor create this directory. It changes nothing on disk. */
 export function checkDataDirectory(path: string): void {
   let nearest = resolve(path)
   while (!existsSync(nearest) && nearest !== dirname(nearest)) nearest = dirname(nearest)

@@ -2,15 +2,19 @@ import { rmSync } from 'node:fs'
 import { systemCode } from '../../failure.ts'
 
 /**
- * A lock that the kernel holds for this process, and releases however the process ends. Unlike a
- * process id, it means the same in every container. Node cannot lock a file, so this is the lock of
- * an empty LevelDB.
+ * A file lock that the kernel releases when the process exits for any reason. Unlike a process id,
+ * it also works across containers. Node has no API for file locks, so this opens an empty LevelDB
+ * database and relies on its lock.
  */
 export interface DirectoryLock {
   close(): Promise<void>
 }
 
-/** @returns `taken` if another process has the lock, and undefined if the disk allows none */
+/**
+ * Tries to take the lock at `path`.
+ * @returns `taken` if another process holds the lock, or undefined if the disk does not allow
+ * locking
+ */
 export async function lockDirectory(path: string): Promise<DirectoryLock | 'taken' | undefined> {
   const { ClassicLevel } = await import('classic-level')
   for (let attempt = 0; attempt < 2; attempt++) {
@@ -21,7 +25,8 @@ export async function lockDirectory(path: string): Promise<DirectoryLock | 'take
     } catch (error) {
       const { cause } = error as Error
       if (systemCode(cause) === 'LEVEL_LOCKED') return 'taken'
-      // LevelDB locks before it reads, so nobody uses files that it finds damaged.
+      // The database is probably damaged, so delete it and retry. That is safe: LevelDB takes its
+      // lock before it reads any file, so no other process is using it.
       if (!removed(path)) break
     }
   }

@@ -4,7 +4,7 @@ import { readInputFile } from '@hearsay/input'
 import { makeDirectory } from '@hearsay/kv/internal'
 import { CommandFailure, exitCodes, reasonOf, systemCode, usageFailure } from '../../failure.ts'
 
-/** Writes all or nothing, for the owner's eyes only. */
+/** Writes a file atomically, with permissions for its owner only. */
 export function writePrivately(path: string, text: string): void {
   const fresh = `${path}.${process.pid}.new`
   try {

@@ -14,26 +14,33 @@ import { entryLine, headerLine, lastLine } from '../../contract/export-format.ts
 import { reasonOf } from '../../failure.ts'
 import type { Log } from '../logging/log.ts'
 
-/** The lines of a part are one string, and each part costs a sync. */
+/**
+ * The approximate size of the values in one write. Each write is built as a single string, which
+ * limits its size, and costs an fsync, which favours large writes.
+ */
 const PART_BYTES = 4 * 2 ** 20
 
 interface ExportFile {
   readonly path: string
-  /** Where the last line begins, which further keys overwrite. */
+  /** The offset of the file's closing line. The next entries are written from this offset. */
   readonly end: number
   readonly keys: number
 }
 
 /**
- * Keeps the keys that the store drops on another member's word, in a file that `hearsay kv import`
- * restores. It writes synchronously, so that the copy is on disk before the drop is.
+ * Saves a backup of the keys that the store drops because another member reports them as deleted
+ * long ago. `hearsay kv import` can restore the file. Writes are synchronous, so that the backup is
+ * on disk before the keys are removed from it.
  */
 export class SetAside {
   private readonly folder: string | undefined
   private readonly log: Pick<Log, 'warn' | 'error'>
   private file: ExportFile | undefined
 
-  /** @param folder the data directory; without one, the file goes to the temporary folder */
+  /**
+   * @param folder the data directory. If it is undefined, the backup goes to the system's temporary
+   * folder.
+   */
   constructor(folder: string | undefined, log: Pick<Log, 'warn' | 'error'>) {
     this.folder = folder
     this.log = log
@@ -65,7 +72,10 @@ export class SetAside {
     }
   }
 
-  /** The operator may have removed the file meanwhile. */
+  /**
+   * Appends to the existing backup file. Returns false if that fails, for example because the
+   * operator has removed the file.
+   */
   private tryToExtend(file: ExportFile, entries: readonly Entry[]): boolean {
     try {
       this.file = append(file, entries)
@@ -82,17 +92,18 @@ function append({ path, end, keys }: ExportFile, entries: readonly Entry[]): Exp
     const expiry = expiresAt === undefined ? undefined : new Date(expiresAt).toISOString()
     lines += entryLine({ key, value: Buffer.from(value), expiresAt: expiry })
   }
-  // The lines are ASCII.
+  // The lines are ASCII, so their length equals their size in bytes.
   const file = { path, end: end + lines.length, keys: keys + entries.length }
   const text = lines + lastLine(file.keys)
   const descriptor = openSync(path, end === 0 ? 'wx' : constants.O_WRONLY, 0o600)
   try {
-    // An import refuses a file without its last line, so one call replaces that line.
+    // An import rejects a file without its closing line, so a single write replaces the old closing
+    // line with the new entries and a new closing line.
     if (writeSync(descriptor, text, end) < text.length) throw new Error('the disk is full')
     fsyncSync(descriptor)
     return file
   } catch (error) {
-    // The keys that were saved before must stay importable.
+    // Restore the old closing line, so that the keys that were saved earlier can still be imported.
     if (end > 0) ftruncateSync(descriptor, end + writeSync(descriptor, lastLine(keys), end))
     throw error
   } finally {

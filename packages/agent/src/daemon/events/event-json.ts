@@ -5,7 +5,10 @@ import { memberJson } from './member-json.ts'
 
 export type Untimed<Event> = Event extends { time: string } ? Omit<Event, 'time'> : never
 
-/** An event of the member, in the form for stdout and the event stream. */
+/**
+ * Converts a memberlist event into the JSON form that is used on stdout and in the HTTP event
+ * stream.
+ */
 export function eventJson(event: MemberlistEvent): Untimed<AgentEvent> {
   switch (event.type) {
     case 'join':
@@ -39,8 +42,8 @@ export function eventJson(event: MemberlistEvent): Untimed<AgentEvent> {
 }
 
 /**
- * Whether one can see a change: what a member says of itself to other processes, such as the port of
- * its links, is in no event.
+ * Returns false for an `update` event that changes no field that users see. Internal announcements,
+ * such as a member's link port, do not appear in events.
  */
 export function isVisible(event: MemberlistEvent): boolean {
   if (event.type !== 'update') return true

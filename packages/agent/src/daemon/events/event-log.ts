@@ -2,7 +2,7 @@ import type { AgentEvent } from '../../contract/schemas.ts'
 import { jsonText } from '../../output/printable.ts'
 import type { Untimed } from './event-json.ts'
 
-/** One event with its place in the log; the JSON is made once for all readers. */
+/** An event with its id in the log. It is serialized once, and all readers share the JSON. */
 export interface LoggedEvent {
   readonly id: string
   readonly event: AgentEvent['event']
@@ -10,10 +10,10 @@ export interface LoggedEvent {
 }
 
 /**
- * The most recent events, so that a reader whose connection broke can continue where it was.
- * Bounded in number and in bytes: the oldest events go first, and the newest one is always kept. An
- * id contains the run of the agent and a position in it, so that ids of an earlier run are
- * recognized.
+ * Keeps the most recent events, so that a client can resume after its connection breaks. The log is
+ * limited in count and in bytes. It drops the oldest events first, but always keeps the newest. An
+ * event id combines the agent's start time with a sequence number, so that ids from before a
+ * restart can be recognized.
  */
 export class EventLog {
   private readonly maxEvents: number
@@ -58,9 +58,10 @@ export class EventLog {
   }
 
   /**
-   * The events after the one with that id. An id that is invalid or from another run gives all
-   * events, and no id gives none. `missed` is true if some of the events are no longer kept.
-   * `position` is an id of this run that stands for the same place.
+   * Returns the events after the one with this id. An invalid id or an id from before a restart
+   * returns all events, and an undefined id returns none. `missed` is true if some of the requested
+   * events have already been dropped. `position` is a valid id for the point at which the returned
+   * events begin.
    */
   after(id: string | undefined): {
     readonly position: string

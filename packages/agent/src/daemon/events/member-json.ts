@@ -3,8 +3,8 @@ import { bytesJson } from '../../contract/bytes-json.ts'
 import type { MemberJson } from '../../contract/schemas.ts'
 import { serfTags } from '../network/serf.ts'
 
-// A member is an immutable snapshot, so that its JSON form is made once, but for the time that a
-// suspicion still has. Bounded by the snapshots that are alive.
+// Caches the JSON of each `Member`, which is an immutable snapshot. The suspicion is not cached,
+// because its remaining time changes. An entry is freed together with its snapshot.
 const known = new WeakMap<Member, MemberJson>()
 
 export function memberJson(member: Member, now: number = Date.now()): MemberJson {

@@ -7,14 +7,20 @@ import { reasonOf } from '../../failure.ts'
 import type { Log } from '../logging/log.ts'
 import { joinedJson } from './event-json.ts'
 
-/** Writes to stderr, in sentences, what an operator wants to read afterwards. */
+/** Writes cluster events to the log as sentences for operators. */
 export class Narrator {
-  /** A copy skips its saved addresses, which does not mean that nobody is there. */
+  /**
+   * Whether the data directory is a copy of another agent's. Such an agent skips its saved
+   * addresses, so it must not log that no member was found there.
+   */
   isCopy = false
   private readonly log: Log
   private readonly tellsEvents: boolean
 
-  /** @param tellsEvents false where the events are to be seen beside the narration */
+  /**
+   * @param tellsEvents whether to log membership events. It is false if they are already printed on
+   * the same terminal.
+   */
   constructor(log: Log, tellsEvents: boolean) {
     this.log = log
     this.tellsEvents = tellsEvents

@@ -6,10 +6,16 @@ import type { Sink } from '../../output/streams.ts'
 
 export type Log = Pino
 
-/** How much may wait while nobody reads stderr. Further lines are dropped. */
+/**
+ * The maximum number of bytes that are buffered while stderr is not being read. Further log lines
+ * are dropped.
+ */
 const maxWaitingBytes = 1_048_576
 
-/** The agent's narration on stderr: readable lines, or pino's JSON for collectors. */
+/**
+ * Creates the agent's logger, which writes readable lines to stderr, or pino's JSON for log
+ * collectors.
+ */
 export function createLog(
   stderr: Sink,
   { logFormat, logLevel: level }: Pick<AgentConfiguration, 'logFormat' | 'logLevel'>,
@@ -25,7 +31,7 @@ export function createLog(
 
 const hues: Readonly<Record<string, Hue>> = { warn: 'yellow', error: 'red', debug: 'dim' }
 
-/** `12:00:01.250 warn  what happened  (key=value …)` */
+/** Formats one of pino's JSON lines as `12:00:01.250 warn  message  (key=value …)`. */
 function textLine(line: string, paint: Paint): string {
   const { time, level, msg, ...others } = JSON.parse(line) as Record<string, unknown>
   const clock = paint('dim', String(time).slice(11, 23))

@@ -2,8 +2,9 @@ const INTERVAL_MS = 60_000
 const LINES_PER_INTERVAL = 10
 
 /**
- * Limits one kind of log line that clients can cause at will. Further lines are counted, and the
- * last of them is written when the minute ends.
+ * Rate-limits a kind of log line that clients can trigger as often as they like. After
+ * `LINES_PER_INTERVAL` lines in a minute, further lines are only counted. The last of them is
+ * written with that count when the minute ends.
  */
 export function rateLimited(write: (text: string) => void): (text: string) => void {
   let count = 0

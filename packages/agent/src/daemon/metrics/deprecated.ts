@@ -1,4 +1,5 @@
-// Metrics of the first release, kept so that its dashboards still work.
+// These metrics are from the first release. They are kept so that dashboards built on them still
+// work.
 import type { KvStats } from '@hearsay/kv'
 
 export const deprecatedMetrics: Record<string, [help: string, value: (stats: KvStats) => number]> =

@@ -6,9 +6,12 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { roundedMs } from './spread.ts'
 
 const intervalMs = 1_000
-/** 15 minutes: some 100 kB. */
+/** The history keeps one row a second for 15 minutes, which takes about 100 kB. */
 const maxRows = 900
-/** Probes run one after the other, so an interval has only a few. Further ones are ignored. */
+/**
+ * The maximum number of round-trip times that are kept for one row. Probes run one at a time, so an
+ * interval normally has only a few.
+ */
 const maxRoundTrips = 64
 
 type Columns = HistoryJson['columns']
@@ -20,16 +23,16 @@ const columnNames = historySchema.shape.columns.keyof().options
 export interface HistoryOptions {
   readonly list: AgentMemberlist
   readonly store: { stats(): Pick<KvStats, 'keys' | 'bytes'> }
-  /** Milliseconds since the epoch. */
+  /** Returns the current time in milliseconds since the epoch. */
   readonly now?: () => number
 }
 
-/** The state of the member in the last 15 minutes: a row of numbers for each second. */
+/** Records this member's metrics once a second, and keeps the last 15 minutes. */
 export class MetricHistory implements Disposable {
   private readonly list: AgentMemberlist
   private readonly store: HistoryOptions['store']
   private readonly now: () => number
-  /** Oldest first. Bound: `maxRows`. */
+  /** The recorded rows, oldest first. There are at most `maxRows`. */
   private rows: Row[] = []
   private readonly timer: NodeJS.Timeout
   private before: ReturnType<typeof countersOf>
@@ -53,7 +56,7 @@ export class MetricHistory implements Disposable {
 
   sample(): void {
     const time = this.now() / 1_000
-    // The clock was set back, so the rows that we have would be in the future.
+    // If the clock was set back, discard the history, because its rows would now be in the future.
     if (time < this.newest) this.rows = []
     const { before } = this
     const counters = countersOf(this.list)
@@ -82,9 +85,13 @@ export class MetricHistory implements Disposable {
     this.failures = 0
   }
 
-  /** @param since seconds since the epoch: only rows after that */
+  /**
+   * Returns the history as one array for each metric.
+   * @param since only rows after this time are returned, in seconds since the epoch
+   */
   json(since = 0): HistoryJson {
-    // Later than the newest row: from before the clock was set back, or from an earlier run.
+    // If `since` is later than the newest row, the client got it before a restart or before the
+    // clock was set back, so return all rows.
     const after = since > this.newest ? 0 : since
     const rows = this.rows.filter(({ time }) => time > after)
     const columns = columnNames.map((name) => [name, rows.map((row) => row[name])])

@@ -13,7 +13,7 @@ type Stats = ReturnType<AgentMemberlist['stats']>
 
 type Rows<Of> = Readonly<Record<string, readonly [help: string, value: (stats: Of) => number]>>
 
-/** What Go's memberlist does not measure. */
+/** The membership metrics that have no counterpart in Go's memberlist. */
 const ofMember: Rows<Stats> = {
   hearsay_packets_sent_total: ['Packets sent', ({ protocol }) => protocol.packetsSent],
   hearsay_packets_received_total: ['Packets received', ({ protocol }) => protocol.packetsReceived],
@@ -93,12 +93,14 @@ interface Measured {
   stats(): Stats
 }
 
-/** What is wrong in the cluster, as that agent finds out when it is asked. */
+/**
+ * A function that runs the agent's diagnosis and returns the problems that it finds in the cluster.
+ */
 type Verdicts = () => Promise<readonly Pick<VerdictJson, 'code' | 'members' | 'subject'>[]>
 
 type Samples = readonly (readonly [labels: Readonly<Record<string, string>>, value: number])[]
 
-/** What `GET /metrics` answers. Everything is read at that moment. */
+/** The Prometheus metrics for `GET /metrics`. All values are read at the time of the scrape. */
 export class Metrics {
   private readonly registry = new Registry()
 
@@ -126,7 +128,7 @@ export class Metrics {
     this.add('hearsay_rejected_total', rejected, ['reason'], () =>
       Object.entries(agent.stats().rejected).map(([reason, count]) => [{ reason }, count]),
     )
-    // A sample for each member, so that an alert can name it.
+    // Each failed member gets its own sample, so that an alert can name the member.
     const failed = 'When the member failed, as long as it is neither back nor dismissed'
     this.add('hearsay_member_failed_timestamp_seconds', failed, ['member'], () =>
       failures.failed.map(({ name, since = '' }) => [
@@ -137,10 +139,12 @@ export class Metrics {
     const verdict = 'Always 1: something is wrong with that member, see `hearsay doctor`'
     this.add('hearsay_verdict', verdict, ['code', 'member', 'subject'], async () =>
       (await verdicts()).flatMap(({ code, members, subject }) => {
-        // The code `degraded` has many causes, and only the subject tells them apart.
+        // Only the code `degraded` gets a `subject` label, because that code has many different
+        // causes.
         const cause = code === 'degraded' &&
           subject !== undefined && { subject: printable(subject) }
-        // A stranger with another key is no member, and has no name.
+        // Some verdicts name no member, such as one about an unknown sender with the wrong key.
+        // They get an empty `member` label.
         return (members.length === 0 ? [''] : members).map(
           (name) => [{ code, member: printable(name), ...cause }, 1] as const,
         )
@@ -159,8 +163,8 @@ export class Metrics {
   }
 
   /**
-   * These metrics have the names that Go's Prometheus sink gives them, so that dashboards and alerts
-   * for Go members work here too. As in Go, `sent` counts bytes, not packets.
+   * Adds the metrics that Go's memberlist also has, under the names that Go's Prometheus sink gives
+   * them, so that existing dashboards and alerts work. As in Go, `sent` counts bytes, not packets.
    */
   private addNamedByGo(stats: () => Stats): void {
     const kinds = new Map(memberlistMetrics(stats()).map((metric) => [metric.name, metric]))
@@ -173,7 +177,8 @@ export class Metrics {
         const exposed = `${name.replaceAll('.', '_')}${suffix}`
         this.add(exposed, help, Object.keys(labels), samples, kind !== 'gauge')
       }
-      // prom-client's own summaries need each single value. We only have the sum and the count.
+      // A summary is exported as two counters, because prom-client's `Summary` needs every
+      // observation, and we have only the sum and the count.
       add(kind === 'summary' ? '_sum' : '', 'value')
       if (kind === 'summary') add('_count', 'count')
     }

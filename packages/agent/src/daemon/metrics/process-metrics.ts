@@ -1,13 +1,16 @@
 import { collectDefaultMetrics, Gauge, type Metric, type Registry } from 'prom-client'
 
-/** prom-client's default of 10 ms would cause most wake-ups of an idle agent. */
+/**
+ * The interval for sampling event loop lag. With prom-client's default of 10 ms, sampling would
+ * cause most of an idle agent's wake-ups.
+ */
 const samplingMs = 200
 
 const lagName = (statistic: string): string => `nodejs_eventloop_lag_${statistic}_seconds`
 
 /**
- * Adds prom-client's default metrics. It reports the whole time between two samples of the event loop
- * as lag, so those gauges are replaced by ones without the sampling interval.
+ * Adds prom-client's default metrics. prom-client reports the whole time between two event loop
+ * samples as lag, so its lag gauges are replaced by gauges that subtract the sampling interval.
  */
 export function addProcessMetrics(registry: Registry): void {
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: samplingMs })
@@ -23,7 +26,8 @@ export function addProcessMetrics(registry: Registry): void {
       registers: [registry],
       async collect() {
         const [seconds, most] = await Promise.all([read(between), read(longest)])
-        // Without a sample since the last scrape, the minimum is centuries and the mean is NaN.
+        // Report 0 if no sample was taken since the last scrape. Node would give a huge minimum and
+        // a mean of NaN.
         this.set(most === 0 ? 0 : Math.max(0, seconds - samplingMs / 1_000))
       },
     })

@@ -5,7 +5,10 @@ import type { EventLog } from '../events/event-log.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 
 const spreadIntervalMs = 200
-/** How many writes are reported at a time. Ask the API about further ones. */
+/**
+ * The maximum number of writes that get a `spread` event in one interval. Clients can query the
+ * HTTP API for the other writes.
+ */
 const maxFollowed = 16
 
 interface Replicas {
@@ -13,13 +16,17 @@ interface Replicas {
   readonly failures: Pick<FailureTracker, 'replicas'>
 }
 
-/** Which members have the write, and which of those that should have it do not. */
+/**
+ * Describes how far a write has replicated: the members that have it, and the members that are
+ * still missing it.
+ */
 export function spreadJson(spread: Spread, { list, failures }: Replicas): SpreadJson {
   const present = list.allMembers.filter(
-    // One that left no longer needs the write, and others keep no map.
+    // Skip members that have left or have no key/value store, because they do not need the write.
     ({ local, speaks, state }) => speaks?.map === true && state !== 'left' && !local,
   )
-  // The protocol forgets failed members, but they lack the write all the same.
+  // Include failed members that the protocol has already forgotten, because they are still missing
+  // the write.
   const all = new Set([...present.map(({ name }) => name), ...failures.replicas])
   const holders = new Set(spread.members.map(({ name }) => name))
   return {
@@ -39,7 +46,10 @@ export interface SpreadEventsOptions extends Replicas {
 
 export class SpreadEvents implements Disposable {
   private readonly options: SpreadEventsOptions
-  /** By version, the newest that is not told yet. Bound: `maxFollowed`. */
+  /**
+   * The latest replication state of each write that has not been reported yet, by version. It has
+   * at most `maxFollowed` entries.
+   */
   private readonly untold = new Map<string, Spread>()
   private timer: NodeJS.Timeout | undefined
 
@@ -71,7 +81,10 @@ export class SpreadEvents implements Disposable {
   }
 }
 
-/** Rounded to the microsecond. Measurements are no finer, and the JSON is shorter. */
+/**
+ * Rounds milliseconds to three decimals, which shortens the JSON. Measurements are not more precise
+ * than that.
+ */
 export function roundedMs(ms: number): number {
   return Math.round(ms * 1_000) / 1_000
 }

@@ -12,7 +12,10 @@ import { type AgentCluster, type AgentNode, askAll, type Peers } from './links.t
 const link = linkSchema.omit({ peer: true }).strip()
 const topic = z.object({ name: z.string(), listeners: count, published: count, gaps: count })
 
-/** What a member answers; it may be of a later release, or lie. */
+/**
+ * The schema of a member's statistics. They are validated, because the member may run a later
+ * release or send invalid data.
+ */
 const answerSchema = z.object({
   links: link.array().max(1_024),
   topics: topic.array().max(TOPICS_TOLD),
@@ -27,7 +30,10 @@ interface Taken {
 const answerMs = 1_000
 const freshMs = 1_000
 
-/** Asks all members what they publish, what they subscribe to, and with whom they are connected. */
+/**
+ * Collects statistics from all members: the topics that they publish and subscribe to, and their
+ * links.
+ */
 export class Census {
   private readonly cluster: AgentCluster | undefined
   private readonly node: AgentNode | undefined
@@ -63,7 +69,10 @@ export class Census {
     return { links, incomplete }
   }
 
-  /** Every member says this of itself unasked. */
+  /**
+   * Lists the members that handle each request name, and that run or wait for each singleton. No
+   * request is needed, because every member announces this in its member state.
+   */
   owners(): OwnersJson {
     const handlers = new Map<string, string[]>()
     for (const { id, member } of this.node?.state.list(HANDLES) ?? []) {
@@ -84,7 +93,10 @@ export class Census {
     }
   }
 
-  /** The same for all that ask within a second. */
+  /**
+   * Returns the statistics of all members. Calls within one second share a single round of
+   * requests.
+   */
   private take(): Promise<Taken> {
     const now = performance.now()
     if (this.latest !== undefined && now - this.latest.at < freshMs) return this.latest.taken

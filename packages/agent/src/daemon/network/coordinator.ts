@@ -9,7 +9,7 @@ import type { Log } from '../logging/log.ts'
 
 const LOOKUP_INTERVAL_MS = 5_000
 
-/** Checks the settings, and connects to nothing. */
+/** Creates the configured coordinator and validates its settings, without connecting to it. */
 export async function coordinatorOf({
   coordinator,
   label,
@@ -19,7 +19,7 @@ export async function coordinatorOf({
   throw usageFailure('--coordinator needs --label, with the name of the application to find.')
 }
 
-/** Finds an application's processes where they find each other: at their coordinator. */
+/** Finds an application's processes by looking them up at the application's coordinator. */
 export class CoordinatorSearch {
   private readonly connection: CoordinatorConnection
   private readonly log: Log
@@ -41,7 +41,10 @@ export class CoordinatorSearch {
     this.log = log
   }
 
-  /** The listed addresses at which no member is known. None while the coordinator is away. */
+  /**
+   * Returns the addresses that the coordinator lists and that belong to no known member. The result
+   * is empty while the coordinator is unreachable.
+   */
   async newAddresses(list: Memberlist): Promise<string[]> {
     const { signal } = this.closing
     const { name, host, port } = list.local
@@ -57,12 +60,15 @@ export class CoordinatorSearch {
     }
   }
 
-  /** Keeps looking until it is closed, because a deploy can replace all processes at once. */
+  /**
+   * Joins newly listed addresses periodically until `close` is called, because a deploy can replace
+   * all processes at once.
+   */
   async follow(list: Memberlist): Promise<void> {
     const { signal } = this.closing
     while (await delay(LOOKUP_INTERVAL_MS, true, { signal }).catch(() => false)) {
       const addresses = await this.newAddresses(list)
-      // A process that has crashed stays listed for a while, so failures are normal.
+      // Join errors are ignored, because a crashed process stays listed for a while.
       if (addresses.length > 0) list.internal.joinListed(addresses).catch(() => undefined)
     }
   }

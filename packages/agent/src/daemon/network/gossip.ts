@@ -15,8 +15,8 @@ import { place } from './ports.ts'
 export const defaultGossipPort = 7_946
 
 /**
- * Starts the agent's member, with Serf's layer if it is asked for.
- * @param instead takes the place of the configured transport
+ * Starts the agent's memberlist member, with Serf on top if it is configured.
+ * @param instead a transport to use instead of the configured one
  */
 export async function openGossip(
   configuration: AgentConfiguration,
@@ -29,7 +29,8 @@ export async function openGossip(
   const options: MemberlistOptions = {
     ...settings,
     bind,
-    // A join address without a port gets that of `bind`, or else the transport's, which may be random.
+    // Memberlist uses `bind.port` as the default port of join addresses. Set it explicitly, because
+    // it would otherwise use the transport's port, which may be random.
     ...(transport !== undefined && { transport, bind: { port: bind.port || defaultGossipPort } }),
     ...(name !== undefined && { name }),
     ...(label !== undefined && { label }),
@@ -42,7 +43,10 @@ export async function openGossip(
   return { list: serf.memberlist, serf }
 }
 
-/** Memberlist opens its usual transport by itself. */
+/**
+ * Opens the TCP or TLS transport. Returns undefined for the default transport, which memberlist
+ * opens itself.
+ */
 async function openTransport({
   bind,
   settings,

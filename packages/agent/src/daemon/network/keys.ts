@@ -12,8 +12,8 @@ import type { Log } from '../logging/log.ts'
 import { rateLimited } from '../logging/rate-limited.ts'
 
 /**
- * The gossip keys at the start. If there is a keyring file, they come from there, because it has
- * the latest rotation; otherwise from the flags. Changes are written back to the file.
+ * Loads the gossip keys at startup. An existing keyring file overrides the flags, because it
+ * reflects the latest rotation. Later changes are written back to that file.
  */
 export function openKeys(
   { key, keyringFile }: AgentConfiguration,
@@ -47,7 +47,10 @@ export function openKeys(
   return new Keys(new Keyring(initial), save)
 }
 
-/** Gets the keys after each operation, whether it came from the API or from a Serf cluster. */
+/**
+ * Returns a function that logs changes of the keyring. It is called with the keys after every key
+ * operation, whether that came from the HTTP API or from a Serf cluster.
+ */
 function changeLogger(initial: readonly Uint8Array[], log: Log): Keys['save'] {
   const write = rateLimited((text) => log.info(text))
   let before = initial.map(keyId).join(', ')
@@ -59,7 +62,10 @@ function changeLogger(initial: readonly Uint8Array[], log: Log): Keys['save'] {
   }
 }
 
-/** Changes nothing on disk, so `agent --check` can use it too. */
+/**
+ * Reads the saved gossip keys, if there are any. It changes nothing on disk, so `agent --check` can
+ * use it too.
+ */
 export function readKeptKeys(
   keyringFile: string | undefined,
   dataPath: string | undefined,
@@ -74,7 +80,10 @@ export function readKeptKeys(
   return kept
 }
 
-/** The gossip keys of a running member: changes take effect at once and are kept where there is a file. */
+/**
+ * Manages the gossip keys of a running member. Changes take effect immediately, and are saved if
+ * there is a keyring file.
+ */
 export class Keys {
   readonly keyring: Keyring | undefined
   readonly save: (keys: readonly Uint8Array[]) => void
@@ -118,7 +127,10 @@ export class Keys {
     this.keep(keyring.keys)
   }
 
-  /** If it fails, the change is in effect but does not survive a restart: the caller must know. */
+  /**
+   * Saves the keys. If that fails, it throws an error to tell the client that the change is active
+   * but will be lost at the next restart.
+   */
   private keep(keys: readonly Uint8Array[]): void {
     try {
       this.save(keys)
@@ -147,7 +159,7 @@ export class Keys {
 }
 
 function read(text: string): Uint8Array {
-  // No key is that short in any encoding, so it was meant as an id.
+  // Sixteen hex digits are too short for a key in any encoding, so the user meant a key id.
   if (/^[0-9a-f]{16}$/.test(text)) throw unknown(`No key here has the id ${text}.`)
   return readOr(
     () => readKey(text),
@@ -164,7 +176,10 @@ function unknown(detail: string): HttpProblem {
 
 const schema = z.array(z.string()).min(1).max(1_024)
 
-/** Serf's and Consul's form: a JSON list of keys in base64, the first of which encrypts. */
+/**
+ * Reads a keyring file in the format of Serf and Consul: a JSON array of base64 keys, with the
+ * primary key first. Returns undefined if the file does not exist.
+ */
 export function readKeyringFile(path: string): readonly Uint8Array[] | undefined {
   const bytes = readIfThere(path)
   if (bytes === undefined) return undefined

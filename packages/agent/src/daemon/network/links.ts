@@ -10,18 +10,25 @@ import {
 } from 'hearsay/internal'
 import type { Log } from '../logging/log.ts'
 
-/** The part of the cluster that the agent uses. Tests pass a fake. */
+/** The part of `Cluster` that the agent uses. Tests pass a fake. */
 export type AgentCluster = Pick<Cluster, 'ask' | 'members' | 'owner' | 'self' | 'stats' | 'topic'>
 
-/** The part of the cluster's node that the agent uses. */
+/** The part of `ClusterNode` that the agent uses. */
 export interface AgentNode extends Pick<ClusterNode, 'drain' | 'isLost'> {
   readonly state: Pick<ClusterNode['state'], 'list'>
 }
 
+/** Sends and handles the agent's internal requests to and from other members. */
 export interface Peers {
-  /** Members that can be asked: they are present, speak links, and are no visitors. */
+  /**
+   * The names of the other current members that support links. Temporary agents of CLI commands
+   * (visitors) are excluded.
+   */
   readonly names: readonly string[]
-  /** Resolves with undefined when there is no answer in time, or none at all. Never rejects. */
+  /**
+   * Sends a request to a member. It never rejects: if the request fails or times out, it resolves
+   * with undefined.
+   */
   ask(member: string, question: string, data: unknown, timeoutMs: number): Promise<unknown>
   answer<Data>(
     question: string,
@@ -30,7 +37,10 @@ export interface Peers {
   ): void
 }
 
-/** Asks all at once. Undefined: that one gave no answer in time. */
+/**
+ * Sends a request to all peers in parallel. A peer's reply is undefined if its request failed or
+ * timed out.
+ */
 export function askAll(
   peers: Peers,
   question: string,
@@ -43,7 +53,8 @@ export function askAll(
 }
 
 /**
- * Lets the agent's member take part in topics and requests, as every process of an application does.
+ * Opens links on the agent's member, so that it can use topics and requests like an application's
+ * process.
  * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND
  */
 export async function openCluster(
@@ -76,7 +87,7 @@ export function peersOf(list: Memberlist, { requests }: Pick<ClusterNode, 'reque
 
 const BYTES = 1
 
-/** The key/value store sends its messages as requests. */
+/** Adapts `Peers` to the key/value store, which sends its replication messages as requests. */
 export function storeLinks(peers: Peers): StoreLinks {
   return {
     answer: (name, answer) => {

@@ -1,14 +1,17 @@
 import { HttpProblem } from '../../contract/problem.ts'
 import type { Peers } from './links.ts'
 
-/** With `--no-links` there is nobody to ask, and no request arrives. */
+/** The `Peers` of an agent with `--no-links`, which can neither send nor receive requests. */
 export const noPeers: Peers = {
   names: [],
   ask: () => Promise.resolve(undefined),
   answer: () => undefined,
 }
 
-/** @throws HttpProblem if the agent runs with `--no-links` */
+/**
+ * Returns a service that needs links.
+ * @throws HttpProblem if the service is missing because the agent runs with `--no-links`
+ */
 export function requireLinks<Part>(part: Part | undefined): Part {
   if (part !== undefined) return part
   throw new HttpProblem('ERR_CONFIG', 'This agent has no topics or requests (--no-links).', {

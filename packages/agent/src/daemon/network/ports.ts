@@ -2,7 +2,10 @@ import { MemberlistError } from '@hearsay/memberlist'
 
 const attempts = 64
 
-/** Opens on the given port, or if there is none, on the default one or the next that is free. */
+/**
+ * Calls `open` with the given port. If no port is given, it tries `first` and the following ports
+ * until one is free, and finally lets the system choose.
+ */
 export async function place<Thing>(
   given: number | undefined,
   first: number,

@@ -3,7 +3,7 @@ import { decodeTags, serfSettings, type Tags } from '@hearsay/serf'
 
 const TAGS_MARKER = 0xff
 
-/** The tags of a member that speaks Serf. */
+/** Returns the member's Serf tags, or undefined if the member does not run the Serf protocol. */
 export function serfTags(member: Member): Tags | undefined {
   return hasSerfVersions(member) ? decodeTags(member.meta) : undefined
 }
