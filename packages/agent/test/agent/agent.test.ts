@@ -46,7 +46,7 @@ function agentOf(list = new FakeMemberlist(), data?: DataDirectory) {
 }
 
 describe('An agent', () => {
-  test('tells of an update only if something changed that it shows', () => {
+  test('emits an update event only if a field that users see has changed', () => {
     const { agent, list, told } = agentOf()
     agent.announceReady('127.0.0.1:7946', '127.0.0.1:4001')
     const previous = memberOf('b')
@@ -57,7 +57,7 @@ describe('An agent', () => {
     expect(told().map(({ event }) => event)).toEqual(['ready', 'update'])
   })
 
-  test('tells that it is ready before anything else, whatever happened before', () => {
+  test('emits the ready event first, and delays earlier events until then', () => {
     const { agent, list, told } = agentOf()
     list.tell({ type: 'join', member: memberOf('b') })
     expect(told()).toEqual([])
@@ -71,7 +71,7 @@ describe('An agent', () => {
     })
   })
 
-  test('tells what became of joining, address by address', async () => {
+  test('reports the outcome of a join, with an error for each address that failed', async () => {
     const { agent, list, told } = agentOf()
     agent.announceReady('a', 'b')
     list.joinErrors = [{ address: 'b', error: new MemberlistError('ERR_TIMEOUT', 'Too late.') }]
@@ -84,7 +84,7 @@ describe('An agent', () => {
     expect(told().at(-1)).toMatchObject({ event: 'joined', ...joined })
   })
 
-  test('tells each address that answered but knows another process by its name', async () => {
+  test('reports ERR_NAME_TAKEN for each address that answered, if another process has its name', async () => {
     const { agent, list } = agentOf()
     agent.announceReady('a', 'b')
     list.joinErrors = [{ address: 'b', error: new MemberlistError('ERR_TIMEOUT', 'Too late.') }]
@@ -99,7 +99,7 @@ describe('An agent', () => {
     })
   })
 
-  test('keeps at once who joins, and then once a second at the most', () => {
+  test('saves the first new member immediately, and later ones at most once a second', () => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-agent-'))
@@ -120,7 +120,7 @@ describe('An agent', () => {
     expect(data.knownMembers()).toHaveLength(3)
   })
 
-  test('notices that its data directory was deleted, and is not ready any more', () => {
+  test('becomes unready and warns when its data directory is deleted', () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     onTestFinished(() => void vi.useRealTimers())
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))
@@ -136,7 +136,7 @@ describe('An agent', () => {
     expect(stderr.text).toContain('The data directory was deleted')
   })
 
-  test('tells again when somebody answers an attempt in the background', async () => {
+  test('emits another joined event when a background retry succeeds', async () => {
     const { agent, list, told } = agentOf()
     agent.announceReady('a', 'b')
     list.joinErrors = [{ address: 'a', error: new MemberlistError('ERR_TIMEOUT', 'Too late.') }]
@@ -154,7 +154,7 @@ describe('An agent', () => {
     expect(agent.readiness.isSeeking).toBe(false)
   })
 
-  test('leaves once, tells it last, and is not ready then', async () => {
+  test('leaves only once, emits the left event last, and is unready afterwards', async () => {
     const { agent, list, told } = agentOf()
     agent.announceReady('a', 'b')
     await agent.leave(10, false)
@@ -164,7 +164,7 @@ describe('An agent', () => {
     expect(agent.readiness.reasons).toMatchObject([{ code: 'leaving' }])
   })
 
-  test('leaves also when not everybody heard of it, and says so', async () => {
+  test('finishes leaving and logs a warning if announcing the leave times out', async () => {
     const { agent, list, stderr, told } = agentOf()
     agent.announceReady('a', 'b')
     list.failure = new MemberlistError('ERR_TIMEOUT', 'Not all heard it.')
@@ -173,7 +173,7 @@ describe('An agent', () => {
     expect(stderr.text).toContain('Not all heard it.')
   })
 
-  test('tells when its store is full, and what that warns of', () => {
+  test('reports store warnings, and logs when the store becomes full and has room again', () => {
     const { agent, store, stderr, told } = agentOf()
     store.emit('warning', { code: 'damaged', text: 'A file was damaged.' })
     agent.announceReady('a', 'b')
@@ -188,7 +188,7 @@ describe('An agent', () => {
     expect(stderr.text).toContain('has room again')
   })
 
-  test('narrates in lines that a terminal cannot be fooled by', () => {
+  test('escapes control characters in the member names that it logs', () => {
     const { agent, list, stderr } = agentOf()
     agent.announceReady('a', 'b')
     list.tell({ type: 'fail', member: memberOf('b\u001b[2J\n'), from: 'c' })

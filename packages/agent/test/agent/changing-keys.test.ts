@@ -36,7 +36,7 @@ async function agent(...flags) {
   return { command, get, gossip, put, reaches, stop }
 }
 
-test('An agent with another key is unready, also after a write, until it has the right one', async () => {
+test('An agent with the wrong gossip key stays unready, even after a write, until it gets the right key', async () => {
   const seed = await agent('--key', OLD)
   await seed.put('price')
   const refused = await agent('--key', NEW, '--join', seed.gossip)
@@ -52,7 +52,7 @@ test('An agent with another key is unready, also after a write, until it has the
   expect(await seed.stop()).toContain('stops with 2 keys in memory')
 })
 
-test('An agent with a data directory shows its saved key, and is ready although it is refused', async () => {
+test('An agent with stored data reports its saved gossip key, and is ready even if the cluster rejects that key', async () => {
   const data = disk()
   const first = await agent('--key', OLD, ...data)
   await first.put('price')
@@ -69,7 +69,7 @@ test('An agent with a data directory shows its saved key, and is ready although 
   }
 })
 
-test('Using a key that was never added warns, and shows in the configuration', async () => {
+test('`keys use` with a key that was never added warns, and the key appears in /v1/config', async () => {
   const { command, get, stop } = await agent('--key', OLD)
   const wayBack = `hearsay keys use ${keyId(readKey(OLD))}`
   expect(await command('keys', 'use', NEW)).toMatchObject({

@@ -18,7 +18,7 @@ function agentWith(given = {}, copy = { state: 'complete' }, wasLast = false) {
 }
 
 test.each([0, 1])(
-  'A full store with %i peers that refused only clients is whole',
+  'A full store with %i peers counts as complete if it has rejected only client writes',
   async (peers) => {
     expect(await agentWith({ full: true, peers }).reason()).toBeUndefined()
   },
@@ -27,19 +27,22 @@ test.each([0, 1])(
 test.each([
   ['full', ({ stats }) => stats.refused.full++],
   ['damaged', ({ completeness }) => completeness.damaged()],
-])('A loss (%s) outlasts the peers, until the store catches up with one', async (lack, lose) => {
-  const agent = agentWith()
-  lose(agent)
-  expect(await agent.reason()).toBe(lack)
-  agent.stats.peers = 0
-  vi.advanceTimersByTime(60_000)
-  expect(await agent.reason()).toBe(lack)
-  agent.stats.peers = 1
-  vi.advanceTimersByTime(5_000)
-  expect(await agent.reason()).toBeUndefined()
-})
+])(
+  'A store that lost keys (%s) stays incomplete without peers, until it catches up with a peer',
+  async (lack, lose) => {
+    const agent = agentWith()
+    lose(agent)
+    expect(await agent.reason()).toBe(lack)
+    agent.stats.peers = 0
+    vi.advanceTimersByTime(60_000)
+    expect(await agent.reason()).toBe(lack)
+    agent.stats.peers = 1
+    vi.advanceTimersByTime(5_000)
+    expect(await agent.reason()).toBeUndefined()
+  },
+)
 
-test('An export waits for a store that is behind, but not for ever', async () => {
+test('An export waits a limited time for a lagging store to catch up', async () => {
   const { reason, stats } = agentWith({ peersAhead: 1 })
   expect(await reason()).toBe('behind')
   setTimeout(() => stats.peersAhead--, 3_000)
@@ -47,18 +50,22 @@ test('An export waits for a store that is behind, but not for ever', async () =>
 })
 
 test.each([
-  ['is whole if it was the last member', true, {}],
-  ['may lack keys if others ran after it', false, { wasLast: false }],
+  ['has all keys if it was the last member', true, {}],
+  ['may lack keys if other members ran after it stopped', false, { wasLast: false }],
   ['may lack keys if its store was removed', false, { keys: 0 }],
-  ['may lack keys if a member came and went', false, { hasLostSource: true }],
-])('A restarted agent that is alone %s', async (_, isWhole, situation) => {
+  [
+    'may lack keys if a member disappeared while it was copying from that member',
+    false,
+    { hasLostSource: true },
+  ],
+])('A restarted agent without peers %s', async (_, isWhole, situation) => {
   const { keys = 1, hasLostSource = false, wasLast = true } = situation
   const { reason } = agentWith({ keys, peers: 0 }, { state: 'incomplete', hasLostSource }, wasLast)
   expect((await reason()) === undefined).toBe(isWhole)
 })
 
 test.each([
-  ['is whole', false],
+  ['counts as complete', false],
   ['may lack keys if it is full', true],
 ])('A store that lags while writes keep arriving %s', async (_, full) => {
   const { reason, stats } = agentWith({ full, peersAhead: 1, replicated: 0 })
@@ -66,7 +73,7 @@ test.each([
   expect((await reason()) !== undefined).toBe(full)
 })
 
-test('A full store whose source has gone is not made whole by an equally full peer', async () => {
+test('A full store whose source member is gone stays incomplete until it has room again', async () => {
   const { completeness, reason, stats } = agentWith({ full: true, refused: { full: 1 } })
   completeness.sourceLost()
   vi.advanceTimersByTime(60_000)
@@ -76,7 +83,7 @@ test('A full store whose source has gone is not made whole by an equally full pe
   expect(await reason()).toBeUndefined()
 })
 
-test('A full store that had all keys when a member went away can catch up later', async () => {
+test('A full store that was complete when a member disappeared can still catch up later', async () => {
   const { completeness, reason, stats } = agentWith({ full: true })
   completeness.sourceLost()
   stats.refused.full++
@@ -84,14 +91,14 @@ test('A full store that had all keys when a member went away can catch up later'
   expect(await reason()).toBeUndefined()
 })
 
-test('A store that has just filled lacks keys during the longest pause between comparisons', async () => {
+test('A store that has just become full stays incomplete for the longest interval between comparisons', async () => {
   const { reason, stats } = agentWith({ full: true })
   stats.refused.full++
   vi.advanceTimersByTime(35_000)
   expect(await reason()).toBe('full')
 })
 
-test('A full store lacks a refused key whose writer went away before they compared', async () => {
+test('A full store stays incomplete if it rejected a key and a member failed before the next comparison', async () => {
   const { list, reason, stats } = agentWith({ full: true })
   stats.refused.full++
   list.emit('event', { type: 'fail' })

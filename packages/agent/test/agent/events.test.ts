@@ -8,7 +8,7 @@ import { memberOf } from '../fakes/fake-memberlist.ts'
 
 const time = '2026-01-02T03:04:05.678Z'
 
-describe('A member as JSON', () => {
+describe('The JSON form of a member', () => {
   test('has the fields that scripts rely on', () => {
     const member = memberOf('node-1', { meta: new TextEncoder().encode('rack 7'), local: true })
     expect(memberJson(member)).toEqual({
@@ -31,19 +31,19 @@ describe('A member as JSON', () => {
     ['a\nb', { base64: 'YQpi' }],
     ['\u001b[31m', { base64: 'G1szMW0=' }],
     ['\u202eabc', { base64: '4oCuYWJj' }],
-  ])('has metadata as text where that can be printed: %j', (text, expected) => {
+  ])('shows metadata as text if it is printable, and otherwise as base64: %j', (text, expected) => {
     expect(memberJson(memberOf('a', { meta: new TextEncoder().encode(text) })).meta).toEqual(
       expected,
     )
   })
 
-  test('has metadata that is not UTF-8 as base64', () => {
+  test('shows metadata that is not UTF-8 as base64', () => {
     expect(memberJson(memberOf('a', { meta: new Uint8Array([0xff, 0xfe]) })).meta).toEqual({
       base64: '//4=',
     })
   })
 
-  test('tells who suspects it, and until when', () => {
+  test('lists the members that suspect it, and the deadline of the suspicion', () => {
     const deadline = Date.UTC(2026, 0, 2)
     const suspicion = { from: ['b', 'c'], deadline }
     const member = memberOf('a', { state: 'suspect', suspicion, roundTripMs: 1.5 })
@@ -62,7 +62,7 @@ describe('A member as JSON', () => {
   })
 })
 
-describe('An event as JSON', () => {
+describe('The JSON form of an event', () => {
   const member = memberOf('b')
   const unreachable = new MemberlistError('ERR_UNREACHABLE', 'Nobody listens there.')
   const events: readonly MemberlistEvent[] = [
@@ -99,7 +99,7 @@ describe('An event as JSON', () => {
   ]
 
   test.each(events.map((event) => [event.type, event] as const))(
-    '%s has its documented shape',
+    'matches the documented schema for the type %s',
     (type, event) => {
       const json = { time, ...eventJson(event) }
       expect(eventSchema.parse(json)).toEqual(json)
@@ -107,7 +107,7 @@ describe('An event as JSON', () => {
     },
   )
 
-  test('message has its bytes as base64', () => {
+  test('encodes the bytes of a message event as base64', () => {
     const [message] = events.filter(({ type }) => type === 'message')
     expect(message && eventJson(message)).toEqual({
       event: 'message',
@@ -128,26 +128,26 @@ describe('The event log', () => {
   const scores = (events: readonly { json: string }[]) =>
     events.map(({ json }) => (JSON.parse(json) as { score: number }).score)
 
-  test('gives each event its time, and the time first', () => {
+  test('adds a timestamp to each event, as its first field', () => {
     expect(logOf().append({ event: 'health', score: 1 }).json).toBe(
       `{"time":"${time}","event":"health","score":1}`,
     )
   })
 
-  test('goes on after a given event', () => {
+  test('returns the events after a given id', () => {
     const log = logOf()
     const [, second] = fill(log, 4)
     expect(scores(log.after(second?.id ?? '').events)).toEqual([2, 3])
     expect(log.after(second?.id ?? '').missed).toBe(false)
   })
 
-  test('has nothing after the last event', () => {
+  test('returns no events after the id of the latest event', () => {
     const log = logOf()
     const last = fill(log, 3).at(-1)
     expect(log.after(last?.id ?? '')).toEqual({ position: last?.id, missed: false, events: [] })
   })
 
-  test('keeps so many events, and tells a reader who missed some', () => {
+  test('keeps at most maxEvents, and reports when a reader has missed events', () => {
     const log = logOf({ maxEvents: 3 })
     const [first, second] = fill(log, 5)
     expect(scores(log.after(first?.id ?? '').events)).toEqual([2, 3, 4])
@@ -155,7 +155,7 @@ describe('The event log', () => {
     expect(log.after(second?.id ?? '').missed).toBe(false)
   })
 
-  test('keeps so many bytes, but always the last event', () => {
+  test('keeps at most maxBytes, but always keeps the latest event', () => {
     const log = logOf({ maxBytes: 200 })
     fill(log, 10)
     const { length } = log.append({ event: 'health', score: 10 }).json
@@ -164,14 +164,14 @@ describe('The event log', () => {
     expect(log.after('0').events).toHaveLength(1)
   })
 
-  test('gives all to a reader of an earlier life', () => {
+  test('returns all events for an id that is invalid or from before a restart', () => {
     const log = logOf()
     fill(log, 3)
     expect(scores(log.after('other-2').events)).toEqual([0, 1, 2])
     expect(scores(log.after('nonsense').events)).toEqual([0, 1, 2])
   })
 
-  test('tells listeners until they stop listening', () => {
+  test('calls a listener for each event until it unsubscribes', () => {
     const log = logOf()
     const heard: string[] = []
     const stop = log.listen(({ event }) => heard.push(event))

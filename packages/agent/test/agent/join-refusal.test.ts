@@ -30,7 +30,7 @@ function starting(...addresses) {
 
 const refusedBy = (address) => [{ code: 'wrong-key', text: expect.stringContaining(address) }]
 
-test('A refused agent is unready from its start until the last refusing member has stopped', async () => {
+test('An agent with the wrong key is unready from its start until no member rejects it any more', async () => {
   const { after, refusing } = starting('a:1', 'b:1')
   expect(await after(0)).toMatchObject([{ code: 'joining' }])
   expect(await after(60_000)).toEqual(refusedBy('a:1'))
@@ -51,7 +51,7 @@ test('An agent whose key was corrected stays unready until it has joined', async
   expect(await after(0)).toEqual([])
 })
 
-test('An agent that got ready stays so when a member with another key appears at a join address', async () => {
+test('A ready agent stays ready when a member with another key appears at a join address', async () => {
   const { after, refusing } = starting()
   expect(await after(1_000)).toEqual([])
   refusing.add('a:1')

@@ -21,7 +21,7 @@ const first = new Uint8Array(16).fill(1)
 const second = new Uint8Array(32).fill(2)
 
 describe('A keyring file', () => {
-  test('comes back as it was written, for the owner alone', () => {
+  test('is read back unchanged, and only its owner can access it', () => {
     const path = join(directory, 'new', 'keys.json')
     writeKeyringFile(path, [first, second])
     expect(readKeyringFile(path)).toEqual([first, second])
@@ -30,27 +30,30 @@ describe('A keyring file', () => {
     expect(statSync(path).mode & 0o777).toBe(0o600)
   })
 
-  test('that is not there is told apart from an empty one', async () => {
+  test('reads as undefined if it is missing, but is rejected if it lists no keys', async () => {
     expect(readKeyringFile(join(directory, 'none.json'))).toBeUndefined()
     writeFileSync(join(directory, 'empty.json'), '[]')
     const failure = await failureOf(() => readKeyringFile(join(directory, 'empty.json')))
     expect(failure.message).toContain('at least one key')
   })
 
-  test.each(['', '{}', '["AAAA"]', '[5]'])('with %s in it is refused by its name', async (text) => {
-    const path = join(directory, 'keys.json')
-    writeFileSync(path, text)
-    const failure = await failureOf(() => readKeyringFile(path))
-    expect(failure.message).toContain(path)
-    expect(failure.exitCode).toBe(2)
-  })
+  test.each(['', '{}', '["AAAA"]', '[5]'])(
+    'that contains %s is rejected with an error that names the file',
+    async (text) => {
+      const path = join(directory, 'keys.json')
+      writeFileSync(path, text)
+      const failure = await failureOf(() => readKeyringFile(path))
+      expect(failure.message).toContain(path)
+      expect(failure.exitCode).toBe(2)
+    },
+  )
 
-  test('that cannot be read is a mistake in the configuration', async () => {
+  test('that cannot be read causes exit code 2', async () => {
     expect(await failureOf(() => readKeyringFile(directory))).toMatchObject({ exitCode: 2 })
   })
 })
 
-describe('Keys', () => {
+describe('The gossip keys of an agent', () => {
   const saved: (readonly Uint8Array[])[] = []
   let keys = new Keys(undefined, () => {})
   beforeEach(() => {
@@ -68,7 +71,7 @@ describe('Keys', () => {
     throw new Error('It did not fail.')
   }
 
-  test('are rotated in three steps, each of which is kept', () => {
+  test('are rotated by add, use and remove, and are saved after each step', () => {
     keys.add(keyText(second), false)
     expect(keys.list(false).keys.map(({ id, primary }) => [id, primary])).toEqual([
       [keyId(first), true],
@@ -80,7 +83,7 @@ describe('Keys', () => {
     expect(saved).toEqual([[first, second], [second, first], [second]])
   })
 
-  test('that cannot be kept are used all the same, and that is told', () => {
+  test('change even if they cannot be saved, and the client gets status 507', () => {
     const refusing = () => {
       throw new Error('no space left on device.')
     }
@@ -91,12 +94,12 @@ describe('Keys', () => {
     expect(unkept.list(false).keys).toHaveLength(2)
   })
 
-  test('are shown only when that is asked for', () => {
+  test('are revealed only on request', () => {
     expect(JSON.stringify(keys.list(false))).not.toContain(keyText(first))
     expect(keys.list(true).keys[0]?.key).toBe(keyText(first))
   })
 
-  test('that encrypt cannot be removed, nor ones that are not there', () => {
+  test('stay unchanged after a request to remove the primary or an unknown key, or to add an invalid key', () => {
     expect(problemOf(() => keys.remove(keyText(first)))).toMatchObject({
       status: 409,
       code: 'ERR_KEY',
@@ -117,7 +120,7 @@ describe('Keys', () => {
 })
 
 describe('A data directory', () => {
-  test('remembers the others, with their names', async () => {
+  test('saves the names and addresses of the other members', async () => {
     const data = new DataDirectory(directory)
     expect(data.knownMembers()).toEqual([])
     data.saveMembers([
@@ -134,7 +137,7 @@ describe('A data directory', () => {
     ])
   })
 
-  test('keeps the last company of an agent that ends up alone, unless it is to forget', () => {
+  test('keeps the saved members when the agent ends up alone, until forgetMembers is called', () => {
     const data = new DataDirectory(directory)
     data.saveMembers([memberOf('b')])
     data.saveMembers([memberOf('self', { local: true })])
@@ -143,7 +146,7 @@ describe('A data directory', () => {
     expect(data.knownMembers()).toEqual([])
   })
 
-  test('remembers its own name, which the file of an older release lacks', () => {
+  test('saves the name of the agent, and reads files of older releases that lack the name', () => {
     const data = new DataDirectory(directory)
     writeFileSync(join(directory, 'members.json'), '{"members": ["b/10.0.0.2:7946"]}')
     expect([data.knownAs(), data.knownMembers()]).toEqual([undefined, ['b/10.0.0.2:7946']])
@@ -151,7 +154,7 @@ describe('A data directory', () => {
     expect(data.knownAs()).toBe('self')
   })
 
-  test('with what cannot be understood counts as empty', () => {
+  test('has no saved members if members.json is invalid', () => {
     const data = new DataDirectory(directory)
     for (const text of ['', '{}', '{"members": [":"]}', '{"members": [1]}']) {
       writeFileSync(join(directory, 'members.json'), text)
@@ -159,13 +162,13 @@ describe('A data directory', () => {
     }
   })
 
-  test('with members that cannot be read counts as empty', () => {
+  test('has no saved members if members.json cannot be read', () => {
     const data = new DataDirectory(directory)
     mkdirSync(join(directory, 'members.json'))
     expect(data.knownMembers()).toEqual([])
   })
 
-  test('is for one process at a time', async () => {
+  test('cannot be opened while another process is using it', async () => {
     writeFileSync(join(directory, 'agent.pid'), `${process.ppid}\n`)
     const failure = await failureOf(() => new DataDirectory(directory))
     expect(failure).toMatchObject({ code: 'ERR_DATA_DIR_IN_USE', exitCode: 2 })
@@ -173,10 +176,10 @@ describe('A data directory', () => {
   })
 
   test.each([
-    ['as new', () => undefined],
+    ['intact', () => undefined],
     ['damaged', () => writeFileSync(join(directory, 'agent.lock/CURRENT'), 'rubbish')],
   ])(
-    'is left untouched by an agent with the same process id, if its lock was %s',
+    'refuses a second agent with the same process id, if its lock file was %s',
     async (_, harm) => {
       await (await DataDirectory.open(directory)).release()
       harm()
@@ -188,20 +191,20 @@ describe('A data directory', () => {
     },
   )
 
-  test('is taken over from a process that ended without a word', async () => {
+  test('is taken over from a process that exited without releasing it', async () => {
     writeFileSync(join(directory, 'agent.pid'), '999999999\n')
     await new DataDirectory(directory).release()
     expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
   })
 
-  test('is taken over when the process id went to another program since', async () => {
+  test('is taken over if the process id of its owner now belongs to another program', async () => {
     needs('/proc')
     writeFileSync(join(directory, 'agent.pid'), `${process.ppid} 1\n`)
     await new DataDirectory(directory).release()
     expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
   })
 
-  test('that was deleted and is used by another agent since is left to that one', async () => {
+  test('does not remove the pid file on release if another agent has replaced that file', async () => {
     const data = new DataDirectory(directory)
     expect(data.isGone).toBe(false)
     writeFileSync(join(directory, 'agent.pid'), '1 1\n')
@@ -210,13 +213,13 @@ describe('A data directory', () => {
     expect(readFileSync(join(directory, 'agent.pid'), 'utf8')).toBe('1 1\n')
   })
 
-  test('that cannot be made is told with its name', async () => {
+  test('that cannot be created causes an error that names its path', async () => {
     writeFileSync(join(directory, 'file'), '')
     const failure = await failureOf(() => new DataDirectory(join(directory, 'file')))
     expect(failure.message).toContain(join(directory, 'file'))
   })
 
-  test('where the system lets none be made is bad usage, told at once', async () => {
+  test('below /proc, where it cannot be created, fails immediately with exit code 2', async () => {
     needs('/proc')
     const failure = await failureOf(() => new DataDirectory('/proc/hearsay/data'))
     expect(failure.exitCode).toBe(2)

@@ -24,7 +24,7 @@ describe.each([
   ['without a key', undefined],
   ['with a key', new Uint8Array(32).fill(7)],
 ])('Agents %s', (_, key) => {
-  test('ask each other, once gossip has made them known', async () => {
+  test('can send each other requests once they have joined', async () => {
     const [a, b] = await Promise.all([agentOf('a', key), agentOf('b', key)])
     b.links.answer('double', anything, (data, from) => ({ from, twice: Number(data) * 2 }))
     await a.list.join([b.address])

@@ -12,13 +12,13 @@ function narrated(tellsEvents: boolean, reached: number): string {
   return sink.text
 }
 
-describe('The narration of joining', () => {
-  test('is not the same line again where the events are read beside it', () => {
+describe('The log message about a join', () => {
+  test('is omitted for a successful join if events are already printed on the same terminal', () => {
     expect(narrated(true, 1)).toContain('1 of 1 addresses could be joined.')
     expect(narrated(false, 1)).toBe('')
   })
 
-  test('says why it failed, wherever it is read', () => {
+  test('gives the reason for a failed join, whether or not events are logged', () => {
     for (const tellsEvents of [true, false]) {
       expect(narrated(tellsEvents, 0)).toContain('Joining a failed: Nobody is there.')
       expect(narrated(tellsEvents, 0)).toContain('They are tried again in the background.')

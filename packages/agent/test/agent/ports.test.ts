@@ -15,29 +15,29 @@ function opener(...takenPorts: number[]) {
   return { tried, open }
 }
 
-describe('A port', () => {
-  test('that is free is the default one', async () => {
+describe('Choosing a port', () => {
+  test('uses the default port if it is free', async () => {
     expect(await place(undefined, 7_946, opener().open)).toBe(7_946)
   })
 
-  test('that is taken is replaced by the next free one', async () => {
+  test('uses the next free port if the default is taken', async () => {
     const { open, tried } = opener(7_946, 7_947)
     expect(await place(undefined, 7_946, open)).toBe(7_948)
     expect(tried).toEqual([7_946, 7_947, 7_948])
   })
 
-  test('is any free one when all near the default one are taken', async () => {
+  test('lets the system choose if 64 ports in a row are taken', async () => {
     const all = Array.from({ length: 64 }, (_, index) => 7_946 + index)
     expect(await place(undefined, 7_946, opener(...all).open)).toBe(0)
   })
 
-  test('that was given is not replaced', async () => {
+  test('fails instead of trying other ports if an explicitly given port is taken', async () => {
     const { open, tried } = opener(5_000)
     await expect(place(5_000, 7_946, open)).rejects.toThrow('5000 is taken')
     expect(tried).toEqual([5_000])
   })
 
-  test('is not looked for when something else is wrong', async () => {
+  test('does not try other ports after an error other than ERR_ADDRESS_IN_USE', async () => {
     const open = async () => {
       throw new MemberlistError('ERR_BIND', 'no such address')
     }

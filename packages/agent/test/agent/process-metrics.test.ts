@@ -22,19 +22,19 @@ async function lagsMs() {
   return Object.fromEntries([...lines].map(([, name, value]) => [name, Math.round(1_000 * value)]))
 }
 
-it('samples the event loop every 200 ms, and reports only the time beyond that as lag', async () => {
+it('The process metrics sample the event loop every 200 ms, and report only the time beyond that as lag', async () => {
   expect(hooks.monitorEventLoopDelay).toHaveBeenCalledExactlyOnceWith({ resolution: 200 })
   for (const betweenMs of [199, 200, 201, 280]) histogram.record(betweenMs * 1e6)
   expect(await lagsMs()).toMatchObject({ min: 0, p50: 0, mean: 20, p90: 80, p99: 80, max: 80 })
 })
 
-it('reports no lag to a scrape that follows another at once', async () => {
+it('The process metrics report zero lag if no sample was taken since the last scrape', async () => {
   histogram.record(500e6)
   await lagsMs()
   expect(await lagsMs()).toMatchObject({ min: 0, p50: 0, mean: 0, p90: 0, p99: 0, max: 0 })
 })
 
-it("has all of prom-client's default metrics", () => {
+it('The process metrics include all default metrics of prom-client', () => {
   const usual = new Registry()
   collectDefaultMetrics({ register: usual })
   const described = (of) => of.getMetricsAsArray().map(({ name, type }) => `${name} ${type}`)

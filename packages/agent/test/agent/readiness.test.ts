@@ -20,11 +20,11 @@ function memberWith(...names: string[]) {
 }
 
 describe('A member that is alone', () => {
-  test('is ready when it is the first', () => {
+  test('is ready if it is the first member of its cluster', () => {
     expect(memberWith().codes()).toEqual([])
   })
 
-  test('is ready when nobody answers at the addresses to join, but not before that is known', () => {
+  test('is unready during its first join attempt, and ready if no join address answered', () => {
     const { codes, readiness } = memberWith()
     readiness.isJoining = true
     expect(codes()).toEqual(['joining'])
@@ -40,14 +40,14 @@ describe('A member that is alone', () => {
     expect(codes()).toEqual([])
   })
 
-  test('is ready when the others left', () => {
+  test('is ready if one of its two peers left and the other failed', () => {
     const { codes, tell } = memberWith('b', 'c')
     tell('leave', 'b')
     tell('fail', 'c')
     expect(codes()).toEqual([])
   })
 
-  test('is not ready when two others have failed, until one is back', () => {
+  test('is unready after two peers have failed, until one of them returns', () => {
     const { codes, readiness, tell } = memberWith('b', 'c')
     tell('fail', 'b')
     expect(codes()).toEqual([])
@@ -61,7 +61,7 @@ describe('A member that is alone', () => {
     expect(codes()).toEqual([])
   })
 
-  test('is not ready as soon as it is found to be cut off, and has to catch up afterwards', () => {
+  test('is unready as soon as the diagnosis finds it cut off, and afterwards until its store has caught up', () => {
     const { codes, readiness, store } = memberWith('b', 'c')
     expect(codes()).toEqual([])
     readiness.foundCutOff(true)
@@ -71,14 +71,14 @@ describe('A member that is alone', () => {
     expect(codes()).toEqual(['store-behind'])
   })
 
-  test('does not count commands that were killed during their visit', () => {
+  test('stays ready if the failed members were only temporary agents of CLI commands', () => {
     const visitors = ['visitor-0badcafe', 'visitor-00c0ffee']
     const { codes, tell } = memberWith(...visitors)
     for (const name of visitors) tell('fail', name)
     expect(codes()).toEqual([])
   })
 
-  test('does not count members that failed long before the last one', () => {
+  test('stays ready if its other peer was already forgotten when the last peer failed', () => {
     const { codes, tell } = memberWith('b', 'c')
     tell('fail', 'b')
     tell('forget', 'b')
@@ -98,7 +98,7 @@ describe('With --ready-when-cut-off, a member that loses all others', () => {
     return member
   }
 
-  test('stays ready if it has copied the keys, also while the others return', () => {
+  test('stays ready if it has copied the keys, even while it catches up after a peer returns', () => {
     const { codes, readiness, store, tell } = survivor(0)
     expect(codes()).toEqual([])
     tell('fail', 'b')
@@ -110,13 +110,13 @@ describe('With --ready-when-cut-off, a member that loses all others', () => {
     expect(codes()).toEqual([])
   })
 
-  test('is not ready if it was still copying', () => {
+  test('is unready if it was still copying the keys', () => {
     expect(survivor(2).codes()).toEqual(['cut-off', 'store-behind'])
   })
 })
 
-describe('A name', () => {
-  test('that belongs to another process makes the member not ready, until it is ours', () => {
+describe('A name conflict', () => {
+  test('makes the member unready until the other process gives up the name', () => {
     const { codes, list } = memberWith('b')
     list.nameTakenBy = { host: '127.0.0.1', port: 7_947 }
     expect(codes()).toEqual(['name-conflict'])
@@ -125,8 +125,8 @@ describe('A name', () => {
   })
 })
 
-describe('A store', () => {
-  test('that takes no writes makes the member not ready', () => {
+describe('The key/value store', () => {
+  test('makes the member unready while it refuses writes', () => {
     const { codes, store } = memberWith()
     store.refusal = new KvError('ERR_KV_STORAGE', 'The disk is full.')
     expect(codes()).toEqual(['store'])
@@ -134,7 +134,7 @@ describe('A store', () => {
     expect(codes()).toEqual([])
   })
 
-  test('has to catch up with the others once, and may lag from then on', () => {
+  test('makes the member unready until it has caught up once, but not when it lags later', () => {
     const { codes, readiness, store } = memberWith('b', 'c')
     store.counters = { peersAhead: 2 }
     expect(codes()).toEqual(['store-behind'])
@@ -145,7 +145,7 @@ describe('A store', () => {
     expect(codes()).toEqual([])
   })
 
-  test('has to catch up again after the member was cut off', () => {
+  test('has to catch up again before the member is ready after being cut off', () => {
     const { codes, store, tell } = memberWith('b', 'c')
     expect(codes()).toEqual([])
     tell('fail', 'b')
@@ -155,7 +155,7 @@ describe('A store', () => {
     expect(codes()).toEqual(['store-behind'])
   })
 
-  test('has to catch up when somebody answers after all', () => {
+  test('has to catch up before the member is ready again, if a peer appears after a failed join', () => {
     const { codes, readiness, store, tell } = memberWith()
     readiness.isSeeking = true
     expect(codes()).toEqual([])
@@ -164,14 +164,14 @@ describe('A store', () => {
     expect(codes()).toEqual(['store-behind'])
   })
 
-  test('that is full does not keep the member from being ready', () => {
+  test('does not make the member unready if it lags while it is full', () => {
     const { codes, store } = memberWith('b')
     store.counters = { peersAhead: 1, full: true }
     expect(codes()).toEqual([])
   })
 })
 
-describe('Beside a member that announces no map', () => {
+describe('With a peer that announces no key/value store', () => {
   async function joined(refutations = 0) {
     vi.useFakeTimers({ toFake: ['performance'] })
     onTestFinished(() => void vi.useRealTimers())
@@ -200,17 +200,20 @@ describe('Beside a member that announces no map', () => {
   test.each([
     [0, 1_500],
     [1, 6_000],
-  ])('with %i refutations, an agent waits %i ms for a greeting', async (refutations, waitMs) => {
-    const { list, codes } = await joined(refutations)
-    list.tell({ type: 'message', bytes: Buffer.from('from a Go program') })
-    vi.advanceTimersByTime(waitMs - 1)
-    expect(codes()).toEqual(['joining'])
-    vi.advanceTimersByTime(1)
-    expect(codes()).toEqual([])
-  })
+  ])(
+    'an agent with %i refutations waits %i ms for a store greeting before it is ready',
+    async (refutations, waitMs) => {
+      const { list, codes } = await joined(refutations)
+      list.tell({ type: 'message', bytes: Buffer.from('from a Go program') })
+      vi.advanceTimersByTime(waitMs - 1)
+      expect(codes()).toEqual(['joining'])
+      vi.advanceTimersByTime(1)
+      expect(codes()).toEqual([])
+    },
+  )
 
   test.each([{ state: 'left' }, { speaks: { map: true } }])(
-    'a greeting of the first release keeps an agent unready until %j',
+    'a store greeting from release 0.1 keeps the agent unready until the peer changes to %j',
     async (change) => {
       const { list, other, codes, readiness } = await joined()
       list.tell({ type: 'message', bytes: Buffer.from('\xf5hkv\x01\x00\x03old', 'latin1') })

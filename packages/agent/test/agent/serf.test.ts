@@ -14,7 +14,7 @@ test.each([
   ['', {}],
   ['{"dc":"a"}', { dc: 'a' }],
   ['db', { role: 'db' }],
-])('the metadata %j gives the tags %j', (meta, tags) => {
+])('the metadata %j is converted to the Serf tags %j', (meta, tags) => {
   expect(tagsFromMetadata(Buffer.from(meta))).toEqual(tags)
 })
 
@@ -31,7 +31,7 @@ test.each([
     { transport: ['tcp'], set: ['probeIntervalMs=3000'] },
     { settings: { probeIntervalMs: 3_000, probeTimeoutMs: 2_000 } },
   ],
-])('the flags %j give %j', async (flags, expected) => {
+])('the agent flags %j produce the configuration %j', async (flags, expected) => {
   expect(await configure(flags)).toMatchObject(expected)
 })
 
@@ -41,6 +41,6 @@ test.each([
   [{ transport: ['tls'] }, /needs all of/],
   [{ noLinks: on, kv: ['native'] }, /replicates over links/],
   [{ serf: on, kv: ['go-example'] }, /use one of them/],
-])('the flags %j are refused', async (flags, reason) => {
+])('the agent flags %j are rejected', async (flags, reason) => {
   await expect(configure(flags)).rejects.toThrow(reason)
 })

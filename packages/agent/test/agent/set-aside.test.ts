@@ -38,8 +38,8 @@ function setAside() {
   return { drop, folder, logged, path, read, save }
 }
 
-describe('Dropped keys', () => {
-  test('are kept in one file that can be imported after each drop', async () => {
+describe('Keys that the store drops', () => {
+  test('are saved in a single file, which can be imported after each drop', async () => {
     const { drop, logged, read } = setAside()
     drop('ä')
     expect(await read()).toEqual([['ä', 'of ä', undefined]])
@@ -48,7 +48,7 @@ describe('Dropped keys', () => {
     expect(logged).toHaveLength(1)
   })
 
-  test('with large values are written in parts, since a string has a limit', {
+  test('are written in several parts if their values are large', {
     tags: 'slow',
   }, async () => {
     const { read, save } = setAside()
@@ -59,7 +59,7 @@ describe('Dropped keys', () => {
     expect((await read()).map(([key]) => key)).toEqual(['a', 'b', 'c'])
   })
 
-  test('go to a new file if the first was removed', async () => {
+  test('are saved to a new file if the first file was removed', async () => {
     const { drop, path, read } = setAside()
     drop('a')
     rmSync(path())
@@ -79,7 +79,7 @@ describe('Dropped keys', () => {
     expect(await read()).toEqual([['b', 'of b', undefined]])
   })
 
-  test('that cannot be saved are reported', () => {
+  test('are reported in the log if they cannot be saved', () => {
     const { drop, folder, logged } = setAside()
     rmSync(folder, { recursive: true })
     drop('a')

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { run } from '../commands/run.ts'
 import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
 
-test('An agent that is told to end while it starts neither gets ready nor joins anybody', async () => {
+test('An agent that gets SIGTERM during startup stops without becoming ready or joining', async () => {
   const surroundings = fakeSurroundings({ interrupted: AbortSignal.abort(new Error('SIGTERM')) })
   const places = ['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0', '--join', '127.0.0.1:1']
   await expect(run(['agent', ...places, '-o', 'ndjson'], surroundings)).rejects.toThrow('SIGTERM')

@@ -8,13 +8,13 @@ const desk = (more: Partial<Desk> = {}): Desk => ({
   ...more,
 })
 
-describe('The dashboard is opened by itself', () => {
+describe('Opening the dashboard in a browser', () => {
   test.each<Desk>([
     desk(),
     desk({ environment: { WAYLAND_DISPLAY: 'wayland-0' } }),
     desk({ environment: {}, platform: 'darwin' }),
     desk({ environment: {}, platform: 'win32' }),
-  ])('where somebody sits at a desktop: %j', (each) => {
+  ])('happens automatically on a local desktop: %j', (each) => {
     expect(opensPage('auto', each)).toBe(true)
     expect(opensPage('never', each)).toBe(false)
   })
@@ -26,7 +26,7 @@ describe('The dashboard is opened by itself', () => {
     desk({ environment: { DISPLAY: ':0', CI: 'true' } }),
     desk({ environment: { DISPLAY: ':10', SSH_CONNECTION: '10.0.0.1 1 10.0.0.2 22' } }),
     desk({ environment: { SSH_TTY: '/dev/ttys001' }, platform: 'darwin' }),
-  ])('nowhere else, unless it is asked for: %j', (each) => {
+  ])('needs --open always without a local desktop and terminal: %j', (each) => {
     expect(opensPage('auto', each)).toBe(false)
     expect(opensPage('always', each)).toBe(true)
   })

@@ -48,8 +48,8 @@ function input(children: readonly ChildAgent[], more: Partial<FrameInput> = {}):
 const all = [member(1), member(2), member(3)]
 const size = { columns: 80, rows: 24 }
 
-describe('The live table', () => {
-  test('shows who is alive, and what can be done', () => {
+describe('The live view of hearsay cluster', () => {
+  test('shows the members and the suggested commands', () => {
     const children = [child(1, all), child(2, all), child(3, all)]
     expect(frameLines(input(children), size, plain)).toEqual([
       ' NAME    STATE    FOR   GOSSIP          HTTP   PROCESS  SEEN BY',
@@ -67,14 +67,14 @@ describe('The live table', () => {
     ])
   })
 
-  test('suggests commands that Windows has', () => {
+  test('suggests Windows commands on Windows', () => {
     const text = frameLines(input([child(1, all)], { platform: 'win32' }), size, plain).join('\n')
     expect(text).toContain('taskkill /F /PID 1001')
     expect(text).toContain('curl.exe "http://127.0.0.1:4001/add?key=foo&val=bar"')
     expect(text).not.toContain("'")
   })
 
-  test('shows one that was killed, and how far the news has come', () => {
+  test('shows a killed agent, and how many agents already see it as failed', () => {
     const failed = [member(1), member(2, 'failed'), member(3)]
     const suspected = [member(1), member(2, 'suspect'), member(3)]
     const killed = child(2, all, { code: null, signal: 'SIGKILL' })
@@ -82,7 +82,7 @@ describe('The live table', () => {
     expect(lines[2]).toBe(' node-2  ✗ failed  12 s  127.0.0.1:7947  :4002  killed SIGKILL  1 of 2')
   })
 
-  test('tells what the next agent sees when the first one is gone', () => {
+  test('switches to the view of the second agent after the first agent has exited', () => {
     const dead = [member(1, 'failed'), member(2)]
     const gone = child(1, [member(1), member(2)], { code: 1, signal: null })
     const lines = frameLines(input([gone, child(2, dead)]), size, plain)
@@ -91,18 +91,18 @@ describe('The live table', () => {
     expect(lines.join('\n')).toContain('--join 127.0.0.1:7947')
   })
 
-  test('shows members that others added', () => {
+  test('shows members that were started outside the demo', () => {
     const lines = frameLines(input([child(1, [member(1), member(9)])]), size, plain)
     expect(lines[2]).toBe(' node-9  ● alive  12 s  127.0.0.1:7954         not ours  1 of 1')
   })
 
-  test('says that the first agent starts', () => {
+  test('says that the agents are starting until the first one is ready', () => {
     const starting = { ...child(1, []), ready: undefined } as ChildAgent
     const lines = frameLines(input([starting]), size, plain)
     expect(lines.at(-1)).toBe(' Starting the agents …')
   })
 
-  test('says that no agent runs any more', () => {
+  test('says that no agent runs after all have exited', () => {
     const lines = frameLines(input([child(1, all, { code: 1, signal: null })]), size, plain)
     expect(lines.at(-1)).toBe(' No agent runs.')
   })
@@ -112,7 +112,7 @@ describe('The live table', () => {
     [40, 24],
     [120, 12],
     [60, 10],
-  ])('fits %d columns and %d rows, with 64 agents too', (columns, rows) => {
+  ])('fits into %d columns and %d rows, even with 64 agents', (columns, rows) => {
     const many = Array.from({ length: 64 }, (_, index) => member(index + 1))
     const children = many.map((_, index) => child(index + 1, many))
     const latest = Array.from({ length: 20 }, () => 'x'.repeat(200))
@@ -122,7 +122,7 @@ describe('The live table', () => {
     expect(lines.join('\n')).toMatch(/… and \d+ more/)
   })
 
-  test('shows which keys were written where, and how soon the others had them', () => {
+  test('shows which agent wrote each demo key, and how soon the other agents could read it', () => {
     const shared = {
       key: 'fruit/apple',
       value: 'red',
@@ -142,7 +142,7 @@ describe('The live table', () => {
     expect(lines.length).toBeLessThan(size.rows)
   })
 
-  test('shows what happened last in the room that is left', () => {
+  test('shows the latest events in the remaining rows', () => {
     const latest = Array.from({ length: 20 }, (_, index) => `event ${index}`)
     const lines = frameLines(input([child(1, all)], { latest }), size, plain)
     expect(lines.slice(-6)).toEqual([14, 15, 16, 17, 18, 19].map((index) => ` event ${index}`))
@@ -150,7 +150,7 @@ describe('The live table', () => {
 })
 
 describe('The screen', () => {
-  test('is drawn over in place, in one write, with no blank in between', () => {
+  test('redraws each frame in place with a single write, without clearing first', () => {
     const sink = new FakeSink({ columns: 80, rows: 24 })
     const screen = new Screen(sink)
     const writes: string[] = []
@@ -164,7 +164,7 @@ describe('The screen', () => {
     expect(writes[2]).toContain('\u001b[3Ae\u001b[K\n\u001b[J')
   })
 
-  test('begins anew after a resize, because lines may have been wrapped', () => {
+  test('is cleared after a resize, because lines may have wrapped', () => {
     const sink = new FakeSink({ columns: 80, rows: 24 })
     const screen = new Screen(sink)
     screen.draw(['a'])
@@ -173,12 +173,12 @@ describe('The screen', () => {
     expect(sink.text).toContain('\u001b[2J\u001b[H')
   })
 
-  test('has a size on a terminal that does not know its own', () => {
+  test('assumes 80 by 24 if the terminal reports no size', () => {
     const sink = new FakeSink({ columns: 0, rows: 0 })
     expect(new Screen(sink).size).toEqual({ columns: 80, rows: 24 })
   })
 
-  test('gives the cursor back', () => {
+  test('shows the cursor again when it is closed', () => {
     const sink = new FakeSink({ columns: 80, rows: 24 })
     new Screen(sink).close()
     expect(sink.text).toBe('\u001b[?25l\u001b[?25h')

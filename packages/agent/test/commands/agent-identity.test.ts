@@ -43,9 +43,12 @@ test.each([
   { HEARSAY_JOIN: '10.0.0.9,10.0.0.5' },
   { HEARSAY_JOIN: 'localhost:21000' },
   { HEARSAY_COORDINATOR: 'postgresql://shop:p@ss@db/production?sslmode=require' },
-])('an agent matches %j', async (variables) => {
-  expect(await mismatchOf(production, variables)).toBeUndefined()
-})
+])(
+  'an agent is recognized as part of the cluster that the variables %j describe',
+  async (variables) => {
+    expect(await mismatchOf(production, variables)).toBeUndefined()
+  },
+)
 
 test.each([
   ['HEARSAY_LABEL', 'blog'],
@@ -54,17 +57,21 @@ test.each([
   ['HEARSAY_JOIN', '127.0.0.1:23000'],
   ['HEARSAY_JOIN', '10.0.0.6'],
   ['HEARSAY_COORDINATOR', 'postgres://agent:secret@db/staging'],
-])('an agent that differs only in %s does not match %s', { tags: 'slow' }, async (name, value) => {
-  const mismatch = await mismatchOf(production, { ...production, [name]: value })
-  expect(mismatch).toContain(name)
-  expect(mismatch).not.toMatch(/secret|=/)
-})
+])(
+  'an agent is not recognized as part of the cluster if only %s differs, with the value %s',
+  { tags: 'slow' },
+  async (name, value) => {
+    const mismatch = await mismatchOf(production, { ...production, [name]: value })
+    expect(mismatch).toContain(name)
+    expect(mismatch).not.toMatch(/secret|=/)
+  },
+)
 
-test('an agent without a label matches no label', async () => {
+test('an agent without a label does not match a shell that sets HEARSAY_LABEL', async () => {
   expect(await mismatchOf({}, { HEARSAY_LABEL: 'shop' })).toMatch(/^it has no label/)
 })
 
-test('a person is told which cluster answers, and a script gets only the answer', async () => {
+test('a command prints the name of the cluster on a terminal, but not if its output is piped', async () => {
   const { ask, askOnTerminal, environment } = await agentWith(production)
   const line = `Cluster "shop", through the agent self at http://${environment.HEARSAY_HTTP}.\n`
   for (const command of ['locks', 'members']) {

@@ -24,7 +24,7 @@ const others = () => [
 ]
 
 describe('hearsay events', () => {
-  test('refuses a name that no event has: it would wait for ever', async () => {
+  test('rejects an unknown event name in --only instead of waiting forever', async () => {
     const { ask } = await listening()
     const { exitCode, failure } = await ask(['events', '--only', 'join,foo'])
     expect(exitCode).toBe(2)
@@ -33,7 +33,7 @@ describe('hearsay events', () => {
 })
 
 describe('hearsay members', () => {
-  test('is JSON where stdout is no terminal', async () => {
+  test('prints JSON if stdout is not a terminal', async () => {
     const { ask } = await listening({ list: new FakeMemberlist(others()) })
     const { exitCode, stdout } = await ask(['members'])
     expect(exitCode).toBe(0)
@@ -44,7 +44,7 @@ describe('hearsay members', () => {
     ])
   })
 
-  test('is a table on a terminal, that no member can break out of', async () => {
+  test('prints a table on a terminal, with control characters escaped', async () => {
     const { askOnTerminal } = await listening({ list: new FakeMemberlist(others()) })
     const { stdout } = await askOnTerminal(['members'])
     const [heading = '', ...lines] = stdout.trimEnd().split('\n')
@@ -54,23 +54,26 @@ describe('hearsay members', () => {
     expect(lines[2]).toMatch(/^self \(this agent\)/)
   })
 
-  test.each(['json', 'ndjson'])('is safe for a terminal as %s, too', async (format) => {
-    const list = new FakeMemberlist([memberOf('evil\u009b2J\u202e')])
-    const { askOnTerminal } = await listening({ list })
-    const { stdout } = await askOnTerminal(['members', '-o', format])
-    expect(stdout).toContain('"evil\\u009b2J\\u202e"')
-    const events = await askOnTerminal(['events', '--replay', '--count', '1', '-o', format])
-    expect(events.stdout + events.stderr).not.toMatch(/[\u009b\u202e]/)
-  })
+  test.each(['json', 'ndjson'])(
+    'escapes control characters in the %s format too',
+    async (format) => {
+      const list = new FakeMemberlist([memberOf('evil\u009b2J\u202e')])
+      const { askOnTerminal } = await listening({ list })
+      const { stdout } = await askOnTerminal(['members', '-o', format])
+      expect(stdout).toContain('"evil\\u009b2J\\u202e"')
+      const events = await askOnTerminal(['events', '--replay', '--count', '1', '-o', format])
+      expect(events.stdout + events.stderr).not.toMatch(/[\u009b\u202e]/)
+    },
+  )
 
-  test('is an object a line when that is asked for', async () => {
+  test('prints one object per line with -o ndjson', async () => {
     const { ask } = await listening({ list: new FakeMemberlist(others()) })
     const { stdout } = await ask(['members', '--state', 'failed,left', '-o', 'ndjson'])
     expect(stdout.trimEnd().split('\n')).toHaveLength(1)
     expect(JSON.parse(stdout)).toMatchObject({ name: 'bob', state: 'failed' })
   })
 
-  test('refuses a state that there is not before it asks', async () => {
+  test('rejects an unknown --state before it contacts the agent', async () => {
     const { failure, exitCode } = await run(['members', '--state', 'dead'])
     expect(exitCode).toBe(2)
     expect(failure?.message).toBe(
@@ -80,7 +83,7 @@ describe('hearsay members', () => {
 })
 
 describe('hearsay ping', () => {
-  test('tells the round trip', async () => {
+  test('prints the round-trip time', async () => {
     const { ask, askOnTerminal, list } = await listening({ list: new FakeMemberlist(others()) })
     expect((await askOnTerminal(['ping', 'bob'])).stdout).toBe('bob answered in 1.25 ms\n')
     expect(JSON.parse((await ask(['ping', 'evil\u001b[2J'])).stdout)).toMatchObject({
@@ -90,13 +93,13 @@ describe('hearsay ping', () => {
     expect(list.asked).toHaveLength(2)
   })
 
-  test('again and again, an object a line', async () => {
+  test('prints one object per line with --count', async () => {
     const { ask } = await listening({ list: new FakeMemberlist(others()) })
     const { stdout } = await ask(['ping', 'bob', '--count', '3', '--interval', '10ms'])
     expect(stdout.trimEnd().split('\n')).toHaveLength(3)
   })
 
-  test('fails for who does not answer, and for who is not there', async () => {
+  test('fails if the member does not answer or is unknown', async () => {
     const { ask, list } = await listening({ list: new FakeMemberlist(others()) })
     list.failure = new MemberlistError('ERR_TIMEOUT', 'bob did not answer within 500 ms.')
     expect((await ask(['ping', 'bob'])).failure).toMatchObject({
@@ -111,8 +114,8 @@ describe('hearsay ping', () => {
   })
 })
 
-describe('Messages', () => {
-  test('are the operand, or stdin byte for byte', async () => {
+describe('hearsay send and hearsay broadcast', () => {
+  test('take the message from the operand, or byte for byte from stdin', async () => {
     const { ask, list } = await listening({ list: new FakeMemberlist(others()) })
     await ask(['send', 'bob', 'hello'])
     await ask(['send', 'bob', '--reliable', '-'], 'from stdin\n')
@@ -126,7 +129,7 @@ describe('Messages', () => {
     ])
   })
 
-  test('are asked for where there is none', async () => {
+  test('exit with 2 if no message is given', async () => {
     const { exitCode, failure } = await (await listening()).ask(['broadcast'])
     expect(exitCode).toBe(2)
     expect(failure?.message).toContain('There is no message')
@@ -134,7 +137,7 @@ describe('Messages', () => {
 })
 
 describe('hearsay join', () => {
-  test('tells who did not answer, and ends well when somebody did', async () => {
+  test('reports the addresses that failed, and exits with 0 if any address answered', async () => {
     const { ask, list } = await listening()
     list.joinErrors = [{ address: 'b', error: new MemberlistError('ERR_TIMEOUT', 'Too late.') }]
     const { exitCode, stdout, stderr } = await ask(['join', 'a,b', 'c', '--join-timeout', '2s'])
@@ -144,7 +147,7 @@ describe('hearsay join', () => {
     expect(list.asked).toEqual([['join', ['a', 'b', 'c'], { timeoutMs: 2_000 }]])
   })
 
-  test('ends with 3 when nobody answered', async () => {
+  test('exits with 3 if no address answered', async () => {
     const { ask, list } = await listening()
     list.joinErrors = [
       { address: 'a', error: new MemberlistError('ERR_UNREACHABLE', 'Nobody listens on a.') },
@@ -154,14 +157,14 @@ describe('hearsay join', () => {
     expect(failure?.message).toContain('Nobody listens on a.')
   })
 
-  test('refuses a bad address before it asks', async () => {
+  test('rejects an invalid address before it contacts the agent', async () => {
     const { failure } = await run(['join', 'a:b'])
     expect(failure).toMatchObject({ exitCode: 2, code: 'ERR_ADDRESS' })
   })
 })
 
 describe('hearsay leave', () => {
-  test('lets the agent leave', async () => {
+  test('makes the agent leave', async () => {
     const { ask, state } = await listening()
     expect(JSON.parse((await ask(['leave'])).stdout)).toEqual({ name: 'self', left: true })
     expect(state.leaves).toBe(1)
@@ -169,7 +172,7 @@ describe('hearsay leave', () => {
 })
 
 describe('hearsay keys', () => {
-  test('are rotated', async () => {
+  test('rotates the gossip key with add, use and remove', async () => {
     const { ask, askOnTerminal, list } = await listening({
       list: new FakeMemberlist([], [new Uint8Array(16)]),
     })
@@ -189,7 +192,7 @@ describe('hearsay keys', () => {
 })
 
 describe('hearsay events', () => {
-  test('follows what happens', async () => {
+  test('prints events as they occur', async () => {
     const { ask, list, events } = await listening()
     const asked = ask(['events', '--count', '2'])
     while (events.listeners === 0) await new Promise((resolve) => setImmediate(resolve))
@@ -207,7 +210,7 @@ describe('hearsay events', () => {
     ])
   })
 
-  test('begins with what is kept, and ends when the agent has left', async () => {
+  test('starts with past events with --replay, and exits when the agent has left', async () => {
     const { agent, ask } = await listening()
     await agent.leave(1, false)
     const { exitCode, stdout } = await ask(['events', '--replay', '--only', 'ready,left'])
@@ -215,7 +218,7 @@ describe('hearsay events', () => {
     expect(stdout.trimEnd().split('\n')).toHaveLength(2)
   })
 
-  test('ends with 3 when the agent is gone', { tags: 'slow' }, async () => {
+  test('exits with 3 when the agent shuts down its server', { tags: 'slow' }, async () => {
     const { ask, events, server } = await listening()
     const asked = ask(['events', '--reconnect', '0s'])
     while (events.listeners === 0) await new Promise((resolve) => setImmediate(resolve))
@@ -224,8 +227,8 @@ describe('hearsay events', () => {
   })
 })
 
-describe('An agent that cannot be asked', () => {
-  test('because nothing listens there ends with 3', async () => {
+describe('A command that cannot use the agent', () => {
+  test('exits with 3 if nothing listens at the address', async () => {
     const { failure } = await run(['members', '--http', '127.0.0.1:1'])
     expect(failure).toMatchObject({ exitCode: 3, code: 'ERR_UNREACHABLE' })
     expect(failure?.message).toBe(
@@ -234,21 +237,21 @@ describe('An agent that cannot be asked', () => {
     expect(failure?.hint).toContain('hearsay agent')
   })
 
-  test('because something else listens there ends with 3', async () => {
+  test('exits with 3 if another program listens at the address', async () => {
     const { at } = await strangerAt((_, response) => response.end('<html>'))
     const { failure } = await run(['members', '--http', at])
     expect(failure?.exitCode).toBe(3)
     expect(failure?.message).toContain('is not a hearsay agent')
   })
 
-  test('because it does not answer in time ends with 3', async () => {
+  test('exits with 3 if the agent does not answer in time', async () => {
     const { at } = await strangerAt(() => {})
     const { failure } = await run(['members', '--http', at, '--timeout', '50ms'])
     expect(failure?.exitCode).toBe(3)
     expect(failure?.message).toContain('no answer within 50 ms')
   })
 
-  test('because the token is wrong ends with 1, and what to do', async () => {
+  test('exits with 1 and a hint if the token is missing', async () => {
     const { ask, environment } = await listening({ token: 'sesame' })
     expect((await ask(['members'])).failure).toMatchObject({
       exitCode: 1,

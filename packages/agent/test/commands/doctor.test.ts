@@ -26,7 +26,7 @@ async function withCrashed(name = 'bob') {
 }
 
 describe('hearsay doctor', () => {
-  test('ends with 0 and a sentence when nothing is wrong', async () => {
+  test('prints one sentence and exits with 0 if nothing is wrong', async () => {
     const { askOnTerminal } = await listening({ list: new FakeMemberlist([memberOf('amy')]) })
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
     expect(exitCode).toBe(0)
@@ -43,7 +43,7 @@ describe('hearsay doctor', () => {
     expect([piped.stdout, piped.stderr]).toEqual(['[]\n', expect.stringContaining('not ready')])
   })
 
-  test('says that an agent is loading its keys, instead of that none answers', {
+  test('reports an agent that is loading its keys as loading, and not as unresponsive', {
     tags: 'slow',
   }, async () => {
     const { answer } = new StartingApp(undefined, [])
@@ -60,7 +60,7 @@ describe('hearsay doctor', () => {
     expect((await askOnTerminal(['doctor'])).stdout).toContain('"outbox" runs at amy.')
   })
 
-  test('takes no visiting command for a problem, or for a member', async () => {
+  test('neither counts nor reports the temporary agents of other CLI commands', async () => {
     const killed = memberOf('visitor-0badcafe', { state: 'failed', port: await closedPort() })
     const stopped = memberOf('visitor-00c0ffee', { state: 'suspect', port: await closedPort() })
     const list = new FakeMemberlist([killed, stopped, memberOf('amy')])
@@ -72,7 +72,7 @@ describe('hearsay doctor', () => {
     expect(stderr.text).not.toContain('visitor')
   })
 
-  test("says what to run while a member writes on the Go example's wire", async () => {
+  test('suggests --kv go-example while a member writes keys in the format of the Go example', async () => {
     const go = memberOf('go-1', { host: '10.0.0.5', port: 40_001 })
     const list = new FakeMemberlist([go])
     const { agent, ask, stderr } = await listening({ list })
@@ -98,7 +98,7 @@ describe('hearsay doctor', () => {
     expect((await agent.diagnosis.view()).verdicts).toEqual([])
   })
 
-  test('ends with 1 and says what to do when something is', async () => {
+  test('exits with 1 and suggests a command if a member has crashed', async () => {
     const { askOnTerminal, environment } = await withCrashed()
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
     expect(exitCode).toBe(1)
@@ -113,29 +113,32 @@ describe('hearsay doctor', () => {
     expect(stderr).toContain('HEARSAY_TOKEN')
   })
 
-  test('is the verdicts as JSON elsewhere', async () => {
+  test('prints the verdicts as JSON if stdout is not a terminal', async () => {
     const { ask } = await withCrashed()
     const { exitCode, stdout } = await ask(['doctor'])
     expect(exitCode).toBe(1)
     expect(JSON.parse(stdout)).toMatchObject([{ code: 'failed', members: ['bob'] }])
   })
 
-  test('ends with 3 when no agent answers', async () => {
+  test('exits with 3 if no agent answers', async () => {
     const environment = { HEARSAY_HTTP: `127.0.0.1:${await closedPort()}` }
     expect(await run(['doctor'], fakeSurroundings({ environment }))).toMatchObject({ exitCode: 3 })
   })
 })
 
 describe('hearsay forget', () => {
-  test.each(['--help', '-x'])('works as doctor advises it for a member named %s', async (name) => {
-    const { ask } = await withCrashed(name)
-    const [{ steps }] = JSON.parse((await ask(['doctor'])).stdout)
-    await ask(steps.at(-1).command.split(' ').slice(1))
-    expect(await ask(['doctor'])).toMatchObject({ exitCode: 0 })
-  })
+  test.each(['--help', '-x'])(
+    'works in the form that doctor suggests for a member named %s',
+    async (name) => {
+      const { ask } = await withCrashed(name)
+      const [{ steps }] = JSON.parse((await ask(['doctor'])).stdout)
+      await ask(steps.at(-1).command.split(' ').slice(1))
+      expect(await ask(['doctor'])).toMatchObject({ exitCode: 0 })
+    },
+  )
 
   test.each(['bob', '-x', "a -- b's --http $&"])(
-    'reaches the agent that doctor asked, when a shell reads the advice for %s',
+    'reaches the same agent as doctor when a shell runs the suggested command for %s',
     async (name) => {
       needs('shell')
       const { environment } = await withCrashed(name)
@@ -151,7 +154,7 @@ describe('hearsay forget', () => {
     },
   )
 
-  test('dismisses a member that failed, and no other one', async () => {
+  test('dismisses a failed member, but rejects a live or unknown member', async () => {
     const { ask } = await withCrashed()
     expect(await ask(['forget', 'amy'])).toMatchObject({
       exitCode: 1,
@@ -167,7 +170,7 @@ describe('hearsay forget', () => {
 })
 
 describe('hearsay top', () => {
-  test('shows what is wrong above who is heard by how many, until it is interrupted', async () => {
+  test('shows the problems above the member table until it is interrupted', async () => {
     const { environment } = await withCrashed()
     const interruption = new AbortController()
     onTestFinished(() => interruption.abort())
@@ -187,19 +190,27 @@ describe('hearsay top', () => {
     expect(lines.find((line) => line.startsWith(' bob'))).toMatch(/✗ failed .* 0 of 1/)
   })
 
-  test.each(['q', '\u0003'])('quits at the key %j, and restores the terminal', async (key) => {
-    const { environment } = await withCrashed()
-    const modes: boolean[] = []
-    const setRawMode = (isRaw: boolean) => modes.push(isRaw)
-    const stdin = Object.assign(new PassThrough(), { isTTY: true, setRawMode })
-    const surroundings = fakeSurroundings({ environment, terminal: { columns: 100, rows: 30 } })
-    stdin.write(key)
-    const { exitCode, stdout } = await run(['top', '--interval', '1h'], { ...surroundings, stdin })
-    expect([exitCode, modes]).toEqual([0, [true, false]])
-    expect(stdout).toContain('Press q to quit.')
-  })
+  test.each(['q', '\u0003'])(
+    'quits when the key %j is pressed, and restores the terminal',
+    async (key) => {
+      const { environment } = await withCrashed()
+      const modes: boolean[] = []
+      const setRawMode = (isRaw: boolean) => modes.push(isRaw)
+      const stdin = Object.assign(new PassThrough(), { isTTY: true, setRawMode })
+      const surroundings = fakeSurroundings({ environment, terminal: { columns: 100, rows: 30 } })
+      stdin.write(key)
+      const { exitCode, stdout } = await run(['top', '--interval', '1h'], {
+        ...surroundings,
+        stdin,
+      })
+      expect([exitCode, modes]).toEqual([0, [true, false]])
+      expect(stdout).toContain('Press q to quit.')
+    },
+  )
 
-  test('ends with 3 when the agent is gone and no person reads it', { tags: 'slow' }, async () => {
+  test('exits with 3 when the agent stops, if stdout is not a terminal', {
+    tags: 'slow',
+  }, async () => {
     const { environment, server } = await withCrashed()
     const surroundings = fakeSurroundings({ environment })
     const ran = run(['top', '--interval', '500ms'], surroundings)

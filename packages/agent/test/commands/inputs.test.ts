@@ -27,7 +27,7 @@ const appWith = (content: string | Buffer, options = {}) =>
 const check = (environment: Record<string, string>) =>
   run(['agent', '--check'], fakeSurroundings({ environment }))
 
-describe.each(['utf8', 'utf16le'] as const)('%s with a byte order mark', (encoding) => {
+describe.each(['utf8', 'utf16le'] as const)('Input in %s with a byte order mark', (encoding) => {
   const saved = (text: string) => Buffer.from(`\uFEFF${text}\r\n`, encoding)
 
   it.each([
@@ -35,24 +35,28 @@ describe.each(['utf8', 'utf16le'] as const)('%s with a byte order mark', (encodi
     ['agent --check --keyring-file', `["${KEY}"]`],
     ['sim replay 1 --scenario', '{"name":"café","nodes":2,"safetyMs":1000}'],
     ['inspect', '0082a44e6f6465a16ba55365714e6f01'],
-  ])('gives `%s` the result of the plain file', { tags: 'slow' }, async (command, text) => {
-    const plain = await run([...command.split(' '), write('file', text)])
-    expect(plain.exitCode).toBe(0)
-    expect(await run([...command.split(' '), write('file', saved(text))])).toEqual(plain)
-  })
+  ])(
+    'gives the same result in `%s` as a file without the mark',
+    { tags: 'slow' },
+    async (command, text) => {
+      const plain = await run([...command.split(' '), write('file', text)])
+      expect(plain.exitCode).toBe(0)
+      expect(await run([...command.split(' '), write('file', saved(text))])).toEqual(plain)
+    },
+  )
 
-  it('is published line by line', { tags: 'slow' }, async () => {
+  it('is published line by line by hearsay pub', { tags: 'slow' }, async () => {
     const { ask, cluster } = await listening()
     await ask(['pub', 'a'], saved('{"id":1}\r\ncafé'))
     expect(cluster.published.map(([, data]) => data)).toEqual([{ id: 1 }, 'café'])
   })
 
-  it('names the cluster in package.json', () => {
+  it('is read from package.json to name the cluster', () => {
     expect(appWith(saved('{"name":"web"}'))).toBe('web')
   })
 })
 
-it("does not take the parent's name for a package.json that cannot be read", () => {
+it('An invalid package.json causes an error instead of a fallback to the name in the parent folder', () => {
   expect(() => appWith('{"name":"web",}')).toThrow('trailing comma')
   expect(appWith('{"name":"web",}', { app: 'given' })).toBe('given')
   expect(() => appWith(Buffer.from('{"name":"café"}', 'latin1'))).toThrow('UTF-8')
@@ -60,7 +64,7 @@ it("does not take the parent's name for a package.json that cannot be read", () 
 })
 
 it.each(['agent --check --config', 'agent --check --keyring-file', 'sim --scenario'])(
-  '`%s` refuses a file that is in Latin-1, too deep, too large or missing',
+  '`%s` rejects a file that is in Latin-1, too deeply nested, too large or missing',
   { tags: 'slow' },
   async (command) => {
     const refusal = async (path: string) =>
@@ -73,7 +77,9 @@ it.each(['agent --check --config', 'agent --check --keyring-file', 'sim --scenar
   },
 )
 
-it('publishes nothing that is too deep, too large or in Latin-1', { tags: 'slow' }, async () => {
+it('hearsay pub rejects input that is too deeply nested, too large or in Latin-1', {
+  tags: 'slow',
+}, async () => {
   const { ask, cluster } = await listening()
   const refusal = async (stdin: string | Buffer, ...flags: string[]) =>
     (await ask(['pub', 'a', ...flags], stdin)).failure?.message
@@ -83,7 +89,7 @@ it('publishes nothing that is too deep, too large or in Latin-1', { tags: 'slow'
   expect(cluster.published).toEqual([])
 })
 
-it('checks the data directory and the coordinator, and hides its password', async () => {
+it('agent --check validates the data directory and the coordinator, and hides the database password', async () => {
   const refusal = async (environment: Record<string, string>) =>
     (await check(environment)).failure?.message
   const keyring = write('data/keyring.json', '[]')
@@ -102,12 +108,15 @@ it.each([
   [{ HEARSAY_META: 'x'.repeat(498), HEARSAY_SERF: 'true' }, '508 bytes as tags'],
   [{ HEARSAY_SET: 'udpBufferSize=860' }, undefined],
   [{ HEARSAY_SET: 'udpBufferSize=860', HEARSAY_KEY: KEY }, 'with this label and encryption'],
-])('checks that metadata and packets have room (%#)', async (environment, reason) => {
-  const { failure } = await check(environment)
-  expect(failure?.message).toEqual(reason && expect.stringContaining(reason))
-})
+])(
+  'agent --check validates the size limits of metadata and packets (%#)',
+  async (environment, reason) => {
+    const { failure } = await check(environment)
+    expect(failure?.message).toEqual(reason && expect.stringContaining(reason))
+  },
+)
 
-describe('toolkit and agent', () => {
+describe('The toolkit and the agent', () => {
   const read = async (name: string, text: string | undefined) => {
     const environment = text === undefined ? {} : { [`HEARSAY_${name}`]: text }
     const { exitCode, stdout } = await check(environment)
@@ -126,13 +135,16 @@ describe('toolkit and agent', () => {
     ['LABEL', undefined, ['', '""']],
     ['NAME', undefined, ['', ' ']],
     ['LINK_PORT', undefined, ['tcp://127.0.0.9:8946']],
-  ])('read HEARSAY_%s as %s, however it is typed', async (name, clean, variants) => {
-    const expected = await read(name, clean)
-    for (const text of variants) expect(await read(name, text)).toEqual(expected)
-  })
+  ])(
+    'both read HEARSAY_%s as %s, regardless of quotes, separators and whitespace',
+    async (name, clean, variants) => {
+      const expected = await read(name, clean)
+      for (const text of variants) expect(await read(name, text)).toEqual(expected)
+    },
+  )
 
   it.each(['http://web', '127.0.0.256', '7946', 'web:0', '$(SEEDS)', '"web', 'a..b', ','])(
-    'refuse the join address %s',
+    'both reject the join address %s',
     async (HEARSAY_JOIN) => {
       expect(() => clusterSettings({}, { HEARSAY_JOIN }, folder)).toThrow('HEARSAY_JOIN must be')
       expect(() => clusterSettings({ join: [HEARSAY_JOIN] }, {}, folder)).toThrow('`join` must be')
@@ -145,13 +157,13 @@ describe('a name with an escape sequence and a line break', () => {
   const name = 'a\u001b[2J\nb'
   const shown = 'a\\x1b[2J\\x0ab'
 
-  it("stays text in the toolkit's log, and a stack trace keeps its lines", () => {
+  it('is escaped in the log of the toolkit, while a stack trace keeps its line breaks', () => {
     const logger = { info: vi.fn(), warn: vi.fn() }
     clusterSettings({ logger }, {}, folder).logger.warn(`${name}\n    at work`)
     expect(logger.warn).toHaveBeenCalledWith(`${shown}\n    at work`)
   })
 
-  it("stays text in the simulator's output and on stderr", () => {
+  it('is escaped in the output of the simulator and on stderr', () => {
     const surroundings = fakeSurroundings()
     const output = new Output(surroundings, { output: 'table', color: 'never' }, 'answer')
     const plan = { title: name, answers: name, candidates: [], seeds: [] }

@@ -81,7 +81,7 @@ test.each([
   },
 )
 
-test('Thousands of keys take a few calls, and a prefix holds across pages', {
+test('Export and import move thousands of keys in a few requests, and --prefix applies to every page', {
   tags: 'slow',
 }, async () => {
   const [from, to] = [await agentWith([...numbered(2_500), 'other']), await agentWith()]
@@ -106,7 +106,7 @@ test('Batches stay within the limits of the API with the largest values and long
   expect(contents(to)).toEqual(contents(from))
 })
 
-test('Of two lines with one key the later wins, whichever has the large value', async () => {
+test('If an import has two lines for one key, the later line wins, even if one value is large', async () => {
   const { ask, file, store } = await agentWith()
   const value = Buffer.alloc(700_000)
   writeFileSync(
@@ -130,7 +130,7 @@ test('An import into a store that fills up says how many keys it wrote', {
   ])
 })
 
-test('An import that is interrupted says how far it came, and can be repeated', {
+test('An interrupted import reports how many keys it wrote, and can be repeated', {
   tags: 'slow',
 }, async () => {
   const agent = await agentWith()
@@ -181,7 +181,7 @@ test.each([
 test.each([
   ['is cut off', (text) => text.slice(0, text.indexOf('"k39"'))],
   ['has a bad line', (text) => text.replace('"k39"', '"k93"')],
-])('A pipe that %s restores the keys before that point', async (_, spoil) => {
+])('An import from a pipe that %s restores the keys before that point', async (_, spoil) => {
   const { ask, store } = await agentWith()
   const text = spoil(exportOf(...numbered(50).map((key) => ({ key }))))
   const { failure } = await ask(['kv', 'import'], text)
@@ -189,7 +189,7 @@ test.each([
   expect(store.stats().keys).toBe(39)
 })
 
-test('A batch asks the application once whether it uses a map, and erases none of it', async () => {
+test('An import checks once per batch whether the application uses a map, and writes nothing if it does', async () => {
   const { ask, inspector, store } = await agentWith()
   const keys = numbered(100).map((key) => `users/${key}`)
   await Promise.all(keys.map((key) => store.put(key, Buffer.from('1'))))
@@ -201,7 +201,7 @@ test('A batch asks the application once whether it uses a map, and erases none o
 })
 
 test.each([false, true])(
-  'A line that changes after the check is not written (an older agent: %s)',
+  'Import does not write a line that changed after the file was validated (older agent: %s)',
   { tags: 'slow' },
   async (isOlder) => {
     const agent = await agentWith()
@@ -218,7 +218,7 @@ test.each([false, true])(
   },
 )
 
-test('Import reads what PowerShell saved, and an expired key overwrites nothing', async () => {
+test('Import reads a UTF-16 file from PowerShell, and skips expired keys', async () => {
   const { ask, file, store } = await agentWith(['old'])
   const text = exportOf({ key: '中' }, { key: 'old', expiresAt: '2020-01-01T00:00:00.000Z' })
   writeFileSync(file, `\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
@@ -241,7 +241,7 @@ test('A failed export leaves the previous file as it was', async () => {
 })
 
 test.each([false, true])(
-  'An agent that has reached nobody replaces a backup only with the flag (an older agent: %s)',
+  'An agent that has reached no member overwrites a backup only with --allow-incomplete (older agent: %s)',
   async (isOlder) => {
     const source = await agentWith()
     source.agent.readiness.isSeeking = true
@@ -264,7 +264,7 @@ test('An export to a terminal prints nothing but the data', async () => {
   expect(await askOnTerminal(['kv', 'export'])).toMatchObject({ stdout: exportOf(), stderr: '' })
 })
 
-test('Import reads a backup into which a terminal has merged progress and notes', async () => {
+test('Import reads a backup into which a terminal has mixed progress lines and messages', async () => {
   const { ask, file, store } = await agentWith()
   const [header, a, b, end] = exportOf({ key: 'a' }, { key: '\r\x1b[KExported 1 key' }).split('\n')
   const lines = [
@@ -289,7 +289,7 @@ test('An import with an empty prefix writes every key, and warns', async () => {
   expect((await ask(['kv', 'import', file])).stderr).not.toContain('--prefix')
 })
 
-test('An import with a prefix writes no other key, and says how many it left out', async () => {
+test('An import with --prefix writes only matching keys, and reports how many it skipped', async () => {
   const { ask, file, store } = await agentWith(['other'])
   writeFileSync(file, exportOf({ key: '中/a' }, { key: 'other' }, { key: 'x中/' }))
   const { stderr } = await ask(['kv', 'import', file, '--prefix', '中/'])
@@ -297,7 +297,7 @@ test('An import with a prefix writes no other key, and says how many it left out
   expect([entries, stderr]).toEqual([['of other', 'value'], expect.stringContaining('"中/": 2.')])
 })
 
-test('A prefix in the environment limits no import, as in earlier releases', async () => {
+test('Import ignores HEARSAY_PREFIX, as in earlier releases', async () => {
   const agent = await agentWith()
   writeFileSync(agent.file, exportOf({ key: 'a/1' }, { key: 'b/1' }))
   const { ask } = await through(agent, { variables: { HEARSAY_PREFIX: 'a/' } })

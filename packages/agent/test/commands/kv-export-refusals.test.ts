@@ -28,7 +28,7 @@ function meet({ list }, name) {
   list.tell({ type: 'join', member: memberOf(name) })
 }
 
-describe('An export keeps the earlier backup', () => {
+describe('An export refuses to overwrite an earlier backup', () => {
   test('if the files of the store were damaged', { tags: 'slow' }, async () => {
     const path = temporaryDirectory()
     const open = async () => openNativeStore({ storage: await openStorage(path) })
@@ -40,7 +40,7 @@ describe('An export keeps the earlier backup', () => {
     expect(await refusal()).toContain('files were damaged')
   })
 
-  test('while the keys of a member cannot be read', async () => {
+  test('while the agent cannot read the keys of another member', async () => {
     const { refusal, store } = await start()
     const value = ['old']
     Object.defineProperty(store, 'unreadableMembers', { value })
@@ -49,7 +49,7 @@ describe('An export keeps the earlier backup', () => {
     expect(await refusal()).toBeUndefined()
   })
 
-  test("if the store starts full on the Go example's wire, which loads only what fits", async () => {
+  test('if a go-example store is full at startup, because that store loads only the keys that fit', async () => {
     const prepare = (store) => {
       const stats = store.stats()
       store.stats = () => ({ ...stats, full: true })
@@ -61,7 +61,7 @@ describe('An export keeps the earlier backup', () => {
   })
 })
 
-describe('An agent that reaches nobody', () => {
+describe('The export error of an agent that reaches no member', () => {
   async function refusalOf(directory) {
     const { agent, list, refusal } = await start({ directory })
     const error = { code: 'ERR_CONNECT', message: 'refused', data: {} }
@@ -71,7 +71,7 @@ describe('An agent that reaches nobody', () => {
     return refusal()
   }
 
-  test('names each missing member once, and the file that remembers them', async () => {
+  test('names each missing member once, and the file in which they are saved', async () => {
     const directory = temporaryDirectory()
     new DataDirectory(directory).saveMembers([memberOf('b')])
     const text = await refusalOf(directory)
@@ -79,7 +79,7 @@ describe('An agent that reaches nobody', () => {
     expect(text).toContain(`delete ${join(directory, 'members.json')}`)
   })
 
-  test('advises a restart only after an export, if it has no disk', async () => {
+  test('advises an export before a restart if the agent has no data directory', async () => {
     expect(await refusalOf(undefined)).toMatch(/new file with --allow-incomplete, restart.*import/)
   })
 })
@@ -92,7 +92,7 @@ describe('An agent on a copied data directory', () => {
     return { ...api, directory }
   }
 
-  test('is ready, warns and replaces a backup only with the flag, also after a restart', async () => {
+  test('is ready but warns, and overwrites a backup only with --allow-incomplete, even after a restart', async () => {
     const first = await startCopy()
     for (const { agent, ask, refusal, stderr } of [first, await start(first)]) {
       expect(agent.readiness.reasons).toEqual([])
@@ -103,7 +103,7 @@ describe('An agent on a copied data directory', () => {
     }
   })
 
-  test('exports with a warning to a new file, an empty one and stdout', async () => {
+  test('exports with a warning to a new file, an empty file or stdout', async () => {
     const { ask, file } = await startCopy()
     writeFileSync(file, '')
     for (const target of [`${file}.new`, file, '-']) {
@@ -113,8 +113,12 @@ describe('An agent on a copied data directory', () => {
   })
 
   test.each([
-    ['is no copy once it has had a peer', 'b', false],
-    ["is still a copy after a command's visit", 'visitor-0123abcd', true],
+    ['is no longer treated as a copy once it has had a peer', 'b', false],
+    [
+      'is still treated as a copy if only the temporary agent of a CLI command has joined it',
+      'visitor-0123abcd',
+      true,
+    ],
   ])('%s', async (_, name, isCopy) => {
     const copy = await startCopy()
     meet(copy, name)
@@ -124,14 +128,14 @@ describe('An agent on a copied data directory', () => {
     expect((await start(copy)).stderr.text.includes('is a copy')).toBe(isCopy)
   })
 
-  test('exports as usual if it has joined before it finds the original', async () => {
+  test('exports normally if it had a peer before it found the original agent', async () => {
     const api = await start({ directory: temporaryDirectory() })
     meet(api, 'b')
     api.agent.foundCopy('a at 127.0.0.1:7000')
     expect(await api.refusal()).toBeUndefined()
   })
 
-  test('is no copy once members.json is deleted', async () => {
+  test('is no longer treated as a copy once members.json is deleted', async () => {
     const copy = await startCopy()
     rmSync(join(copy.directory, 'members.json'))
     await copy.agent.leave(1, false)

@@ -18,7 +18,7 @@ function fileOf(bytes: string | Uint8Array): string {
 const text = (value: string) => new TextEncoder().encode(value)
 
 describe('hearsay kv put', () => {
-  test('shows how much is sent, then what it waits for', () => {
+  test('shows the upload progress, and then the wait for acknowledgements or the reply', () => {
     expect(sentText(1_024, 4_096, 2)).toBe('Sent 1 KiB of 4 KiB')
     expect(sentText(4_096, 4_096, 2)).toBe('Sent 4 KiB, waiting until 2 more hold it')
     expect(sentText(4_096, 4_096, undefined)).toBe('Sent 4 KiB, waiting for the answer')
@@ -40,7 +40,7 @@ describe('hearsay kv put', () => {
     ])
   })
 
-  test('passes on what the write is to do', async () => {
+  test('passes --ttl, --acks, --acks-timeout and --if-version to the store', async () => {
     const { ask, store } = await listening()
     store.holders = ['b', 'c']
     const words = ['kv', 'put', 'a', 'x', '--ttl', '30s', '--acks', '2', '--acks-timeout', '4s']
@@ -59,7 +59,7 @@ describe('hearsay kv put', () => {
     ])
   })
 
-  test('waits for acknowledgements beyond its own patience with the agent', async () => {
+  test('waits for --acks-timeout even if --timeout is shorter', async () => {
     const { ask, store } = await listening()
     const write = store.put.bind(store)
     store.put = async (...given) => {
@@ -71,14 +71,14 @@ describe('hearsay kv put', () => {
     expect((await ask(words)).exitCode).toBe(3)
   })
 
-  test('tells on a terminal what it did', async () => {
+  test('prints the size, version and holders of the write on a terminal', async () => {
     const { askOnTerminal, store } = await listening()
     store.holders = ['b']
     const { stdout } = await askOnTerminal(['kv', 'put', 'a', 'x'])
     expect(stdout).toBe('1 B written as version v1; held by b, too.\n')
   })
 
-  test('ends with 1 and changes nothing when the condition does not hold', async () => {
+  test('exits with 1 and changes nothing if the condition does not hold', async () => {
     const { ask, store } = await listening()
     await ask(['kv', 'put', 'a', 'x'])
     for (const condition of [['--if-absent'], ['--if-version', 'v7']]) {
@@ -88,7 +88,7 @@ describe('hearsay kv put', () => {
     expect(store.get('a')?.version).toBe('v1')
   })
 
-  test('ends with 1 when too few members have it in time, and says that it is written', async () => {
+  test('exits with 1 if too few members acknowledge in time, and says that the value was written', async () => {
     const { ask, store } = await listening()
     store.failure = new KvError('ERR_KV_ACKS', '1 of 2 answered; it is written as v1.', {})
     const { failure } = await ask(['kv', 'put', 'a', 'x', '--acks', '2'])
@@ -104,7 +104,7 @@ describe('hearsay kv put', () => {
     [['a', '--file', '/nowhere/at/all'], '--file got /nowhere/at/all, which cannot be read'],
     [['a', 'x', '--if-absent', '--if-version', 'v1'], 'use one of them'],
     [['a', 'x', '--ttl', 'soon'], '--ttl is "soon"; expected a time'],
-  ])('refuses %j before it asks', { tags: 'slow' }, async (words, message) => {
+  ])('rejects %j before it contacts the agent', { tags: 'slow' }, async (words, message) => {
     const { exitCode, failure } = await run(['kv', 'put', ...words])
     expect(exitCode).toBe(2)
     expect(failure?.message).toContain(message)
@@ -125,7 +125,7 @@ describe('hearsay kv put', () => {
     },
   )
 
-  test('sends nothing of a value over 16 MiB, wherever it comes from', {
+  test('rejects a value over 16 MiB from a file or stdin without sending it', {
     tags: 'slow',
   }, async () => {
     const { ask, store } = await listening()
@@ -149,7 +149,7 @@ describe('hearsay kv put', () => {
 describe('hearsay kv get', () => {
   const binary = new Uint8Array([27, 91, 50, 74, 0, 255, 10])
 
-  test('writes the bytes and nothing else where stdout is no terminal', async () => {
+  test('prints exactly the bytes of the value if stdout is not a terminal', async () => {
     const { ask, store } = await listening()
     await store.put('a', binary)
     const surroundings = await ask(['kv', 'get', 'a'])
@@ -157,13 +157,13 @@ describe('hearsay kv get', () => {
     expect(surroundings.bytes).toEqual(Buffer.from(binary))
   })
 
-  test('shows on a terminal what that would obey', async () => {
+  test('escapes control characters on a terminal', async () => {
     const { askOnTerminal, store } = await listening()
     await store.put('a', text('one\ntwo\u001b[2J'))
     expect((await askOnTerminal(['kv', 'get', 'a'])).stdout).toBe('one\ntwo\\x1b[2J\n')
   })
 
-  test('tells all there is to know as JSON', async () => {
+  test('prints the value with its version, origin and times as JSON', async () => {
     const { ask, store } = await listening()
     await store.put('a', text('x'), { ttlMs: 1_000 })
     await store.put('b', binary)
@@ -180,7 +180,7 @@ describe('hearsay kv get', () => {
     })
   })
 
-  test('ends with 1 for a key that is not there', async () => {
+  test('exits with 1 if the key does not exist', async () => {
     const { ask } = await listening()
     expect((await ask(['kv', 'get', 'none'])).failure).toMatchObject({
       exitCode: 1,
@@ -191,7 +191,7 @@ describe('hearsay kv get', () => {
 })
 
 describe('hearsay kv del', () => {
-  test('deletes, if it is to with a condition', async () => {
+  test('deletes a key if --if-version matches, and fails for another version or a missing key', async () => {
     const { ask, store } = await listening()
     await store.put('a', text('x'))
     expect((await ask(['kv', 'del', 'a', '--if-version', 'v0'])).failure?.exitCode).toBe(1)
@@ -218,7 +218,7 @@ describe('hearsay kv list', () => {
       .split('\n')
       .map((line) => (JSON.parse(line) as { key: string }).key)
 
-  test('has all keys, over as many pages as it takes', { tags: 'slow' }, async () => {
+  test('lists all keys, even if they span several pages', { tags: 'slow' }, async () => {
     const { ask } = await withKeys(1_100)
     const keys = keysOf((await ask(['kv', 'list', '-o', 'ndjson'])).stdout)
     expect(keys).toHaveLength(1_100)
@@ -227,14 +227,14 @@ describe('hearsay kv list', () => {
     expect(JSON.parse(some.stdout)).toHaveLength(1_050)
   })
 
-  test('has those that are asked for', async () => {
+  test('filters by --prefix, --after and --limit', async () => {
     const { ask } = await withKeys(12)
     const words = ['kv', 'list', '-o', 'ndjson', '--prefix', 'k/000', '--after', 'k/0003']
     expect(keysOf((await ask([...words, '--limit', '2'])).stdout)).toEqual(['k/0004', 'k/0005'])
     expect((await ask(['kv', 'list', '--prefix', 'none'])).stdout).toBe('[]\n')
   })
 
-  test('is a table that fits the terminal', async () => {
+  test('prints a table that fits the terminal', async () => {
     const { askOnTerminal, store } = await withKeys(2)
     await store.put(`long/${'x'.repeat(200)}\u001b`, text('x'))
     const { stdout } = await askOnTerminal(['kv', 'list'])
@@ -259,7 +259,7 @@ describe('hearsay kv watch', () => {
       .split('\n')
       .map((line) => JSON.parse(line) as object)
 
-  test('follows what becomes of a key', async () => {
+  test('prints the puts and deletes of a key', async () => {
     const { asked, store } = await watching(['a/b', '--count', '2'])
     await store.put('a/b', text('x'))
     await store.delete('a/b')
@@ -272,7 +272,7 @@ describe('hearsay kv watch', () => {
     ])
   })
 
-  test('begins with what is there, or where an earlier watch was', async () => {
+  test('starts with the current state with --replay, or after an earlier change with --since', async () => {
     const { asked, store } = await watching(['--prefix', 'a/', '--replay', '--count', '1'])
     store.tell({ type: 'reset', cursor: 'c1' })
     expect(lines((await asked).stdout)).toEqual([{ id: 'c1', type: 'reset' }])
@@ -283,13 +283,13 @@ describe('hearsay kv watch', () => {
     expect(later.store.watched).toEqual([{ prefix: '', since: 'c7' }])
   })
 
-  test('ends with 3 when the agent is gone', { tags: 'slow' }, async () => {
+  test('exits with 3 when the agent shuts down its server', { tags: 'slow' }, async () => {
     const { asked, server } = await watching(['--reconnect', '0s'])
     await server[Symbol.asyncDispose]()
     expect((await asked).exitCode).toBe(3)
   })
 
-  test('is of a key or of a prefix', async () => {
+  test('rejects a key together with --prefix', async () => {
     const { exitCode } = await run(['kv', 'watch', 'a', '--prefix', 'b'])
     expect(exitCode).toBe(2)
   })

@@ -18,13 +18,13 @@ function wordsOf(line: string): string[] {
   )
 }
 
-describe('Every command', () => {
+describe('The help', () => {
   const all = [
     ...commands.map(({ name, examples }) => ({ name, examples })),
     ...Object.entries(groups).map(([name, { examples }]) => ({ name, examples })),
   ]
 
-  test.each(all)('$name has a help with at least two examples', async ({ name, examples }) => {
+  test.each(all)('of $name has at least two examples', async ({ name, examples }) => {
     const { exitCode, stdout, stderr } = await run([...name.split(' '), '--help'])
     expect(exitCode).toBe(0)
     expect(stderr).toBe('')
@@ -33,7 +33,7 @@ describe('Every command', () => {
   })
 
   test.each(all.flatMap(({ examples }) => examples.map(([line]) => [line])))(
-    'in the example "%s" exists, and so do its flags',
+    'example "%s" uses an existing command and existing flags',
     (line) => {
       const words = wordsOf(line)
       const found = commands
@@ -51,7 +51,7 @@ describe('Every command', () => {
 })
 
 describe('The program', () => {
-  test('tells its version, that of the package', async () => {
+  test('prints the version from package.json', async () => {
     const { stdout } = await run(['--version'])
     expect(stdout.trim()).toBe(version)
     const file = readFileSync(new URL('../../package.json', import.meta.url), 'utf8')
@@ -66,21 +66,21 @@ describe('The program', () => {
     [['members', 'extra'], 'too many arguments'],
     [['ping'], "missing required argument 'member'"],
     [['keys'], 'Usage: hearsay keys'],
-  ])('ends with 2 on bad usage: %j', async (words, message) => {
+  ])('exits with 2 on a usage error: %j', async (words, message) => {
     const { exitCode, stderr, stdout } = await run(words)
     expect(exitCode).toBe(2)
     expect(stderr).toContain(message)
     expect(stdout).toBe('')
   })
 
-  test('has a help that can be read, also on a terminal that does not know its width', async () => {
+  test('prints the usual help on a terminal that reports no width', async () => {
     const terminal = { columns: 0, rows: 0 }
     const { stdout } = await run(['kv', 'get', '--help'], fakeSurroundings({ terminal }))
     expect(stdout).toBe((await run(['kv', 'get', '--help'])).stdout)
     expect((await run(['sim', '--help'])).stdout).toContain('with N members? Runs the same code')
   })
 
-  test('takes help for a word, too', async () => {
+  test('treats `help COMMAND` like `COMMAND --help`', async () => {
     const [asked, usual] = await Promise.all([
       run(['help', 'kv', 'put']),
       run(['kv', 'put', '--help']),
@@ -106,7 +106,7 @@ describe('The program', () => {
 })
 
 describe('hearsay agent --check', () => {
-  test('tells each value with its source, and no secret', async () => {
+  test('prints each value with its source, and hides secrets', async () => {
     const surroundings = fakeSurroundings({
       environment: { HEARSAY_TOKEN: 'sesame', HEARSAY_LABEL: 'blue' },
     })
@@ -124,7 +124,7 @@ describe('hearsay agent --check', () => {
     expect(named('token')).toMatchObject({ value: '(hidden)', source: 'environment' })
   })
 
-  test('refuses the token of the example secret', async () => {
+  test('rejects the placeholder token of the example Kubernetes secret', async () => {
     const secret = new URL('../../../../deploy/kubernetes/secret.yaml.example', import.meta.url)
     const [, token] = /^ {2}http-token: (.+)$/m.exec(readFileSync(secret, 'utf8'))
     const surroundings = fakeSurroundings({ environment: { HEARSAY_TOKEN: token } })
@@ -132,13 +132,13 @@ describe('hearsay agent --check', () => {
     expect([exitCode, failure.message]).toEqual([2, expect.stringContaining('placeholder')])
   })
 
-  test('tells what was passed over in the environment', async () => {
+  test('warns that it ignores a HEARSAY_PORT set by Kubernetes', async () => {
     const surroundings = fakeSurroundings({ environment: { HEARSAY_PORT: 'tcp://10.0.0.1:80' } })
     const { stderr } = await run(['agent', '--check'], surroundings)
     expect(stderr).toContain('HEARSAY_PORT is ignored')
   })
 
-  test('tells which variables are no settings, but for what Kubernetes sets', async () => {
+  test('warns about unknown HEARSAY_ variables, except those that Kubernetes sets', async () => {
     const environment = {
       HEARSAY_NMAE: 'a',
       HEARSAY_CONFIG: '',
@@ -151,14 +151,14 @@ describe('hearsay agent --check', () => {
     expect(stderr).toBe('HEARSAY_NMAE is ignored: no setting has that name.\n')
   })
 
-  test('is a table on a terminal', async () => {
+  test('prints a table on a terminal', async () => {
     const surroundings = fakeSurroundings({ terminal: { columns: 100, rows: 40 } })
     const { stdout } = await run(['agent', '--check', '--color', 'never'], surroundings)
     expect(stdout).toMatch(/^NAME +VALUE +SOURCE\n/)
     expect(stdout).toMatch(/probeIntervalMs +1000 +profile lan/)
   })
 
-  test('refuses what an agent would refuse', async () => {
+  test('rejects a configuration that a starting agent would reject', async () => {
     expect((await run(['agent', '--check', '--bind', '0.0.0.0'])).failure?.message).toContain(
       '--bind',
     )
@@ -166,7 +166,7 @@ describe('hearsay agent --check', () => {
 })
 
 describe('hearsay keygen', () => {
-  test.each([16, 24, 32])('makes keys of %d bytes, each another one', async (bytes) => {
+  test.each([16, 24, 32])('generates a different key of %d bytes each time', async (bytes) => {
     const words = ['keygen', '--bytes', String(bytes)]
     const keys = await Promise.all([run(words), run(words)])
     const [one, other] = keys.map(({ stdout }) => Buffer.from(stdout.trim(), 'base64'))
@@ -174,7 +174,7 @@ describe('hearsay keygen', () => {
     expect(one).not.toEqual(other)
   })
 
-  test('writes the key alone, unless it is asked for JSON', async () => {
+  test('prints only the key, unless JSON is requested', async () => {
     expect((await run(['keygen'])).stdout).toMatch(/^[A-Za-z0-9+/]{43}=\n$/)
     const answer = JSON.parse((await run(['keygen', '-o', 'json'])).stdout) as object
     expect(Object.keys(answer)).toEqual(['key', 'id', 'bytes'])
@@ -182,16 +182,19 @@ describe('hearsay keygen', () => {
 })
 
 describe('hearsay completion', () => {
-  test.each(['bash', 'zsh', 'fish'])('for %s knows all commands and flags', async (shell) => {
-    const { stdout, exitCode } = await run(['completion', shell])
-    expect(exitCode).toBe(0)
-    for (const { name, flags } of commands) {
-      for (const word of name.split(' ')) expect(stdout).toContain(word)
-      for (const key of Object.keys(flags)) expect(stdout).toContain(flagName(key))
-    }
-  })
+  test.each(['bash', 'zsh', 'fish'])(
+    'includes all commands and flags in the script for %s',
+    async (shell) => {
+      const { stdout, exitCode } = await run(['completion', shell])
+      expect(exitCode).toBe(0)
+      for (const { name, flags } of commands) {
+        for (const word of name.split(' ')) expect(stdout).toContain(word)
+        for (const key of Object.keys(flags)) expect(stdout).toContain(flagName(key))
+      }
+    },
+  )
 
-  test('is refused for another shell', async () => {
+  test('rejects an unsupported shell', async () => {
     const { exitCode, failure } = await run(['completion', 'tcsh'])
     expect(exitCode).toBe(2)
     expect(failure?.message).toContain('expected one of bash, zsh, fish')

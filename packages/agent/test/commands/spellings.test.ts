@@ -40,7 +40,7 @@ test.each([
 })
 
 test.each(['-format=json -http-addr=', '-w json --endpoints '])(
-  'the flags %s choose the format and the agent',
+  'the Consul or etcdctl flags %s select the output format and the agent',
   async (flags) => {
     const [named, other] = [await withKeys(), await listening()]
     const { stdout } = await other.ask(
@@ -50,7 +50,7 @@ test.each(['-format=json -http-addr=', '-w json --endpoints '])(
   },
 )
 
-test('keys and values that look like another spelling stay as they are', async () => {
+test('keys and values that look like flag aliases are not rewritten', async () => {
   const { type, keys } = await withKeys()
   await type('kv put -- -token -w')
   expect((await type('kv get -- -token')).stdout).toBe('-w')
@@ -64,7 +64,7 @@ test.each([
   'watch fruit --prefix',
   'kv list fruit --prefix nut',
 ])(
-  'hearsay %s is refused with a hint at --prefix, and changes nothing',
+  'hearsay %s fails with a hint about --prefix, and changes nothing',
   { tags: 'slow' },
   async (line) => {
     const { type, keys } = await withKeys()
@@ -76,7 +76,7 @@ test.each([
 )
 
 test.each(['kv erase foo', 'map unset flags mode', 'limit unset logins 5', 'lease list'])(
-  'the unknown hearsay %s suggests no write',
+  'the error for the unknown command hearsay %s suggests no command that changes data',
   async (line) => {
     const { exitCode, stderr } = await run(line.split(' '))
     expect(exitCode).toBe(2)
@@ -84,7 +84,7 @@ test.each(['kv erase foo', 'map unset flags mode', 'limit unset logins 5', 'leas
   },
 )
 
-test('a value with a leading @ is written as it is, with a hint at --file', async () => {
+test('a value with a leading @ is written literally, with a hint about --file', async () => {
   const { type } = await withKeys()
   expect((await type('kv put a @package.json')).stderr).toContain('--file')
   expect((await type('kv get a')).stdout).toBe('@package.json')

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { listening } from './listening.ts'
 
 describe('hearsay pub', () => {
-  test('sends JSON, or a text without quotes', async () => {
+  test('publishes JSON, or plain text without quotes', async () => {
     const { ask, askOnTerminal, cluster } = await listening()
     const { stdout } = await ask(['pub', 'room/1', '{"id":7}'])
     expect(JSON.parse(stdout)).toEqual({ messages: 1, receivers: 2 })
@@ -13,7 +13,7 @@ describe('hearsay pub', () => {
     expect(cluster.published).toEqual([{ id: 7 }, 'hello', '7'].map((data) => ['room/1', data]))
   })
 
-  test('refuses what begins as JSON and is none', async () => {
+  test('rejects a message that starts like JSON but is invalid', async () => {
     const { ask, cluster } = await listening()
     const { exitCode, failure } = await ask(['pub', 'a', '{"id":'])
     expect(exitCode).toBe(2)
@@ -21,7 +21,7 @@ describe('hearsay pub', () => {
     expect(cluster.published).toEqual([])
   })
 
-  test('sends each line of stdin, up to the first that is wrong', async () => {
+  test('publishes each line of stdin, and stops at the first invalid line', async () => {
     const { ask, cluster } = await listening()
     const { exitCode, failure } = await ask(['pub', 'a'], '1\n\ntwo\n{"three"\n4')
     expect(exitCode).toBe(2)
@@ -31,7 +31,7 @@ describe('hearsay pub', () => {
     expect(JSON.parse(stdout)).toEqual({ messages: 2, receivers: 2 })
   })
 
-  test('sends stdin as one message of bytes when it is asked to', async () => {
+  test('publishes all of stdin as one binary message with --bytes', async () => {
     const { ask, cluster } = await listening()
     await ask(['pub', 'a', '--bytes'], '1\n2\n')
     expect(cluster.published).toEqual([['a', Uint8Array.from(Buffer.from('1\n2\n'))]])
@@ -39,7 +39,7 @@ describe('hearsay pub', () => {
 })
 
 describe('hearsay sub', () => {
-  test('prints an object a line, or the data alone, and ends after so many', async () => {
+  test('prints one object per line, or only the data with --raw, and exits after --count messages', async () => {
     const { ask, cluster } = await listening()
     const all = ask(['sub', 'a', '--count', '2'])
     const raw = ask(['sub', 'a', '--count', '2', '--raw'])
@@ -65,7 +65,7 @@ describe('hearsay sub', () => {
 })
 
 describe('hearsay ask', () => {
-  test('prints what the handler returned: JSON, or bytes as they are', async () => {
+  test('prints the reply of the handler as JSON or as raw bytes', async () => {
     const { ask, cluster } = await listening()
     expect((await ask(['ask', 'bob', 'stock', '7'])).stdout).toBe('{"left":3}\n')
     cluster.answer = new Uint8Array([0, 255])
@@ -80,7 +80,7 @@ describe('hearsay ask', () => {
     ])
   })
 
-  test('ends with code 1 and says by a code why there is no answer', async () => {
+  test('exits with 1 and an error code if the handler fails', async () => {
     const { ask, cluster } = await listening()
     const thrown = { message: 'no such thing', code: 'E_NONE' }
     cluster.failure = new HearsayError('ERR_HANDLER', '"stock" failed: no such thing', thrown)
@@ -96,7 +96,7 @@ describe('hearsay ask', () => {
     [['bob'], 'Give a member and the name'],
     [['--any', 'stock', '1', '2'], 'With --owner or --any'],
     [['--any', '--owner', 'k', 'stock'], '--owner and --any'],
-  ])('refuses %j before it asks', async (words, message) => {
+  ])('rejects %j before it contacts the agent', async (words, message) => {
     const { ask, cluster } = await listening()
     const { exitCode, failure } = await ask(['ask', ...words])
     expect(exitCode).toBe(2)

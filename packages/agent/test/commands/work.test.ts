@@ -8,7 +8,7 @@ const cellsOf = (stdout: string) =>
     .split('\n')
     .map((line) => line.split(/ {2,}/))
 
-test('the lists are tables for a person, in which a name cannot steer the terminal', async () => {
+test('locks, objects, jobs and topics print tables on a terminal, with control characters escaped', async () => {
   const { askOnTerminal } = await listening()
   const table = async (...words: string[]) => cellsOf((await askOnTerminal(words)).stdout).slice(1)
   expect(await table('locks')).toEqual([
@@ -34,7 +34,7 @@ test('the lists are tables for a person, in which a name cannot steer the termin
   expect((await askOnTerminal(['objects', 'cha'])).stdout).toBe('No such object is open.\n')
 })
 
-test('jobs shows the failed starts of a singleton', async () => {
+test('hearsay jobs shows the failed starts of a singleton', async () => {
   const { askOnTerminal, inspector } = await listening()
   inspector.overview.singletons[0].failedStarts = 6
   const { stdout } = await askOnTerminal(['jobs'])
@@ -46,14 +46,17 @@ test.each([
   [['chat', 'room-7'], 'chat/room-7', ['chat room-7']],
   [['shop/cart'], 'shop/cart', ['shop/cart a/b']],
   [['shop/cart/a/b'], 'shop/cart/a/b', ['shop/cart a/b']],
-])('objects %j finds what doctor calls TYPE/ID', async (operands, prefix, found) => {
-  const { ask, inspector } = await listening()
-  const { objects } = inspector.overview
-  for (const type of ['shop/cart', 'shop/carts']) objects.push({ ...objects[0], type, id: 'a/b' })
-  const { stdout } = await ask(['objects', ...operands])
-  expect(inspector.asked[0][0]).toMatchObject({ prefix })
-  expect(JSON.parse(stdout).map(({ type, id }) => `${type} ${id}`)).toEqual(found)
-})
+])(
+  'hearsay objects %j finds an object by the TYPE/ID that doctor prints',
+  async (operands, prefix, found) => {
+    const { ask, inspector } = await listening()
+    const { objects } = inspector.overview
+    for (const type of ['shop/cart', 'shop/carts']) objects.push({ ...objects[0], type, id: 'a/b' })
+    const { stdout } = await ask(['objects', ...operands])
+    expect(inspector.asked[0][0]).toMatchObject({ prefix })
+    expect(JSON.parse(stdout).map(({ type, id }) => `${type} ${id}`)).toEqual(found)
+  },
+)
 
 test.each([
   ['map flags', 'try: hearsay map list flags\n'],
@@ -63,13 +66,13 @@ test.each([
   ['limit logins', '`hearsay limit --help` lists its commands.\n'],
   ['locks --json', 'use -o json.\n'],
   ['map list flags --ndjson', 'use -o ndjson.\n'],
-])('hearsay %s says what to type instead', async (line, hint) => {
+])('hearsay %s suggests what to type instead', async (line, hint) => {
   const { ask } = await listening()
   const { exitCode, stderr } = await ask(line.split(' '))
   expect([exitCode, stderr.slice(-hint.length)]).toEqual([2, hint])
 })
 
-test('a misspelt map gets the names of the real ones', async () => {
+test('the map commands list the existing maps if the name of the map is misspelt', async () => {
   const { ask } = await listening()
   const names = 'These maps have keys: "flags".'
   expect(await ask(['map', 'list', 'flgas'])).toMatchObject({
@@ -87,7 +90,7 @@ test('a misspelt map gets the names of the real ones', async () => {
   })
 })
 
-test('a script gets every field of every row, and what is missing is said on stderr', async () => {
+test('hearsay locks prints all fields as NDJSON, and reports an incomplete result on stderr', async () => {
   const { ask, inspector } = await listening()
   Object.assign(inspector.overview, { silent: ['web-3'], truncated: ['locks'] })
   const { exitCode, stdout, stderr } = await ask(['locks', 'i', '--limit', '2', '-o', 'ndjson'])
@@ -108,14 +111,14 @@ test('a script gets every field of every row, and what is missing is said on std
   expect(stderr).toMatch(/^No answer from web-3 .*\nThere are more locks than these 2\./)
 })
 
-test('an empty list claims no more than the members that answered know', async () => {
+test('an empty result refers only to the members that answered, if some did not', async () => {
   const { askOnTerminal, inspector } = await listening()
   Object.assign(inspector.overview, { silent: ['web-3'] })
   const { stdout } = await askOnTerminal(['objects', 'cha'])
   expect(stdout).toBe('The members that answered have none.\n')
 })
 
-test('limit says why a key is refused, and which limiters there are', async () => {
+test('hearsay limit shows why a key is refused, and lists the limiters if the name is unknown', async () => {
   const { askOnTerminal, inspector } = await listening()
   expect((await askOnTerminal(['limit', 'get', 'logins', '::1'])).stdout).toBe(
     '"::1" has used 5 of 5 in "logins". It is refused for another 30 s.\n',
@@ -131,7 +134,9 @@ test('limit says why a key is refused, and which limiters there are', async () =
   })
 })
 
-test('map takes names as the program writes them, and only JSON', { tags: 'slow' }, async () => {
+test('hearsay map accepts names with special characters, and only JSON values', {
+  tags: 'slow',
+}, async () => {
   const { ask, askOnTerminal, inspector } = await listening()
   for (const value of ['slow', '', '{"a":', "'x'"]) {
     expect(await ask(['map', 'set', 'flags', 'mode', value])).toMatchObject({ exitCode: 2 })
@@ -160,13 +165,16 @@ test.each([
   [['map', 'list', ''], 'The name is empty.'],
   [['limit', 'reset', '', 'ada'], 'The name is empty.'],
   [['map', 'del', '..', 'mode'], 'The command line cannot use the name "..".'],
-])('%j says what is wrong with the name, and asks nothing', async (words, message) => {
-  const { ask, inspector } = await listening()
-  expect(await ask(words)).toMatchObject({ exitCode: 2, failure: { code: 'ERR_NAME', message } })
-  expect(inspector.asked).toEqual([])
-})
+])(
+  'the command %j explains why the name is invalid, and sends no request',
+  async (words, message) => {
+    const { ask, inspector } = await listening()
+    expect(await ask(words)).toMatchObject({ exitCode: 2, failure: { code: 'ERR_NAME', message } })
+    expect(inspector.asked).toEqual([])
+  },
+)
 
-test('map set says that a number is too large', async () => {
+test('hearsay map set reports a number that is too large', async () => {
   const { ask, inspector } = await listening()
   await using network = createTestNetwork()
   const cluster = await network.join()
@@ -177,7 +185,7 @@ test('map set says that a number is too large', async () => {
   })
 })
 
-test('resetting and setting need the token, and no foreign page may do it', async () => {
+test('resetting a limit or changing a map needs the token, and is refused for cross-site requests', async () => {
   const { call, inspector } = await listening({ token: 'secret' })
   const foreign = { authorization: 'Bearer secret', 'sec-fetch-site': 'cross-site' }
   for (const [method, path] of [

@@ -16,7 +16,7 @@ const configure = (commandLine: Record<string, string[]>) =>
   agentConfiguration(resolve(commandLine))
 
 describe('An agent', () => {
-  test('is on loopback when nothing is said', async () => {
+  test('listens on loopback by default', async () => {
     const configuration = await configure({})
     expect(configuration.bind).toEqual({ host: '127.0.0.1' })
     expect(configuration.http).toEqual({ host: '127.0.0.1' })
@@ -32,15 +32,18 @@ describe('An agent', () => {
   test.each([
     ['fd00::5', '::'],
     ['10.0.0.5', '0.0.0.0'],
-  ])('with the settings of the image and the pod address %s binds to %s', async (pod, host) => {
-    const image = { bind: ['0.0.0.0:7946'], http: ['0.0.0.0:4001'], key: [key], token: [key] }
-    expect(await configure({ ...image, advertise: [pod] })).toMatchObject({
-      bind: { host, port: 7946 },
-      http: { host, port: 4001 },
-    })
-  })
+  ])(
+    'with the defaults of the Docker image and the pod address %s binds to %s',
+    async (pod, host) => {
+      const image = { bind: ['0.0.0.0:7946'], http: ['0.0.0.0:4001'], key: [key], token: [key] }
+      expect(await configure({ ...image, advertise: [pod] })).toMatchObject({
+        bind: { host, port: 7946 },
+        http: { host, port: 4001 },
+      })
+    },
+  )
 
-  test('takes the HTTP port from either flag', async () => {
+  test('takes the HTTP port from --http or --port', async () => {
     expect((await configure({ port: ['5000'] })).http).toEqual({ host: '127.0.0.1', port: 5_000 })
     expect((await configure({ http: ['[::1]'], port: ['0'] })).http).toEqual({
       host: '::1',
@@ -48,7 +51,7 @@ describe('An agent', () => {
     })
   })
 
-  test('has the profile with single settings over it', async () => {
+  test('applies --set values on top of the profile', async () => {
     const given = { profile: ['wan'], set: ['probeIntervalMs=6000', 'enableCompression=false'] }
     expect((await configure(given)).settings).toMatchObject({
       probeIntervalMs: 6_000,
@@ -71,7 +74,7 @@ describe('An agent', () => {
     [{ http: ['0.0.0.0'] }, '--http got 0.0.0.0', 'HEARSAY_TOKEN'],
     [{ http: ['[::]:80'], key: [key] }, '--http got ::', 'HEARSAY_TOKEN'],
   ])(
-    'that others can reach is refused without a key or a token: %j',
+    'refuses to listen beyond loopback without a key or a token: %j',
     async (given, message, hint) => {
       const failure = await failureOf(() => configure(given))
       expect(failure).toMatchObject({ exitCode: 2, code: 'ERR_CONFIG' })
@@ -86,7 +89,7 @@ describe('An agent', () => {
     { bind: ['0.0.0.0'], keyringFile: ['keys.json'] },
     { http: ['0.0.0.0'], token: ['t'] },
     { bind: ['0.0.0.0'], http: ['0.0.0.0'], insecure: ['true'] },
-  ])('that others can reach is fine with one, or when it is asked for: %j', async (given) => {
+  ])('listens beyond loopback with a key, a token or --insecure: %j', async (given) => {
     await expect(configure(given)).resolves.toBeDefined()
   })
 
@@ -100,7 +103,7 @@ describe('An agent', () => {
       { set: ['probeTimeoutMs=1000'] },
       'probeTimeoutMs is 1000; it must be less than probeIntervalMs',
     ],
-  ])('is refused what does not go together: %j', async (given, message) => {
+  ])('rejects conflicting flags: %j', async (given, message) => {
     const failure = await failureOf(() => configure(given))
     expect(failure.message).toContain(message)
     expect(failure.exitCode).toBe(2)
@@ -119,7 +122,7 @@ describe('The effective configuration', () => {
   const resolved = resolve(given)
   const values = reportValues(agentFlags, resolved)
 
-  test('tells each value and its source', () => {
+  test('lists each value with its source', () => {
     expect(values).toContainEqual({ name: 'name', value: 'api-1', source: 'flag', label: '--name' })
     expect(values).toContainEqual({
       name: 'bind',
@@ -144,7 +147,7 @@ describe('The effective configuration', () => {
     expect(values.find(({ name }) => name === 'token')?.value).toBe('(hidden)')
   })
 
-  test('tells every setting, and which ones were given', () => {
+  test('lists every gossip setting, with --set or the profile as its source', () => {
     const { profile, set } = resolved.values
     const settings = reportSettings(
       profile,

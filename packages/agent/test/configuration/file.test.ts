@@ -26,7 +26,7 @@ describe('A configuration file', () => {
     return readConfigurationFile(path, known)
   }
 
-  test('has the flags by their names, in either spelling', () => {
+  test('accepts flag names in kebab case and in camel case', () => {
     expect(read('{"join-timeout": "5s", "insecure": true}')).toEqual({
       joinTimeout: ['5s'],
       insecure: ['true'],
@@ -34,7 +34,7 @@ describe('A configuration file', () => {
     expect(read('{"joinTimeout": 5000}')).toEqual({ joinTimeout: ['5000'] })
   })
 
-  test('has lists for what repeats, and objects for pairs', () => {
+  test('accepts arrays for repeatable flags, and objects for KEY=VALUE pairs', () => {
     const text =
       '{"join": ["a", "b"], "members": "c", "set": {"probeIntervalMs": 500, "requireNodeNames": true}}'
     expect(read(text)).toEqual({
@@ -48,14 +48,14 @@ describe('A configuration file', () => {
     ['{"join": null}', '"join" is null; it must be a string'],
     ['[1]', 'is not a JSON object'],
     ['{', 'is not JSON'],
-  ])('of %s is refused with its name', async (text, message) => {
+  ])('that contains %s is rejected with an error that names the file', async (text, message) => {
     const failure = await failureOf(() => read(text))
     expect(failure.message).toContain(message)
     expect(failure.message).toContain('hearsay.json')
     expect(failure.exitCode).toBe(2)
   })
 
-  test('that is not there is refused', async () => {
+  test('that does not exist is rejected', async () => {
     const failure = await failureOf(() => readConfigurationFile(join(directory, 'no'), known))
     expect(failure.message).toContain('there is no such file')
   })

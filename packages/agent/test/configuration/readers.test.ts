@@ -15,7 +15,7 @@ describe('An address', () => {
     ['[::1]', { host: '::1', port: undefined }],
     ['[fe80::1]:7946', { host: 'fe80::1', port: 7_946 }],
     ['db-3.example.net:80', { host: 'db-3.example.net', port: 80 }],
-  ])('%s is taken apart', (text, expected) => {
+  ])('%s is split into host and port', (text, expected) => {
     expect(readAddress(text)).toEqual(expected)
   })
 
@@ -41,21 +41,21 @@ describe('An address', () => {
   })
 
   test.each(['db-3', 'db-3/10.0.0.2:7946', '[::1]:7946', 'a/[::1]', '_gossip._tcp.example.net'])(
-    '%s can be joined',
+    '%s is valid for --join',
     (text) => {
       expect(readJoinAddress(text)).toBe(text)
     },
   )
 
   test.each(['', '/10.0.0.1', 'a/', '10.0.0.1:0', '10.0.0.1:99999', 'a:b:c'])(
-    '"%s" cannot be joined',
+    '"%s" is invalid for --join',
     (text) => {
       expect(() => readJoinAddress(text)).toThrow(Refusal)
     },
   )
 })
 
-describe("The agent's address", () => {
+describe('The --http address of a client', () => {
   test.each([
     ['127.0.0.1', 'http://127.0.0.1:4001'],
     ['[::1]:5000', 'http://[::1]:5000'],
@@ -63,7 +63,7 @@ describe("The agent's address", () => {
     ['[::]:5000', 'http://[::1]:5000'],
     ['https://ops.example.net/hearsay/', 'https://ops.example.net/hearsay'],
     ['http://127.0.0.1:4001', 'http://127.0.0.1:4001'],
-  ])('%s leads to %s', (text, expected) => {
+  ])('%s becomes the base URL %s', (text, expected) => {
     expect(readBaseUrl(text)).toBe(expected)
   })
 
@@ -72,7 +72,7 @@ describe("The agent's address", () => {
   })
 })
 
-describe('A time', () => {
+describe('A duration', () => {
   const read = readDuration(10, 3_600_000)
 
   test.each([
@@ -88,14 +88,11 @@ describe('A time', () => {
     expect(() => read(text)).toThrow('a time from 10ms to 1h')
   })
 
-  test.each(['60', '0', '1.5'])(
-    'of "%s" has no unit: it is refused, with what to write',
-    (text) => {
-      expect(() => read(text)).toThrow(`write ${text}s for seconds or ${text}ms for milliseconds`)
-    },
-  )
+  test.each(['60', '0', '1.5'])('of "%s" is rejected with a hint to add a unit', (text) => {
+    expect(() => read(text)).toThrow(`write ${text}s for seconds or ${text}ms for milliseconds`)
+  })
 
-  test('is told in the largest unit that is whole', () => {
+  test('is formatted in the largest unit that gives a whole number', () => {
     expect([1, 1_500, 60_000, 90_000, 7_200_000].map(durationText)).toEqual([
       '1ms',
       '1500ms',
@@ -106,7 +103,7 @@ describe('A time', () => {
   })
 })
 
-describe('A key', () => {
+describe('A gossip key', () => {
   test.each([16, 24, 32])('of %d bytes is read from base64 and from hexadecimal', (length) => {
     const key = Buffer.from(Array.from({ length }, (_, index) => (index * 37 + 200) & 0xff))
     expect(Buffer.from(readKey(key.toString('base64')))).toEqual(key)
@@ -131,7 +128,7 @@ describe('A key', () => {
     },
   )
 
-  test('has an id that does not give it away', () => {
+  test('is identified by a truncated SHA-256 hash', () => {
     expect(keyId(new Uint8Array(16))).toBe('374708fff7719dd5')
   })
 })
@@ -139,19 +136,19 @@ describe('A key', () => {
 describe('Metadata', () => {
   const text = (...given: string[]) => new TextDecoder().decode(readMetadata(given))
 
-  test('of one plain value is those bytes', () => {
+  test('from one plain value is used unchanged', () => {
     expect(text('rack 7')).toBe('rack 7')
     expect(text('{"a":"b=c"}')).toBe('{"a":"b=c"}')
     expect(text('')).toBe('')
   })
 
-  test('of pairs is a JSON object', () => {
+  test('from KEY=VALUE pairs becomes a JSON object', () => {
     expect(text('role=api')).toBe('{"role":"api"}')
     expect(text('role=api', 'zone=a=b')).toBe('{"role":"api","zone":"a=b"}')
     expect(text('__proto__=x')).toBe('{"__proto__":"x"}')
   })
 
-  test('is either pairs or one plain value', () => {
+  test('is rejected if a plain value is combined with other values', () => {
     expect(() => text('plain', 'role=api')).toThrow(Refusal)
     expect(() => text('plain', 'other')).toThrow(Refusal)
   })

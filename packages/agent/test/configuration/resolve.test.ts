@@ -10,7 +10,7 @@ function resolve(layers: Partial<Layers>) {
 const file = (given: Record<string, string[]>) => ({ path: 'hearsay.json', given })
 
 describe('A flag', () => {
-  test('beats the environment, and that beats the file', () => {
+  test('on the command line overrides the environment, which overrides the file', () => {
     const layers = {
       commandLine: { label: ['from the line'] },
       environment: { HEARSAY_LABEL: 'from outside', HEARSAY_NAME: 'from outside' },
@@ -24,7 +24,7 @@ describe('A flag', () => {
     expect(origins.bind).toEqual({ source: 'default', label: 'default' })
   })
 
-  test('that is given replaces all that the environment says, not adds to it', () => {
+  test('on the command line replaces a list from the environment instead of extending it', () => {
     const environment = { HEARSAY_JOIN: '10.0.0.1,10.0.0.2' }
     expect(resolve({ environment }).values.join).toEqual(['10.0.0.1', '10.0.0.2'])
     expect(resolve({ environment, commandLine: { join: ['a,b', 'c'] } }).values.join).toEqual([
@@ -34,7 +34,7 @@ describe('A flag', () => {
     ])
   })
 
-  test('with another name is found in the environment under both', () => {
+  test('can be set through the environment variable of its alias', () => {
     expect(resolve({ environment: { HEARSAY_MEMBERS: 'db-1' } }).values.join).toEqual(['db-1'])
   })
 
@@ -44,27 +44,27 @@ describe('A flag', () => {
     expect(origins.set.source).toBe('default')
   })
 
-  test('without a value takes true and false from outside', () => {
+  test('that is boolean accepts true and false from the environment and the file', () => {
     expect(resolve({ environment: { HEARSAY_INSECURE: 'true' } }).values.insecure).toBe(true)
     expect(resolve({ file: file({ insecure: ['false'] }) }).values.insecure).toBe(false)
     expect(resolve({ commandLine: { insecure: ['true'] } }).values.insecure).toBe(true)
   })
 
-  test('of metadata keeps commas that are not between pairs', () => {
+  test('for metadata is split only at commas between KEY=VALUE pairs', () => {
     const meta = (HEARSAY_META: string) =>
       new TextDecoder().decode(resolve({ environment: { HEARSAY_META } }).values.meta)
     expect(meta('{"a":1,"b":2}')).toBe('{"a":1,"b":2}')
     expect(meta('role=api,zone=a')).toBe('{"role":"api","zone":"a"}')
   })
 
-  test('is not taken from what Kubernetes sets for a service of our name', () => {
+  test('ignores the variable that Kubernetes sets for a service named hearsay', () => {
     const { values, notes } = resolve({ environment: { HEARSAY_PORT: 'tcp://10.0.0.1:4001' } })
     expect(values.port).toBeUndefined()
     expect(notes).toEqual([expect.stringContaining('HEARSAY_PORT')])
   })
 })
 
-describe('A bad value is refused with its name, what it got and what it takes', () => {
+describe('The error for an invalid flag value', () => {
   test.each<[Partial<Layers>, string, string]>([
     [
       { commandLine: { bind: ['x:y'] } },
@@ -114,7 +114,7 @@ describe('A bad value is refused with its name, what it got and what it takes', 
       'HEARSAY_INSECURE is "maybe"; expected true or false',
       'ERR_CONFIG',
     ],
-  ])('%j', async (layers, message, code) => {
+  ])('names the source, the value and the expected form: %j', async (layers, message, code) => {
     const failure = await failureOf(() => resolve(layers))
     expect(failure.message).toContain(message)
     expect(failure).toMatchObject({ exitCode: 2, code })
@@ -123,7 +123,7 @@ describe('A bad value is refused with its name, what it got and what it takes', 
   test.each([
     ['key', 'c2VjcmV0'],
     ['token', 'two words'],
-  ])('but for the secret one of --%s', async (name, value) => {
+  ])('does not show the secret value of --%s', async (name, value) => {
     const failure = await failureOf(() => resolve({ commandLine: { [name]: [value] } }))
     expect(failure.message).toContain(`--${name} is `)
     expect(failure.message).not.toContain(value)

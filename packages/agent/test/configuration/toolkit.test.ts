@@ -18,7 +18,7 @@ test.each([key, `${key},${'a1'.repeat(16)}`, key.replaceAll('/', '_'), ` ${key}`
 )
 
 test.each(['zone=b', 'zone=b,rack=7', 'text=a=b', '{"zone":"b","rack":7}'])(
-  'HEARSAY_META=%s means the same to both',
+  'HEARSAY_META=%s means the same to an agent and to joinCluster',
   (given) => {
     const bytes = readMetadata(splitPairs(given)) ?? new Uint8Array(0)
     expect(ofToolkit({ HEARSAY_META: given }).meta).toEqual(
@@ -28,14 +28,14 @@ test.each(['zone=b', 'zone=b,rack=7', 'text=a=b', '{"zone":"b","rack":7}'])(
 )
 
 test.each(['10.0.0.5', '10.0.0.5:7000', '[::1]:7000', '::1'])(
-  'HEARSAY_BIND=%s means the same to both',
+  'HEARSAY_BIND=%s means the same to an agent and to joinCluster',
   (given) => {
     const { hosts, port } = ofToolkit({ HEARSAY_BIND: given })
     expect({ host: hosts[0], port }).toEqual(readAddress(given))
   },
 )
 
-test('HEARSAY_SET means the same to both', () => {
+test('HEARSAY_SET means the same to an agent and to joinCluster', () => {
   const given = 'probeIntervalMs=500,gossipVerifyIncoming=false'
   const { settings } = ofToolkit({ HEARSAY_SET: given })
   expect(settings).toEqual(readSettings(splitList(given)))

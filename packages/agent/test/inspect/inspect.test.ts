@@ -35,14 +35,14 @@ describe('hearsay inspect', () => {
     return path
   }
 
-  test('shows hexadecimal digits, an object for each input', async () => {
+  test('decodes hexadecimal operands, and prints one object for each', async () => {
     const spaced = ping.replace(/(..)/g, '$1 ')
     const { exitCode, stdout } = await run(['inspect', ping, spaced, `0x${ping.toUpperCase()}`])
     expect(exitCode).toBe(0)
     expect(lines(stdout)).toEqual([inspectedPing, inspectedPing, inspectedPing])
   })
 
-  test('reads lines of a file or of stdin, hexadecimal or JSON', async () => {
+  test('reads hexadecimal or JSON lines from a file or stdin', async () => {
     const text = `${ping}\n\n{"hex": "${ping}", "more": "is ignored"}\n`
     const fromFile = await run(['inspect', fileOf(text)])
     const fromStdin = await run(['inspect'], fakeSurroundings({ stdin: text }))
@@ -53,7 +53,7 @@ describe('hearsay inspect', () => {
     }
   })
 
-  test('lets the channel, key and label of a line count, not those of the flags', async () => {
+  test('takes the channel from a JSON line if it has one, and otherwise from the flags', async () => {
     const stream = '0683a44a6f696ec2a54e6f64657300ac5573657253746174654c656e00'
     const text = `{"hex": "${stream}", "channel": "stream-request"}\n${ping}\n`
     const { stdout } = await run(['inspect', fileOf(text)])
@@ -65,7 +65,7 @@ describe('hearsay inspect', () => {
     expect(lines(flagged.stdout)).toMatchObject([{ channel: 'stream-reply' }])
   })
 
-  test('takes null and the empty text in a line for what is not there', async () => {
+  test('treats null and empty fields in a JSON line as absent', async () => {
     const texts = [
       { hex: ping, channel: null, key: null, label: null },
       { hex: ping, key: '', label: '' },
@@ -76,7 +76,7 @@ describe('hearsay inspect', () => {
     expect(lines(stdout)).toEqual([inspectedPing, inspectedPing, inspectedPing])
   })
 
-  test('reads a capture, and says when and between whom', async () => {
+  test('reads a pcap file, and shows the time and addresses of each input', async () => {
     const { exitCode, stdout } = await run(['inspect', capture])
     expect(exitCode).toBe(0)
     const inputs = lines(stdout)
@@ -91,7 +91,7 @@ describe('hearsay inspect', () => {
     expect(port.stdout).toBe('')
   })
 
-  test('ends with 1 when anything did not decode, after showing all', async () => {
+  test('prints all inputs and then exits with 1 if one could not be decoded', async () => {
     const { exitCode, stdout } = await run(['inspect', ping.slice(0, 12), ping])
     expect(exitCode).toBe(1)
     expect(lines(stdout)).toEqual([
@@ -104,7 +104,7 @@ describe('hearsay inspect', () => {
     ])
   })
 
-  test('is readable on a terminal', async () => {
+  test('prints readable lines on a terminal', async () => {
     const surroundings = fakeSurroundings({
       terminal: { columns: 80, rows: 24 },
       environment: { NO_COLOR: '1' },
@@ -121,7 +121,7 @@ describe('hearsay inspect', () => {
     )
   })
 
-  test('is one JSON array when that is asked for', async () => {
+  test('prints one JSON array with -o json', async () => {
     const { stdout } = await run(['inspect', ping, '-o', 'json'])
     expect(JSON.parse(stdout)).toEqual([inspectedPing])
   })
@@ -136,7 +136,7 @@ describe('hearsay inspect', () => {
     [['-'], '{"hex": "00", "key": "AAAA"}', 'key is a key of 3 bytes; expected 16, 24 or 32'],
     [['-'], '{', 'stdin, line 1 is not JSON'],
     [['--channel', 'udp', ping], undefined, '--channel is "udp"; expected one of packet'],
-  ])('refuses %j with %j', async (words, stdin, message) => {
+  ])('rejects the arguments %j with the stdin %j', async (words, stdin, message) => {
     const surroundings = fakeSurroundings(stdin === undefined ? {} : { stdin })
     const { exitCode, failure } = await run(['inspect', ...words], surroundings)
     expect(exitCode).toBe(2)

@@ -40,7 +40,7 @@ const reply: InspectOptions = { channel: 'stream-reply' }
 const jsonOf = (hex: string, options?: InspectOptions) =>
   JSON.stringify(inspect(fromHex(hex), options).messages[0])
 
-describe('an inspected message has the fields of the Go struct, in its order', () => {
+describe('an inspected message', () => {
   it.each([
     [
       '00 85 a44e6f6465 a162 a55365714e6f 07 aa536f7572636541646472 a40a000001 aa536f757263654e6f6465 a161 aa536f75726365506f7274 cd1f0a',
@@ -72,11 +72,11 @@ describe('an inspected message has the fields of the Go struct, in its order', (
     ],
     ['08 00ff', '{"type":"user","payload":"00ff"}'],
     ['08', '{"type":"user","payload":""}'],
-  ])('%s', (hex, json) => {
+  ])('has the fields of the Go struct in the same order: %s', (hex, json) => {
     expect(jsonOf(hex)).toBe(json)
   })
 
-  it('on streams too', () => {
+  it('from a stream has the fields of the Go struct in the same order', () => {
     const node = '81 a44e616d65 a162'
     expect(jsonOf(`06 82 a54e6f646573 01 ac5573657253746174654c656e 02 ${node} beef`, reply)).toBe(
       '{"type":"pushPull","Join":false,"Nodes":[{"Name":"b","Addr":"","Port":0,"Meta":"",' +
@@ -91,7 +91,7 @@ describe('an inspected message has the fields of the Go struct, in its order', (
     expect(jsonOf('0d 81 a54572726f72 a26e6f', reply)).toBe('{"type":"err","Error":"no"}')
   })
 
-  it('and names that are not UTF-8 survive, also in JSON, and never look like another', () => {
+  it('preserves names that are not UTF-8, even through JSON', () => {
     const name = fc.uint8Array({ maxLength: 20 })
     const nameIn = (bytes: Uint8Array): string => {
       const packet = concat(fromHex(`0381a44e6f6465d9`), Uint8Array.of(bytes.length), bytes)
@@ -118,7 +118,7 @@ describe('inspected layers', () => {
   const crc = concat(fromHex('0cb0178cef'), ping)
   const both = compound(ping, fromHex('0841'))
 
-  it('stand outermost first', () => {
+  it('are listed outermost first', () => {
     const inner = compress(both)
     const checked = concat(fromHex('0c00000000'), inner)
     new DataView(checked.buffer).setUint32(1, crc32(inner))
@@ -137,7 +137,7 @@ describe('inspected layers', () => {
     })
   })
 
-  it('of a stream request and its reply', () => {
+  it('are decoded for a stream request and its reply', () => {
     const security = securityOf({ keyring, label: bytesOf('blue'), compression: true })
     const keys = [keyOf(5), keyOf(1)]
     const asked = inspect(seal(pushPullMessage(2, bytesOf('s')), security), { ...request, keys })
@@ -160,7 +160,7 @@ describe('inspected layers', () => {
     ])
   })
 
-  it('show a checksum that does not match, and nothing from under it', () => {
+  it('end at a checksum that does not match', () => {
     expect(inspect(crc)).toEqual({
       channel: 'packet',
       layers: [{ type: 'crc', ok: false }],
@@ -168,18 +168,18 @@ describe('inspected layers', () => {
     })
   })
 
-  it('show plaintext as such also where there are keys', () => {
+  it('include no encryption for plaintext, even if keys are given', () => {
     expect(inspect(ping, { keys: keyring })).toEqual(inspect(ping))
     expect(inspect(ping, { ...request, keys: keyring })).toEqual(inspect(ping, request))
   })
 })
 
-describe('what does not decode is an error with a reason and a place', () => {
+describe('undecodable input', () => {
   const sealed = encrypt(new Keyring([keyOf(9)]), 1, pingMessage(), new Uint8Array(0))
   // One nonce in a hundred begins as a ping does, and then it counts as a broken one.
   sealed[1] = 0x22
   const cases: [what: string, bytes: Uint8Array, InspectOptions, RejectionReason, number][] = [
-    ['nothing', new Uint8Array(0), {}, 'empty', 0],
+    ['empty input', new Uint8Array(0), {}, 'empty', 0],
     ['a cut off label', fromHex('f40561'), {}, 'label-malformed', 0],
     ['an empty label', fromHex('f400'), {}, 'label-malformed', 0],
     ['only a label', fromHex('f40161'), {}, 'empty', 3],
@@ -196,9 +196,9 @@ describe('what does not decode is an error with a reason and a place', () => {
     ['a compound without its lengths', fromHex('070500'), {}, 'truncated', 1],
     ['encryption without a key', sealed, {}, 'no-key', 0],
     ['encryption with another key', sealed, { keys: [keyOf(1)] }, 'undecryptable', 0],
-    ['no LZW', fromHex('0982a4416c676f00a3427566a2ffff'), {}, 'compression', 13],
+    ['invalid LZW data', fromHex('0982a4416c676f00a3427566a2ffff'), {}, 'compression', 13],
     ['an unknown compression', fromHex('0982a4416c676f02a3427566a2ffff'), {}, 'compression', 13],
-    ['compressed emptiness', compress(new Uint8Array(0)), {}, 'empty', 0],
+    ['an empty compressed payload', compress(new Uint8Array(0)), {}, 'empty', 0],
     ['an encrypted stream without a key', fromHex('0a00000020'), request, 'no-key', 0],
     [
       'an encrypted stream cut off',
@@ -216,15 +216,18 @@ describe('what does not decode is an error with a reason and a place', () => {
       17,
     ],
     ['a suspicion on a stream', fromHex('0380'), request, 'unknown-type', 0],
-    ['a node that is none', fromHex('0681a54e6f6465730205'), reply, 'malformed', 9],
+    ['a push/pull node that is not a map', fromHex('0681a54e6f6465730205'), reply, 'malformed', 9],
     ['doubly compressed', compress(compress(ackMessage())), reply, 'nested', 0],
   ]
 
-  it.each(cases)('%s', (_, bytes, options, reason, offset) => {
-    expect(inspect(bytes, options).messages).toEqual([{ type: 'error', reason, offset }])
-  })
+  it.each(cases)(
+    'gives an error with a reason and an offset: %s',
+    (_, bytes, options, reason, offset) => {
+      expect(inspect(bytes, options).messages).toEqual([{ type: 'error', reason, offset }])
+    },
+  )
 
-  it('after the messages before it', () => {
+  it('gives an error that follows the messages decoded before it', () => {
     const { messages } = inspect(fromHex('07 03 0001 0000 0005 08 08'))
     expect(messages).toEqual([
       { type: 'user', payload: '' },
@@ -304,13 +307,16 @@ const nestings: [string, Uint8Array][] = [
     [`${times} compressed compounds`, nested((inner) => compress(compound(inner)), times)],
   ]),
   ['a compression of 600,000 bytes', large],
-  ['two of them in a compound', compound(large, large, ackMessage())],
-  ['two of them in a compressed compound', compress(compound(large, large, ackMessage()))],
+  ['two large compressions in a compound', compound(large, large, ackMessage())],
+  [
+    'two large compressions in a compressed compound',
+    compress(compound(large, large, ackMessage())),
+  ],
   ['a compression of more than a packet may have', compress(new Uint8Array(1_100_000))],
 ]
 
 describe('an inspection', () => {
-  it('says of a message what Go had put into it', { tags: 'slow' }, () => {
+  it('returns the field values that Go encoded', { tags: 'slow' }, () => {
     const structs = [
       'ping',
       'indirectPing',
@@ -334,7 +340,7 @@ describe('an inspection', () => {
   })
 
   it.each(['v0.1.5', 'v0.2.2', 'v0.5.4', 'v0.7.0'])(
-    'decodes all that Go %s sends',
+    'decodes all captured traffic of Go memberlist %s',
     { tags: 'slow' },
     (version) => {
       for (const { channel, hex, key, label } of readGolden<Capture>(version)) {
@@ -347,12 +353,15 @@ describe('an inspection', () => {
     },
   )
 
-  it.each(nestings)('finds in a packet what a member finds: %s', (_, packet) => {
-    const found = inspect(packet).messages.map((m) => (m.type === 'error' ? m.reason : ''))
-    expect(found).toEqual(taken(packet))
-  })
+  it.each(nestings)(
+    'accepts and rejects the same messages in a packet as a member does: %s',
+    (_, packet) => {
+      const found = inspect(packet).messages.map((m) => (m.type === 'error' ? m.reason : ''))
+      expect(found).toEqual(taken(packet))
+    },
+  )
 
-  it('finds in a packet what a member finds, whatever became of the bytes', {
+  it('rejects a randomly corrupted packet for the same reasons as a member does', {
     tags: 'slow',
   }, () => {
     const captures = readGolden<Capture>('v0.7.0').filter(
@@ -383,7 +392,9 @@ describe('an inspection', () => {
     )
   })
 
-  it('never throws, and gives a reason of the closed set', { tags: 'slow' }, () => {
+  it('never throws on random bytes, and gives only known rejection reasons', {
+    tags: 'slow',
+  }, () => {
     const channel = fc.constantFrom<Capture['channel'][]>(
       'packet',
       'stream-request',

@@ -73,7 +73,7 @@ describe('a capture file', () => {
     expect(reading(pcap([frame], 1, classic))).toEqual(['packet tagged'])
   })
 
-  it('keeps what goes to or from the ports asked for', () => {
+  it('can be filtered by source or destination port', () => {
     const frames = [there, back, { source: 53, destination: 5_353 }].map((ends) =>
       linked(101, ipv4(17, udp(ends, bytesOf(String(ends.source))))),
     )
@@ -82,7 +82,7 @@ describe('a capture file', () => {
     expect(reading(file)).toHaveLength(3)
   })
 
-  it('counts what it does not read', () => {
+  it('has its skipped frames counted by reason', () => {
     const arp = concat(new Uint8Array(12), Uint8Array.of(8, 6), new Uint8Array(28))
     const icmp = linked(1, ipv4(1, new Uint8Array(8)))
     const fragment = linked(1, ipv4(17, udp(there, bytesOf('x')), { fragment: 0x2000 }))
@@ -92,7 +92,7 @@ describe('a capture file', () => {
     expect(file?.inputs).toEqual([])
   })
 
-  it('may end in the middle of a frame', () => {
+  it('that ends in the middle of a frame is read up to there and marked as truncated', () => {
     const frame = linked(101, ipv4(17, udp(there, bytesOf('whole'))))
     for (const write of [pcap, pcapng]) {
       const file = write([frame, frame], 101, classic)
@@ -101,7 +101,7 @@ describe('a capture file', () => {
     }
   })
 
-  it('is told from anything else by its first bytes', () => {
+  it('is recognized by its first bytes', () => {
     expect(isCapture(pcap([], 1, classic))).toBe(true)
     expect(isCapture(pcapng([], 1, { little: false, nano: false }))).toBe(true)
     expect(isCapture(bytesOf('{"hex":"00"}'))).toBe(false)
@@ -109,7 +109,7 @@ describe('a capture file', () => {
     expect(readCapture(bytesOf('0082a44e6f6465'))).toBeUndefined()
   })
 
-  it('never throws, whatever became of it', { tags: 'slow' }, () => {
+  it('never causes an exception, however it is corrupted', { tags: 'slow' }, () => {
     const frames = [
       linked(1, ipv4(17, udp(there, bytesOf('one')))),
       linked(1, ipv6(6, tcp(there, 7, flags.SYN))),
@@ -135,7 +135,7 @@ describe('a capture file', () => {
 })
 
 describe('a TCP connection in a capture', () => {
-  it('is a request from the side that opened it, and a reply', () => {
+  it('is split into a request from the side that opened it and a reply from the other side', () => {
     const file = tcpCapture(
       tcp(both, 100, flags.SYN),
       tcp({ source: 7_947, destination: 7_946 }, 500, flags.SYN_ACK),
@@ -146,7 +146,7 @@ describe('a TCP connection in a capture', () => {
     expect(reading(file)).toEqual(['stream-reply early', 'stream-request ask'])
   })
 
-  it('is put together from segments that are late, doubled, overlapping, and wrap around', () => {
+  it('is reassembled from reordered, duplicate and overlapping segments with wrapping sequence numbers', () => {
     const bytes = samples.words(4_000)
     const start = 0xfffffa00
     const piece = (from: number, to: number) =>
@@ -164,7 +164,7 @@ describe('a TCP connection in a capture', () => {
     expect(Buffer.compare(inputs?.[0]?.bytes ?? new Uint8Array(0), bytes)).toBe(0)
   })
 
-  it('goes as far as the capture has all of it', () => {
+  it('is reassembled up to the first gap', () => {
     const file = tcpCapture(
       tcp(there, 1, flags.SYN),
       tcp(there, 2, flags.ACK, bytesOf('abc')),
@@ -173,7 +173,7 @@ describe('a TCP connection in a capture', () => {
     expect(reading(file)).toEqual(['stream-request abc'])
   })
 
-  it('that was open already is judged by its ports, else by who speaks first', () => {
+  it('without a handshake gets its direction from the ports, or else from the first sender', () => {
     const ask = (ends: typeof there) => tcp(ends, 10, flags.ACK, bytesOf('ask'))
     expect(reading(tcpCapture(ask(back), ask(there)))).toEqual([
       'stream-reply ask',
@@ -185,7 +185,7 @@ describe('a TCP connection in a capture', () => {
     ])
   })
 
-  it('that was open already begins at the lowest number seen', () => {
+  it('without a handshake starts at the lowest captured sequence number', () => {
     const file = tcpCapture(
       tcp(there, 2, flags.ACK, bytesOf('cd')),
       tcp(there, 0, flags.ACK, bytesOf('ab')),
@@ -193,7 +193,7 @@ describe('a TCP connection in a capture', () => {
     expect(reading(file)).toEqual(['stream-request abcd'])
   })
 
-  it('may use the ports of one before it', () => {
+  it('is kept apart from an earlier connection with the same ports', () => {
     const file = tcpCapture(
       tcp(there, 10, flags.SYN),
       tcp(there, 10, flags.SYN),
@@ -206,12 +206,12 @@ describe('a TCP connection in a capture', () => {
   })
 })
 
-describe('a capture of three members of the real memberlist', () => {
+describe('a capture of three Go memberlist members', () => {
   const path = new URL('../../../memberlist/test/fixtures/capture.pcap', import.meta.url)
   const found = readCapture(new Uint8Array(readFileSync(path)))
   const inspections = found?.inputs.map(({ bytes, channel }) => inspect(bytes, { channel })) ?? []
 
-  it('decodes to the last byte', () => {
+  it('is decoded without errors or skipped frames', () => {
     expect(found?.skipped).toEqual({ 'other-protocol': 0, fragment: 0, malformed: 0 })
     const messages = inspections.flatMap((inspection) => inspection.messages)
     expect(messages.filter(({ type }) => type === 'error')).toEqual([])
@@ -221,7 +221,7 @@ describe('a capture of three members of the real memberlist', () => {
     }
   })
 
-  it('begins with a join, and its answer', () => {
+  it('begins with a join request and its reply', () => {
     expect(inspections.slice(0, 2).map(({ channel }) => channel)).toEqual([
       'stream-request',
       'stream-reply',

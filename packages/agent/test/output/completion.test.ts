@@ -44,7 +44,7 @@ function complete(shell: Shell, words: readonly string[]): string[] {
     .filter((word) => word !== '')
 }
 
-describe.each(installed)('In %s', (shell) => {
+describe.each(installed)('In the %s completion script', (shell) => {
   beforeEach(() => needs('shell'))
 
   test('commands are completed', () => {
@@ -53,7 +53,7 @@ describe.each(installed)('In %s', (shell) => {
     expect(new Set(top).size).toBe(top.length)
   })
 
-  test('commands of a group are completed', () => {
+  test('subcommands are completed', () => {
     const found = complete(shell, ['hearsay', 'kv', ''])
     expect(found.sort()).toEqual(['del', 'export', 'get', 'import', 'list', 'put', 'watch'])
   })
@@ -67,7 +67,7 @@ describe.each(installed)('In %s', (shell) => {
     }
   })
 
-  test('values of flags are completed where there is a choice', () => {
+  test('the values of a flag with fixed choices are completed', () => {
     expect(complete(shell, ['hearsay', 'agent', '--kv', '']).sort()).toEqual([
       'go-example',
       'native',
@@ -75,7 +75,7 @@ describe.each(installed)('In %s', (shell) => {
     ])
   })
 
-  test('a flag is offered only the values that its own command takes', () => {
+  test('a flag is offered only the values that the current command accepts', () => {
     const found = complete(shell, ['hearsay', 'cluster', '--nodes', '5', '--kv', ''])
     expect(found.sort()).toEqual(['go-example', 'native'])
     expect(complete(shell, ['hearsay', 'members', '--kv', ''])).not.toContain('native')
@@ -88,7 +88,7 @@ describe.each(installed)('In %s', (shell) => {
     expect(found.map((word) => word.replace('--kv=', ''))).toContain('native')
   })
 
-  test('flags are those of the command within a command, and of hearsay itself', () => {
+  test('only the flags of the current command or subcommand are offered', () => {
     expect(complete(shell, ['hearsay', 'sim', 'list', '--'])).not.toContain('--nodes')
     expect(complete(shell, ['hearsay', 'sim', 'replay', '--'])).toContain('--shrink')
     expect(complete(shell, ['hearsay', '--'])).toContain('--version')
@@ -96,18 +96,18 @@ describe.each(installed)('In %s', (shell) => {
     expect(complete(shell, ['hearsay', 'kv', 'get', 'events', '--'])).not.toContain('--replay')
   })
 
-  test('after a flag no further command is offered', () => {
+  test('no subcommand is offered after a flag', () => {
     expect(complete(shell, ['hearsay', 'sim', '--report', 're'])).not.toContain('replay')
     expect(complete(shell, ['hearsay', 'sim', '--force', 're'])).not.toContain('replay')
   })
 
-  test('shells are completed', () => {
+  test('shell names are completed after `hearsay completion`', () => {
     const found = complete(shell, ['hearsay', 'completion', ''])
     expect(found.sort()).toEqual(['bash', 'fish', 'zsh'])
   })
 })
 
-test('A script is made for a shell whether it is installed here or not', () => {
+test('A completion script is generated for every shell, whether or not that shell is installed', () => {
   for (const shell of shells) expect(completionScript(shell, commands, groups)).toContain('hearsay')
   needs('shell')
   expect(installed).toContain('bash')

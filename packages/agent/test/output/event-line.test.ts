@@ -9,7 +9,7 @@ const time = '2026-01-02T03:04:05.678Z'
 const member = memberJson(memberOf('b'))
 const spread = { version: 'v1', key: 'k', startedAt: time, expected: 2 }
 
-describe('An event as a line', () => {
+describe('eventLine', () => {
   test.each<[AgentEvent, string]>([
     [
       { time, event: 'fail', member, from: 'c' },
@@ -41,7 +41,7 @@ describe('An event as a line', () => {
       { time, event: 'kv-full', bytes: 100, maxBytes: 100 },
       '03:04:05.678  kv-full   the key/value store holds 100 bytes of at most 100; writes are refused',
     ],
-  ])('%j', (event, line) => {
+  ])('formats the event %j as a readable line', (event, line) => {
     expect(eventLine(event, plain)).toBe(line)
   })
 })

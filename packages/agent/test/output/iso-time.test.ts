@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { isoTime } from '../../src/output/iso-time.ts'
 
-test('A time is written as toISOString writes it, on the same day and on another', () => {
+test('isoTime returns the same as toISOString, both within a day and across days', () => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 2 ** 48 }), fc.nat(86_400_000), (ms, later) => {
       for (const each of [ms, ms + later]) expect(isoTime(each)).toBe(new Date(each).toISOString())

@@ -23,31 +23,31 @@ async function during(
   return sink.text.split('\r\u001b[K')
 }
 
-describe('Progress', () => {
-  test('is shown of what takes long, and taken away again', async () => {
+describe('The progress line', () => {
+  test('appears during a slow task, and is cleared afterwards', async () => {
     const frames = await during(terminal(), 1_500)
     expect(frames[1]).toBe('Working … 0 s')
     expect(frames.at(-2)).toBe('Working … 1 s')
     expect(frames.at(-1)).toBe('')
   })
 
-  test('tells how far it is, within the width of the terminal', async () => {
+  test('shows updates, truncated to the width of the terminal', async () => {
     const frames = await during(terminal(), 500, {}, ({ update }) => {
       update('Sent 1.0 MiB of 16 MiB over a slow line')
     })
     expect(frames[1]).toBe('Sent 1.0 MiB of 16 MiB over …')
   })
 
-  test('is shown on a terminal that does not know its width', async () => {
+  test('appears on a terminal that reports no width', async () => {
     const frames = await during(new FakeSink({ columns: 0, rows: 0 }), 500)
     expect(frames[1]).toBe('Working … 0 s')
   })
 
-  test('is not shown of what is over at once', async () => {
+  test('does not appear during a quick task', async () => {
     expect(await during(terminal(), 250)).toEqual([''])
   })
 
-  test('is not shown where nothing can be taken away again', async () => {
+  test('does not appear if stderr is a pipe or a dumb terminal', async () => {
     expect(await during(new FakeSink(), 5_000)).toEqual([''])
     expect(await during(terminal(), 5_000, { TERM: 'dumb' })).toEqual([''])
   })

@@ -31,14 +31,14 @@ describe('Text from the network', () => {
     expect(isPrintable(text)).toBe(text === expected)
   })
 
-  test('never has anything left that a terminal obeys', () => {
+  test('contains no control characters after escaping', () => {
     fc.assert(
       fc.property(fc.string({ unit: character }), (text) => isPrintable(printable(text))),
       { numRuns: 200 },
     )
   })
 
-  test('is the same in JSON as it was, with nothing that a terminal obeys', () => {
+  test('is escaped in JSON output without changing the parsed value', () => {
     fc.assert(
       fc.property(fc.dictionary(fc.string({ unit: character }), fc.string()), (value) => {
         const [line, lines] = [jsonText(value), jsonText(value, 2)]
@@ -49,7 +49,7 @@ describe('Text from the network', () => {
     )
   })
 
-  test('is cut to its columns, wide characters whole', () => {
+  test('is truncated to a width without splitting wide characters', () => {
     expect(fit('abcdef', 6)).toBe('abcdef')
     expect(fit('abcdef', 5)).toBe('abcd…')
     expect(fit('世界世界', 5)).toBe('世界…')
@@ -66,7 +66,7 @@ describe('A table', () => {
     ['世界', { text: '✗ failed', hue: 'red' as const }, ''],
   ]
 
-  test('has its columns one below the other', () => {
+  test('aligns its columns', () => {
     expect(tableLines(['NAME', 'STATE', 'ADDRESS'], rows)).toEqual([
       'NAME    STATE     ADDRESS',
       'node-1  ● alive   127.0.0.1:7946',
@@ -74,7 +74,7 @@ describe('A table', () => {
     ])
   })
 
-  test('has colour around its cells, not in their width', () => {
+  test('does not count colour codes in the width of a column', () => {
     const lines = tableLines(['NAME', 'STATE', 'ADDRESS'], rows, { paint: painted })
     expect(lines[1]).toBe('node-1  \u001b[32m● alive   \u001b[39m127.0.0.1:7946')
   })
@@ -94,12 +94,12 @@ describe('A table', () => {
     )
   })
 
-  test('leaves out its last columns where the terminal is too narrow to read them', () => {
+  test('drops its last columns if the terminal is too narrow for them', () => {
     const lines = tableLines(['NAME', 'STATE', 'ADDRESS'], rows, { width: 20 })
     expect(lines).toEqual(['NAME    STATE …', 'node-1  ● alive', '世界    ✗ failed'])
   })
 
-  test('has its last column go on below where that is asked for', () => {
+  test('wraps its last column if `wraps` is set', () => {
     const answers = [
       ['crash', 'How soon is it noticed?'],
       ['pause', 'Is it?'],
@@ -112,13 +112,13 @@ describe('A table', () => {
     ])
   })
 
-  test('has no heading alone for what nobody gave', () => {
+  test('without rows shows only its heading', () => {
     expect(tableLines(['NAME'], [])).toEqual(['NAME'])
   })
 })
 
 describe('Colour', () => {
-  test('is for terminals that can, unless NO_COLOR is set or it is asked for', () => {
+  test('is used on capable terminals unless NO_COLOR is set, and --color overrides that', () => {
     expect(choosePaint('auto', true, {})).toBe(painted)
     expect(choosePaint('auto', true, { NO_COLOR: '' })).toBe(painted)
     expect(choosePaint('auto', true, { NO_COLOR: '1' })).toBe(plain)
@@ -129,7 +129,7 @@ describe('Colour', () => {
   })
 })
 
-test('An age has two units at the most', () => {
+test('An age is formatted with at most two units', () => {
   const ages = [-5, 0, 119_000, 120_000, 3_599_000, 3_600_000, 9_000_000, 200_000_000]
   expect(ages.map(ageText)).toEqual([
     '0 s',
@@ -143,7 +143,7 @@ test('An age has two units at the most', () => {
   ])
 })
 
-test('keeps the part in which names differ, where their column is too narrow', () => {
+test('A table shortens names in a narrow column so that the part in which they differ stays visible', () => {
   const rows = ['x2k4p', 'm8zqt'].map((id) => [`checkout-service-7d9f8b6c5d-${id}-7946`, 'alive'])
   expect(tableLines(['NAME', 'STATE'], rows, { width: 25 }).slice(1)).toEqual([
     'checkout-se…x2k4p…  alive',

@@ -9,7 +9,7 @@ import { agent, Hearsay, hearsay } from './hearsay.ts'
 const patience = { timeout: 60_000 }
 
 describe('hearsay agent', patience, () => {
-  test('is ready first, is joined, answers its commands, and leaves in good order', async () => {
+  test('emits ready first, accepts a join, serves CLI commands, and leaves gracefully on a signal', async () => {
     const first = agent('--name', 'first', '--meta', 'role=seed')
     const ready = await first.event('ready')
     expect(first.events[0]).toBe(ready)
@@ -42,7 +42,7 @@ describe('hearsay agent', patience, () => {
     for (const event of [...first.events, ...second.events]) eventSchema.parse(event)
   })
 
-  test('says with the others that one was killed, until somebody dismisses it', async () => {
+  test('reports a killed member as failed until hearsay forget dismisses it', async () => {
     // With the watch, there would be no suspicion.
     const first = agent('--name', 'first', '--set', 'crashWatch=false')
     const { gossip, http } = await first.event('ready')
@@ -78,7 +78,7 @@ describe('hearsay agent', patience, () => {
   })
 
   test.each(['SIGTERM', 'SIGINT'] as const)(
-    'takes writes while unready during --shutdown-delay after %s',
+    'accepts writes but is unready during --shutdown-delay after %s',
     async (signal) => {
       const first = agent('--shutdown-delay', '1h')
       const url = `http://${(await first.event('ready')).http}`
@@ -96,7 +96,7 @@ describe('hearsay agent', patience, () => {
   test.each([
     ['SIGINT', 130],
     ['SIGTERM', 143],
-  ] as const)('ends at once on a second %s', async (signal, exitCode) => {
+  ] as const)('exits immediately on a second %s', async (signal, exitCode) => {
     // Without gossip and probes nobody is told, so that leaving takes its whole time.
     const mute = ['--set', 'gossipIntervalMs=0', '--set', 'probeIntervalMs=0']
     const first = agent('--name', 'first')
@@ -109,7 +109,7 @@ describe('hearsay agent', patience, () => {
     expect(await second.ended).toBe(exitCode)
   })
 
-  test('leaves when a client asks it to, and ends', async () => {
+  test('leaves and exits on hearsay leave', async () => {
     const only = agent('--name', 'only')
     const { http } = await only.event('ready')
     const { exitCode, stdout } = await hearsay('leave', '-o', 'ndjson', '--http', http)
@@ -118,7 +118,7 @@ describe('hearsay agent', patience, () => {
     expect(await only.ended).toBe(0)
   })
 
-  test('keeps trying to join who is not there yet, and says so', async () => {
+  test('reports an unreachable join address in the joined event', async () => {
     const { gossip } = await agent('--name', 'early').event('ready')
     const [host = '', port = ''] = gossip.split(':')
     const lonely = agent(
@@ -133,7 +133,7 @@ describe('hearsay agent', patience, () => {
     expect(joined.errors).toMatchObject([{ address: '127.0.0.1:1', code: 'ERR_UNREACHABLE' }])
   })
 
-  test('that must join and cannot ends with 3, and nothing is left open', async () => {
+  test('exits with 3 if --require-join is set and no member can be reached', async () => {
     const { exitCode, stderr } = await hearsay(
       ...['agent', '--bind', '127.0.0.1:0', '--http', '127.0.0.1:0'],
       ...['--join', '127.0.0.1:1', '--require-join', '--join-timeout', '5s'],
@@ -142,7 +142,7 @@ describe('hearsay agent', patience, () => {
     expect(stderr).toContain('ERR_JOIN')
   })
 
-  test('comes back by itself to whom it knew, with its keys', async () => {
+  test('rejoins its saved members after a restart, using its saved gossip key', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))
     onTestFinished(() => rmSync(directory, { recursive: true }))
     const key = 'AQEBAQEBAQEBAQEBAQEBAQ=='
@@ -168,7 +168,7 @@ describe('hearsay agent', patience, () => {
     })
   })
 
-  test('does not come back to a stranger at the address of whom it knew', async () => {
+  test('does not rejoin a saved address that now belongs to a member with another name', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))
     onTestFinished(() => rmSync(directory, { recursive: true }))
     const { gossip } = await agent('--name', 'stranger').event('ready')
@@ -181,7 +181,7 @@ describe('hearsay agent', patience, () => {
     })
   })
 
-  test('starts beside others when no port is given', async () => {
+  test('chooses free ports if none are given, so that several agents can run on one host', async () => {
     const [one, other] = await Promise.all(
       ['one', 'other'].map((name) => new Hearsay('agent', '--name', name).event('ready')),
     )
@@ -189,7 +189,7 @@ describe('hearsay agent', patience, () => {
     expect(one?.http).not.toBe(other?.http)
   })
 
-  test('refuses what it cannot do with one sentence and its exit code', async () => {
+  test('reports a taken port, an invalid key or an unreachable agent in one line, with the matching exit code', async () => {
     const { gossip, http } = await agent().event('ready')
     const free = ['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0']
     const refusals = await Promise.all([

@@ -24,7 +24,7 @@ async function until(isTrue: () => boolean): Promise<void> {
 }
 
 describe('hearsay cluster', { timeout: 60_000 }, () => {
-  test('brings up agents that see each other, copes with one that is killed, and stops them all', async () => {
+  test('starts agents that see each other, reports a killed agent, and stops all agents on SIGINT', async () => {
     const cluster = new Hearsay(...words)
     const { agents } = (await cluster.event('ready')) as unknown as Agents
     expect(agents.map(({ name }) => name)).toEqual(['node-1', 'node-2', 'node-3'])
@@ -57,7 +57,7 @@ describe('hearsay cluster', { timeout: 60_000 }, () => {
     expect(agents.filter(({ pid }) => isRunning(pid))).toEqual([])
   })
 
-  test('leaves no agent behind when it is killed itself', async () => {
+  test('leaves no agent running when the command itself is killed', async () => {
     const cluster = new Hearsay(...words)
     const { agents } = (await cluster.event('ready')) as unknown as Agents
     cluster.signal('SIGKILL')

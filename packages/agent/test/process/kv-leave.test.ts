@@ -18,26 +18,29 @@ async function writtenAlone() {
 }
 
 describe('The last agent with keys', { timeout: 60_000 }, () => {
-  test.each(['SIGTERM', 'SIGKILL'])('finds a seed that was restarted after %s', async (signal) => {
-    // Nothing but the search of the leaving agent finds the seed again.
-    const passive = ['--set', 'probeIntervalMs=30000', '--set', 'reconnectIntervalMs=0']
-    const seed = agent('--name', 'seed', ...passive)
-    const { gossip } = await seed.event('ready')
-    const last = agent('--name', 'last', '--join', gossip, ...passive)
-    const url = async (each) => `http://${(await each.event('ready')).http}/v1/kv/config`
-    await last.event('join', ({ member }) => member.name === 'seed')
-    await fetch(`${await url(last)}?acks=1&timeout=20s`, { method: 'PUT', body: 'real' })
-    seed.signal(signal)
-    await seed.ended
-    const restarted = agent('--name', 'seed', '--bind', gossip, ...passive)
-    await restarted.event('ready')
-    last.signal('SIGTERM')
-    await last.ended
-    expect(await (await fetch(await url(restarted))).text()).toBe('real')
-  })
+  test.each(['SIGTERM', 'SIGKILL'])(
+    'hands them to a seed that was restarted after %s',
+    async (signal) => {
+      // Nothing but the search of the leaving agent finds the seed again.
+      const passive = ['--set', 'probeIntervalMs=30000', '--set', 'reconnectIntervalMs=0']
+      const seed = agent('--name', 'seed', ...passive)
+      const { gossip } = await seed.event('ready')
+      const last = agent('--name', 'last', '--join', gossip, ...passive)
+      const url = async (each) => `http://${(await each.event('ready')).http}/v1/kv/config`
+      await last.event('join', ({ member }) => member.name === 'seed')
+      await fetch(`${await url(last)}?acks=1&timeout=20s`, { method: 'PUT', body: 'real' })
+      seed.signal(signal)
+      await seed.ended
+      const restarted = agent('--name', 'seed', '--bind', gossip, ...passive)
+      await restarted.event('ready')
+      last.signal('SIGTERM')
+      await last.ended
+      expect(await (await fetch(await url(restarted))).text()).toBe('real')
+    },
+  )
 })
 
-describe('An agent whose only peer has just begun to copy', { timeout: 60_000 }, () => {
+describe('An agent whose only peer has just begun to copy its keys', { timeout: 60_000 }, () => {
   async function copying(count: number, ...flags: string[]) {
     const goes = agent('--name', 'goes')
     const { gossip, http } = await goes.event('ready')
@@ -51,14 +54,14 @@ describe('An agent whose only peer has just begun to copy', { timeout: 60_000 },
     return { goes, keys, stays, url }
   }
 
-  test('leaves it all keys when it is stopped', async () => {
+  test('hands all keys to that peer when it is stopped', async () => {
     const { goes, keys, stays } = await copying(100)
     goes.signal('SIGTERM')
     await stays.event('leave')
     expect([await keys(), stays.stderr.includes('went away')]).toEqual([100, false])
   })
 
-  test('is missed by it after a crash', async () => {
+  test('leaves that peer with a warning and an incomplete store if it crashes', async () => {
     // The copy cannot finish, because the newcomer has too little room.
     const { goes, stays, url } = await copying(5, '--kv-max-bytes', '1MiB')
     goes.signal('SIGKILL')
@@ -68,7 +71,7 @@ describe('An agent whose only peer has just begun to copy', { timeout: 60_000 },
 })
 
 describe('An agent that is stopped right after its writes', { timeout: 60_000 }, () => {
-  test('gives them to the other first', async () => {
+  test('sends those writes to its peer before it leaves', async () => {
     const { stays, goes, http } = await writtenAlone()
     goes.signal('SIGTERM')
     await goes.narrated('Leaving')
@@ -78,7 +81,7 @@ describe('An agent that is stopped right after its writes', { timeout: 60_000 },
     expect(kv.keys).toBe(51)
   })
 
-  test('warns and ends if the other does not take them', async () => {
+  test('warns and exits if its peer does not accept those writes', async () => {
     const { goes } = await writtenAlone()
     goes.signal('SIGTERM')
     expect(await goes.ended).toBe(0)

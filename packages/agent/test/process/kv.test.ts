@@ -24,7 +24,7 @@ async function joined(first: Hearsay, second: Hearsay) {
 }
 
 describe('Keys', { timeout: 60_000 }, () => {
-  test('that are added at one agent are read at the other, started as an article would have it', async () => {
+  test('written at one agent can be read at another, with default settings', async () => {
     const first = new Hearsay('agent')
     const { gossip } = await first.event('ready')
     const { one, other } = await joined(first, new Hearsay('agent', '--members', gossip))
@@ -54,7 +54,7 @@ describe('Keys', { timeout: 60_000 }, () => {
     expect(first.events.filter(({ event }) => event === 'message')).toEqual([])
   })
 
-  test('travel as in the Go example between agents that are told to', async () => {
+  test('are replicated between agents with --kv go-example', async () => {
     const first = agent('--name', 'first', '--kv', 'go-example')
     const { gossip, http } = await first.event('ready')
     await get(http, '/add?key=before&val=1')
@@ -66,7 +66,7 @@ describe('Keys', { timeout: 60_000 }, () => {
     expect(first.events.filter(({ event }) => event === 'message')).toEqual([])
   })
 
-  test('are refused by an agent that keeps none, and the others write without it', async () => {
+  test('are refused by an agent with --kv none, while the other agent still accepts writes', async () => {
     const none = agent('--name', 'none', '--kv', 'none')
     const { gossip, http } = await none.event('ready')
     const { other } = await joined(none, agent('--name', 'second', '--join', gossip))
@@ -80,7 +80,7 @@ describe('Keys', { timeout: 60_000 }, () => {
     }
   })
 
-  test('that were acknowledged outlive the agent, and are for one agent at a time', async () => {
+  test('in a data directory survive SIGKILL, and a second agent cannot open that directory', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))
     onTestFinished(() => rmSync(directory, { recursive: true }))
     const first = agent('--name', 'first', '--data-dir', directory)

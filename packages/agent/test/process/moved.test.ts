@@ -18,7 +18,7 @@ const comesAt = (seer: Hearsay, name: string, host: string) => {
 describe('A member that comes back under its name at another address', patience, () => {
   beforeEach(() => needs('loopback addresses'))
 
-  test('is believed when it left, and also after a crash, without any settings for that', async () => {
+  test('is accepted with default settings, both after a leave and after a crash', async () => {
     const first = pod('127.0.0.1', '--name', 'pod-0')
     const { gossip } = await first.event('ready')
     const second = pod('127.0.0.2', '--name', 'pod-1', '--join', gossip)

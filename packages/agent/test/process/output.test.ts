@@ -9,8 +9,8 @@ import { needs } from '../../../../test/support/platform.ts'
 
 const main = join(await programs(), 'hearsay.js')
 
-describe('An answer', () => {
-  test('that finds no room on the disk ends with 1', () => {
+describe('A command', () => {
+  test('exits with 1 if its output cannot be written because the disk is full', () => {
     needs('/dev/full')
     const { status, stderr } = spawnSync(process.execPath, [main, 'keygen'], {
       stdio: ['ignore', openSync('/dev/full', 'w'), 'pipe'],

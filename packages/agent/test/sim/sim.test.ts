@@ -32,7 +32,7 @@ const quick = [
 const least = { name: 'mine', nodes: 6, profile: 'local', safetyMs: 20_000, livenessMs: 60_000 }
 
 describe('hearsay sim', () => {
-  test("says that its members relay a broadcast, also in a user's own scenario", async () => {
+  test('labels broadcast results as relayed, in both a built-in and a custom scenario', async () => {
     const steps = [{ at: 0, do: 'broadcast', who: [0], bytes: 100 }]
     for (const scenario of ['spread', file('broadcast.json', { ...least, steps })]) {
       const line = ['sim', '--scenario', scenario, ...quick, '--runs', '1', '-o', 'table']
@@ -40,7 +40,7 @@ describe('hearsay sim', () => {
     }
   })
 
-  test('tells the seed and the command first, and gives figures with intervals', async () => {
+  test('prints the seed and the command first, and reports figures with confidence intervals', async () => {
     const { exitCode, stderr, stdout } = await run(['sim', ...quick, '--runs', '2', '-o', 'json'])
     expect(exitCode).toBe(0)
     expect(stderr.split('\n')[0]).toBe(
@@ -62,7 +62,7 @@ describe('hearsay sim', () => {
     expect(detection?.high).toBeGreaterThanOrEqual(detection?.mean ?? Infinity)
   })
 
-  test('is the same again with the same seed, run by run, as a stream', async () => {
+  test('prints identical NDJSON for the same seed', async () => {
     const words = ['sim', ...quick, '--runs', '1', '-o', 'ndjson']
     const [one, other] = await Promise.all([run(words), run(words)])
     const [first] = one.stdout.split('\n')
@@ -70,7 +70,7 @@ describe('hearsay sim', () => {
     expect(one.stdout).toBe(other.stdout)
   })
 
-  test('holds settings side by side and writes a report that is one file', async () => {
+  test('compares settings with --sweep, and writes a self-contained HTML report', async () => {
     const report = join(folder, 'report.html')
     const flags = ['--runs', '1', '--sweep', 'probeIntervalMs=500,1000', '--report', report]
     const { exitCode, stdout } = await run(['sim', ...quick, ...flags, '-o', 'table'])
@@ -84,7 +84,7 @@ describe('hearsay sim', () => {
     expect(html).not.toMatch(/(src|href)="(?!data:)/)
   })
 
-  test('compares files', async () => {
+  test('compares scenario files with --compare', async () => {
     const one = file('one.json', least)
     const other = file('other.json', { ...least, settings: { gossipNodes: 1 } })
     const { exitCode, stdout, stderr } = await run([
@@ -105,7 +105,7 @@ describe('hearsay sim', () => {
     expect(stderr).toContain(again)
   })
 
-  test('ends with 1 and the seed first where a checker fails', async () => {
+  test('exits with 1 and prints the seed first if a checker fails', async () => {
     const path = file('hopeless.json', {
       ...least,
       livenessMs: 1,
@@ -124,7 +124,7 @@ describe('hearsay sim', () => {
     expect(replay?.trace[0]).toMatch(/^seed 9: /)
   })
 
-  test('that is interrupted ends with 130 and writes what it has', async () => {
+  test('exits with 130 and writes partial results when it is interrupted', async () => {
     const report = join(folder, 'interrupted.html')
     const controller = new AbortController()
     controller.abort(new Error('SIGINT'))
@@ -135,7 +135,7 @@ describe('hearsay sim', () => {
     expect(readFileSync(report, 'utf8')).toContain('It was interrupted: 0 of 5 runs')
   })
 
-  test('tells how far it is on a terminal', async () => {
+  test('shows a progress bar on a terminal', async () => {
     const surroundings = fakeSurroundings({ terminal: { columns: 80, rows: 24 } })
     Object.assign(surroundings.stderr, { isTTY: true, columns: 80 })
     await run(['sim', ...quick, '--runs', '2', '--color', 'never'], surroundings)
@@ -183,14 +183,14 @@ describe('hearsay sim', () => {
       '--scenario swarm draws everything from the seed; it does not take --nodes.',
     ],
     [['replay', 'x'], 'The seed is "x"; expected a whole number from 0 to 4294967295.'],
-  ])('refuses %j with one sentence and code 2', async (words, sentence) => {
+  ])('rejects %j with one sentence and exit code 2', async (words, sentence) => {
     const { exitCode, failure, stdout } = await run(['sim', ...words])
     expect(exitCode).toBe(2)
     expect(failure?.message).toContain(sentence)
     expect(stdout).toBe('')
   })
 
-  test('refuses more members than memory allows before it starts, with the estimate', async () => {
+  test('refuses to start with more members than fit into memory, and prints the estimate', async () => {
     const { exitCode, failure } = await run(['sim', '--nodes', '100000'])
     expect(exitCode).toBe(2)
     expect(failure?.message).toMatch(
@@ -198,7 +198,7 @@ describe('hearsay sim', () => {
     )
   })
 
-  test('refuses a flag that it does not have, and a file that is not valid', async () => {
+  test('rejects an unknown flag and an invalid scenario file', async () => {
     expect((await run(['sim', '--nods', '3'])).stderr).toContain("unknown option '--nods'")
     const bad = file('bad.json', { ...least, nodes: 'many' })
     const { exitCode, failure } = await run(['sim', '--scenario', bad])
@@ -210,7 +210,7 @@ describe('hearsay sim', () => {
 })
 
 describe('hearsay sim list', () => {
-  test('names the scenarios, each with its question', async () => {
+  test('lists the scenarios with the question that each one answers', async () => {
     const { exitCode, stdout } = await run(['sim', 'list', '-o', 'table', '--color', 'never'])
     expect(exitCode).toBe(0)
     expect(stdout).toMatch(/^NAME +LASTS +WHAT IT ANSWERS\ncrash +1m +A whole host dies/)
@@ -219,7 +219,7 @@ describe('hearsay sim list', () => {
 })
 
 describe('hearsay sim replay', () => {
-  test('gives the same hash each time, with the flags before or after it', async () => {
+  test('gives the same hash whether the flags come before or after `replay`', async () => {
     const words = ['--nodes', '6', '--for', '10s']
     const after = await run(['sim', 'replay', '5', ...words, '-o', 'json'])
     const before = await run(['sim', ...words, 'replay', '5', '-o', 'json'])
