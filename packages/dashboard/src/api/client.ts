@@ -5,7 +5,7 @@ export interface ClientOptions {
   readonly base: string
   readonly fetch: typeof fetch
   readonly token: () => string | undefined
-  /** Called when the agent wants a token, or a different one. */
+  /** Called when the agent requires a token, or rejects the one that was sent. */
   readonly onUnauthorized: () => void
 }
 
@@ -14,7 +14,7 @@ export interface CallOptions {
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: BodyInit | undefined
   readonly signal?: AbortSignal | undefined
-  /** How long to wait for the answer to begin. 0: no limit. */
+  /** How long to wait for the response headers. 0 means no limit. */
   readonly timeoutMs?: number
 }
 

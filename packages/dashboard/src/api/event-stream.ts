@@ -2,9 +2,15 @@ import { createParser, type EventSourceParser } from 'eventsource-parser'
 import { backoffMs } from '../logic/backoff.ts'
 import { type ApiProblem, problemOfError } from './problem.ts'
 
-/** The agent's events are shorter, so a stream with a longer one is broken. */
+/**
+ * The maximum length of one event. The agent never sends a longer one, so a stream that does is
+ * broken.
+ */
 const MAX_EVENT_LENGTH = 32_000_000
-/** The stream counts as lost after this long without data: the agent sends a sign of life more often. */
+/**
+ * The stream counts as lost after this long without data. The agent sends keep-alives more often
+ * than that.
+ */
 const SILENCE_MS = 35_000
 
 export type StreamState =
@@ -16,7 +22,7 @@ export type StreamState =
       readonly problem: ApiProblem
       readonly retryAt: number
     }
-  /** The agent refused it, so trying again would not help. */
+  /** The agent refused the request with a client error, so retrying would not help. */
   | { readonly phase: 'refused'; readonly problem: ApiProblem }
   | { readonly phase: 'stopped' }
 
@@ -35,8 +41,8 @@ export interface EventStreamOptions {
 }
 
 /**
- * A stream of server-sent events that reconnects, and continues where it was. The browser's
- * EventSource cannot send an Authorization header.
+ * A stream of server-sent events that reconnects and resumes after the last event. It replaces the
+ * browser's EventSource, which cannot send an Authorization header.
  */
 export class EventStream {
   private readonly options: EventStreamOptions
@@ -58,7 +64,10 @@ export class EventStream {
     void this.connect(this.connection)
   }
 
-  /** Treats the connection as lost, because something else showed it. */
+  /**
+   * Drops the connection and schedules a retry. Called when a failed poll or a long silence shows
+   * that it is dead.
+   */
   lost(problem: ApiProblem): void {
     if (this.connection === undefined) return
     this.end()

@@ -10,16 +10,16 @@ export interface KeyValue {
 }
 
 export interface WriteOptions {
-  /** Write only if the key has this version. Null: only if it does not exist. */
+  /** Write only if the key has this version. With null, write only if the key does not exist. */
   readonly ifVersion?: string | null | undefined
   readonly ttl?: string | undefined
-  /** In place of `ttl`: an ISO time. */
+  /** When the key expires, as an ISO time. An alternative to `ttl`. */
   readonly expires?: string | undefined
-  /** How many other members must have it before the agent answers. */
+  /** How many other members must confirm the write before the agent replies. */
   readonly acks?: number | undefined
 }
 
-/** The keys in the store, by the agent's API. */
+/** Reads and writes the key/value store through the agent's HTTP API. */
 export class KeyApi {
   private readonly client: Client
 
@@ -32,7 +32,7 @@ export class KeyApi {
     return this.client.json<KeyPage>(address('', query), { signal })
   }
 
-  /** The version of a key, without its value. Undefined: there is no such key. */
+  /** Returns a key's version without reading its value, or undefined if the key does not exist. */
   async version(key: string, signal?: AbortSignal): Promise<string | undefined> {
     const [first] = (await this.list(key, 1, signal)).entries
     return first?.key === key ? first.version : undefined
@@ -77,7 +77,10 @@ export class KeyApi {
   }
 }
 
-/** The key goes into the query, since `.` and `..` in a path would mean folders. */
+/**
+ * Builds a request's URL. The key goes into the query, because `.` and `..` in a path would be
+ * resolved as folders.
+ */
 function address(path: '' | '/', query: Readonly<Record<string, string>>): string {
   return `v1/kv${path}?${new URLSearchParams(query).toString()}`
 }

@@ -3,7 +3,7 @@ import { objectOf } from '../logic/json.ts'
 /** Why a call failed: the agent's `application/problem+json`, or why there was no answer. */
 export class ApiProblem extends Error {
   override readonly name = 'ApiProblem'
-  /** The HTTP status. 0: there was no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number
   readonly code: string
   readonly hint: string | undefined
@@ -15,13 +15,13 @@ export class ApiProblem extends Error {
     this.hint = hint
   }
 
-  /** The agent did not answer in time. It may still have done what we asked. */
+  /** Whether no usable response arrived. The agent may still have carried out the request. */
   get isUnreachable(): boolean {
     return this.status === 0
   }
 }
 
-/** The problem in a response. It may also come from a proxy. */
+/** Reads the error from a failed response, which may come from a proxy instead of the agent. */
 export async function problemOfResponse(response: Response): Promise<ApiProblem> {
   const { status, statusText } = response
   const text = await response.text().catch(() => '')

@@ -1,4 +1,7 @@
-/** The agent's answers, typed by its own schemas. Only types are imported: none of its code. */
+/**
+ * The types of the agent's responses, derived from its own schemas. None of the agent's code is
+ * imported.
+ */
 
 import type { KeysJson, MemberJson } from '../../../agent/src/contract/schemas.ts'
 import type { OverviewJson } from '../../../agent/src/contract/work-schemas.ts'
@@ -24,7 +27,7 @@ export const memberStates = ['alive', 'suspect', 'failed', 'left'] as const
 export type MemberState = (typeof memberStates)[number]
 
 export interface Suspicion extends NonNullable<MemberJson['suspicion']> {
-  /** The deadline by this browser's clock, added when the answer came in. */
+  /** The deadline by this browser's clock, added when the response arrived. */
   readonly deadlineAt?: number | undefined
 }
 
@@ -42,7 +45,7 @@ export interface AgentEvent {
 
 export type Column = readonly (number | null)[]
 
-/** The agent's last 15 minutes. Each column has one entry for each interval. */
+/** The agent's metrics for the last 15 minutes. Each column has one entry for each interval. */
 export interface History {
   readonly intervalMs: number
   readonly columns: { readonly time: readonly number[] } & Readonly<Record<string, Column>>
@@ -50,7 +53,10 @@ export interface History {
 
 export type GossipKey = KeysJson['keys'][number]
 
-/** What the application's processes hold, the longest held first, and the last runs of its jobs. */
+/**
+ * The application's locks, singletons and objects, the longest held first, and the latest runs of
+ * its jobs.
+ */
 export type Overview = OverviewJson
 export type JobRun = Overview['jobs'][number]['runs'][number]
 export type Held = Overview['locks' | 'singletons'][number]

@@ -1,4 +1,4 @@
-/** The agent's verdicts are in English. These are the same in Chinese, with the reasons. */
+/** Chinese translations of the agent's verdicts (its diagnoses) and their explanations, by code. */
 export const chineseVerdicts: Readonly<Record<string, readonly [text: string, why: string]>> = {
   failed: ['{names} 已崩溃。', '主机拒绝连接 gossip 端口：进程没有正常退出。'],
   hangs: ['{names} 停止响应。', '端口仍然开着，但进程没有应答。其他成员照常工作。'],
@@ -110,7 +110,10 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
   store: ['{names} 的键值存储拒绝写入。', '磁盘拒绝写入，或存储已满。'],
 }
 
-/** The next steps, by the agent's English sentence. */
+/**
+ * Chinese translations of the steps that a verdict recommends, keyed by the agent's English
+ * sentence.
+ */
 export const chineseSteps: Readonly<Record<string, string>> = {
   'Stop writing, and save the keys of an old agent.': '停止写入，并从旧节点导出键值。',
   'See whether it is still held, and how many wait.': '查看锁是否仍被持有，以及有多少调用在等待。',

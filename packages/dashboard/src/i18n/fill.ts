@@ -1,4 +1,4 @@
-/** Names in braces within a text. */
+/** The names of the `{placeholders}` in a text, as a union type. */
 export type Placeholders<Text extends string> = Text extends `${string}{${infer Name}}${infer Rest}`
   ? Name | Placeholders<Rest>
   : never

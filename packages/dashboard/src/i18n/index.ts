@@ -36,20 +36,22 @@ export function t<Key extends TextKey>(key: Key, ...[values]: Values<Key>): stri
   return values === undefined ? text : fill(text, values)
 }
 
-/** For keys that depend on what the agent says. Undefined if we do not know the key. */
+/**
+ * Looks up a text whose key is built from the agent's data. Returns undefined for an unknown key.
+ */
 export function textIfKnown(key: string): string | undefined {
   const forms = Object.hasOwn(texts, key) ? texts[key as TextKey] : undefined
   return forms?.[languages.indexOf(language.value)]
 }
 
-/** The first names of a list. If there are more, we give their number. */
+/** Lists the first few names, followed by the number of remaining ones. */
 export function namesText(names: readonly string[], maxNames = 3): string {
   const first = names.slice(0, maxNames).join(', ')
   const count = names.length - maxNames
   return count > 0 ? t('namesAndMore', { names: first, count }) : first
 }
 
-/** The name of a kind of event. If this page does not know it, the agent's own word. */
+/** Translates the name of an event type. An unknown type is shown as the agent sent it. */
 export function eventText(kind: string): string {
   return textIfKnown(`event_${kind}`) ?? kind
 }

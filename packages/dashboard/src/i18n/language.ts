@@ -1,7 +1,9 @@
 export const languages = ['en', 'zh'] as const
 export type Language = (typeof languages)[number]
 
-/** The first of the reader's languages that we have. `zh-TW` gets Chinese. */
+/**
+ * Picks the first of the reader's preferred languages that the page supports. `zh-TW` gets Chinese.
+ */
 export function languageOf(wishes: readonly (string | undefined)[]): Language {
   for (const wish of wishes) {
     const primary = wish?.toLowerCase().split('-')[0]

@@ -6,7 +6,7 @@ import { fill } from './fill.ts'
 
 type Words = Pick<Verdict, 'text' | 'why' | 'steps'>
 
-/** A verdict in the reader's language. */
+/** Translates a verdict, the agent's diagnosis of a problem, into the reader's language. */
 export function verdictWords(verdict: Verdict, self: string | undefined): Words {
   if (language.value !== 'zh') return verdict
   const { members, steps, subject = '' } = verdict
@@ -20,7 +20,10 @@ export function verdictWords(verdict: Verdict, self: string | undefined): Words 
   }
 }
 
-/** An agent's warning or reason for being unready has the code `degraded`, and its own as the subject. */
+/**
+ * Finds a verdict's Chinese text. For a warning or a reason for being unready, `code` is
+ * `degraded`, and `subject` has the specific code.
+ */
 function chineseWords({ code, members, subject = '' }: Verdict, self: string | undefined) {
   const words = chineseVerdicts[`${code} ${subject}`]
   if (words !== undefined) return words

@@ -1,8 +1,11 @@
+// Lays out the board on the first view. Each row shows members over time, and each column is an
+// observer: a member that reports whom it can reach. In a large cluster, members are grouped by
+// place, such as a zone or rack from their metadata.
 import type { Member, Verdict, View } from '../api/types.ts'
 import { shownBytes } from './bytes.ts'
 import { metadataLine, pairsOf } from './metadata.ts'
 
-/** A row: one member, or several at the same place. */
+/** A row of the board: one member, or a group of members such as those in one zone. */
 export interface BoardRow {
   readonly name: string
   readonly about: string
@@ -13,20 +16,23 @@ export interface BoardRow {
 
 export interface Board {
   readonly rows: readonly BoardRow[]
-  /** The observers, one column each. */
+  /** The members that report whom they can reach, with one column for each member or group. */
   readonly columns: readonly BoardRow[]
-  /** Whether each member has a thin line of its own in the row of its place. */
+  /** Whether each member is drawn as a thin line within its group's row. */
   readonly hasLines: boolean
 }
 
-/** Up to this many members, each has a row. */
+/** Up to this many members, each member gets its own row. */
 const maxRows = 12
-/** Up to this many members, each has a line. Beyond that, a row stands for a whole place. */
+/**
+ * Up to this many members, each member gets a thin line. Beyond that, a row summarizes a whole
+ * group.
+ */
 const maxLines = 240
 const maxPlaces = 8
-/** Metadata that groups members, if they have it. */
+/** The metadata keys by which members are grouped, in order of preference. */
 const places = ['zone', 'az', 'rack', 'datacenter', 'dc', 'region', 'role']
-/** Verdicts about members that are missing. */
+/** The verdict codes that mean that members are unreachable. */
 const troubles = ['failed', 'hangs', 'cut-off', 'split', 'flaps']
 const maxTroubles = 6
 
@@ -36,7 +42,10 @@ const podName = /^(.+)-[^\Waeiou]{6,10}-[^\Waeiou]{5}\b/
 const collator = new Intl.Collator('en', { numeric: true })
 type Members = ReadonlyMap<string, Member>
 
-/** Sorted by place and name, not by state, so that members stay where people look for them. */
+/**
+ * Builds the board's rows and columns. They are sorted by group and name, not by state, so that
+ * members do not move around.
+ */
 export function boardOf(view: View, members: Members, countText: (count: number) => string): Board {
   const place = new Map(view.members.map((name) => [name, placeOf(name, members.get(name))]))
   const names = view.members.toSorted(
@@ -61,7 +70,8 @@ export function boardOf(view: View, members: Members, countText: (count: number)
   }
   const columns = grouped(names)
   if (names.length <= maxLines) return { rows: columns, columns, hasLines: true }
-  // A single member would not change a row here, so members in trouble get rows of their own.
+  // In rows this large, a single member would be invisible, so unreachable members get their own
+  // rows.
   const found = view.verdicts.filter(
     ({ code, members: its }) => troubles.includes(code) && its.length > 0,
   )
@@ -82,7 +92,10 @@ function memberRow(name: string, members: Members): BoardRow {
   return { name, about, members: [name], isMember: true }
 }
 
-/** Named after what only its members have in common, such as a rack. */
+/**
+ * Builds the row for the members of one verdict. It is named after metadata that only they share,
+ * such as a rack.
+ */
 function troubleRow(
   { members: names }: Verdict,
   members: Members,
@@ -100,7 +113,10 @@ function troubleRow(
   return { name, about: countText(names.length), members: names, isMember: false }
 }
 
-/** The place of a member. Without metadata, the beginning of its name. */
+/**
+ * Returns the group of a member, from metadata such as its zone, or else from the prefix of its
+ * name.
+ */
 function placeOf(name: string, member: Member | undefined): string {
   const pairs = pairsIn(member)
   for (const wanted of places) {

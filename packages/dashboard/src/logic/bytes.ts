@@ -3,7 +3,9 @@ import { visible } from './visible.ts'
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** Bytes as text, if all of it is visible. */
+/**
+ * Decodes bytes as UTF-8. Returns undefined if they are invalid or contain invisible characters.
+ */
 export function textOf(bytes: Uint8Array): string | undefined {
   try {
     const text = strict.decode(bytes)
@@ -21,7 +23,7 @@ function hexOf(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }
 
-/** The agent's bytes, on one line. */
+/** Formats bytes from the API on one line, as text or in hexadecimal. */
 export function shownBytes(bytes: Bytes): string {
   if ('text' in bytes) return bytes.text
   return `0x${hexOf(bytesOfBase64(bytes.base64))}`
@@ -44,7 +46,7 @@ export function hexDump(bytes: Uint8Array, maxBytes: number): string {
   return lines.join('\n')
 }
 
-/** Parses hexadecimal digits, with or without spaces. Undefined if it cannot. */
+/** Parses hexadecimal digits, with or without spaces. Returns undefined if the text is invalid. */
 export function bytesOfHex(text: string): Uint8Array | undefined {
   const digits = text.replace(/\s|^0x/g, '')
   if (digits.length % 2 !== 0 || !/^[\da-f]*$/i.test(digits)) return undefined

@@ -24,15 +24,15 @@ export function filterEvents(
 }
 
 /**
- * Under load, the agent's health changes many times a minute. Of changes that follow each other, only
- * the last one counts.
+ * Keeps only the last of consecutive health events. Under load, the agent's health changes many
+ * times a minute.
  */
 export function withoutRepeats(events: readonly ListedEvent[]): readonly ListedEvent[] {
   const isHealth = (listed: ListedEvent | undefined) => listed?.event.event === 'health'
   return events.filter((listed, index) => !isHealth(listed) || !isHealth(events[index + 1]))
 }
 
-/** The details of an event that its sentence does not have. */
+/** Formats an event's extra fields as one line of text. */
 export function eventDetail(event: AgentEvent): string {
   const { bytes, code, text, member, ...rest } = event
   if (typeof text === 'string') return typeof code === 'string' ? `${code}: ${text}` : text
@@ -44,7 +44,9 @@ export function eventDetail(event: AgentEvent): string {
   return shown.join(', ')
 }
 
-/** What is new about a member. */
+/**
+ * Lists which of a member's address, metadata and protocol version changed, with the new values.
+ */
 function changesOf({ previous }: AgentEvent, member: Member): string[] {
   const [before, now] = [previous as Member, member].map(({ host, meta, port, protocol }) => {
     const versions = `protocol ${protocol.current}`

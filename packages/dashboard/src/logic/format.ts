@@ -1,4 +1,4 @@
-/** Numbers for people. Both languages use the same digits and units. */
+/** Formats numbers and times for display. English and Chinese use the same digits and units. */
 
 const byteUnits = ['B', 'kB', 'MB', 'GB', 'TB']
 
@@ -46,12 +46,12 @@ export function formatSpan(ms: number, [day, hour, minute, second]: SpanUnits): 
     .join(' ')
 }
 
-/** The time left in tenths of a second, never below 0. */
+/** Formats the remaining time in seconds with one decimal, never below 0. */
 export function formatCountdown(ms: number): string {
   return `${(Math.max(0, ms) / 1_000).toFixed(1)} s`
 }
 
-/** The reader's local time, with milliseconds if wanted. */
+/** Formats a time of day in the reader's time zone, optionally with milliseconds. */
 export function formatTime(time: string | number, withMs = false): string {
   const date = new Date(time)
   if (Number.isNaN(date.getTime())) return String(time)
@@ -60,7 +60,10 @@ export function formatTime(time: string | number, withMs = false): string {
   return withMs ? `${clock}.${String(date.getMilliseconds()).padStart(3, '0')}` : clock
 }
 
-/** With the date if it was not today: Dec 23 23:50:04. The milliseconds matter only while it is recent. */
+/**
+ * Formats a time, with the date if it is not today: Dec 23 23:50:04. Milliseconds are shown only
+ * for today.
+ */
 export function formatMoment(time: string | number, language: string, withMs: boolean): string {
   const date = new Date(time)
   const isToday = date.toDateString() === new Date().toDateString()

@@ -1,6 +1,6 @@
 import type { Column, History } from '../api/types.ts'
 
-/** Both the agent and the page keep 15 minutes. */
+/** Both the agent and the page keep 15 minutes of metrics. */
 const keptSeconds = 15 * 60
 
 /** Appends new rows, and drops those that are 15 minutes older than the newest. */

@@ -1,4 +1,4 @@
-/** Parses a JSON object. Undefined for anything else. */
+/** Parses a JSON object. Returns undefined for invalid JSON and for any other type of value. */
 export function objectOf(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const value = JSON.parse(text) as unknown
@@ -6,7 +6,7 @@ export function objectOf(text: string): Readonly<Record<string, unknown>> | unde
       return value as Record<string, unknown>
     }
   } catch {
-    // Not JSON.
+    // The text is not valid JSON.
   }
   return undefined
 }

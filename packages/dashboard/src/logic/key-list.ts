@@ -1,6 +1,6 @@
 import type { KeyPage } from '../api/types.ts'
 
-/** Comes after every other character. */
+/** The highest Unicode code point, which sorts after every other character. */
 const last = '\u{10ffff}'
 
 export interface Folders {
@@ -9,15 +9,19 @@ export interface Folders {
   readonly mayHaveMore: boolean
 }
 
-/** The part of a key after the prefix, up to the next `/`, with the prefix. Undefined: there is none. */
+/**
+ * Returns a key up to and including the first `/` after the prefix, or undefined if there is no
+ * such `/`.
+ */
 function folderOf(key: string, prefix: string): string | undefined {
   const end = key.indexOf('/', prefix.length)
   return end < 0 ? undefined : key.slice(0, end + 1)
 }
 
 /**
- * The folders below a prefix. Each page begins after the folder in which the previous one ended.
- * @param limit bounds both the folders and the pages
+ * Lists the folders below a prefix. Each page of keys starts after the folder in which the previous
+ * page ended.
+ * @param limit the maximum number of folders, and also of pages
  */
 export async function foldersBelow(
   prefix: string,

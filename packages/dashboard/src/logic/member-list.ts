@@ -21,16 +21,16 @@ export interface MemberOrder {
 export interface MemberFilter {
   /** A member must contain all of these words. */
   readonly search: string
-  /** The states to show. Empty: all. */
+  /** The states to show. An empty set shows all states. */
   readonly states: ReadonlySet<MemberState>
 }
 
-/** The order for operators: trouble first. */
+/** The sort order of member states, with problems first. */
 const urgency: Readonly<Record<MemberState, number>> = { failed: 0, suspect: 1, alive: 2, left: 3 }
 
 const collator = new Intl.Collator('en', { numeric: true })
 
-/** @param missing replaces unknown values, so that they come last */
+/** @param missing the number to use for an unknown value, so that it sorts last */
 type Compare = (a: Member, b: Member, missing: number) => number
 
 const comparisons: Readonly<Record<MemberColumn, Compare>> = {
@@ -38,10 +38,10 @@ const comparisons: Readonly<Record<MemberColumn, Compare>> = {
   name: (a, b) => collator.compare(a.name, b.name),
   address: (a, b) => collator.compare(a.host, b.host) || a.port - b.port,
   roundTrip: (a, b, missing) => (a.roundTripMs ?? missing) - (b.roundTripMs ?? missing),
-  // The latest change first.
+  // Sorts the most recently changed member first.
   since: (a, b) => Date.parse(b.since ?? '') - Date.parse(a.since ?? '') || 0,
   meta: (a, b) => collator.compare(shownBytes(a.meta), shownBytes(b.meta)),
-  // Members in trouble are heard by few others.
+  // Sort by state as an approximation: few members can reach one that is failed or suspect.
   heard: (a, b) => urgency[a.state] - urgency[b.state],
 }
 
@@ -65,7 +65,8 @@ export function filterMembers(members: readonly Member[], filter: MemberFilter):
   })
 }
 
-// Snapshots are immutable, so the text is made once. Bound: the live snapshots.
+// Caches each member's search text. Member objects are immutable, and an entry is collected with
+// its object.
 const texts = new WeakMap<Member, string>()
 
 function searchText(member: Member): string {
@@ -84,8 +85,8 @@ export function countStates(members: Iterable<Member>): Record<MemberState, numb
 }
 
 /**
- * Whether an event's member is at least as new as ours. After a reconnect, the agent repeats old
- * events.
+ * Whether a member's data from an event is at least as new as the data that we have. After a
+ * reconnect, the agent replays old events.
  */
 export function isNoOlder(told: Member, known: Member): boolean {
   if (told.incarnation !== known.incarnation) return told.incarnation > known.incarnation

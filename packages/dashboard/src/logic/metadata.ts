@@ -2,7 +2,7 @@ import type { Bytes } from '../api/types.ts'
 import { shownBytes } from './bytes.ts'
 import { objectOf } from './json.ts'
 
-/** Metadata on one line. */
+/** Formats a member's metadata on one line. */
 export function metadataLine(meta: Bytes): string {
   const text = shownBytes(meta)
   return (

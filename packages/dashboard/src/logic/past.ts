@@ -1,16 +1,26 @@
+// Reconstructs the states of the members over the last hour. An observer is a member that reports
+// how it sees the others. Agents also record each change, whereas other processes report only the
+// present state. A band is a period in which a member's state, as the majority of the observers saw
+// it, stayed the same.
 import type { Changes, View } from '../api/types.ts'
 
-/** `unknown`: this observer keeps no record, and has not said so since. */
+/**
+ * A member's state as one observer saw it. `unknown` means that the observer keeps no history for
+ * that time.
+ */
 export type Seen = 'alive' | 'suspect' | 'failed' | 'left' | 'never' | 'unknown'
 
-/** The state of a member over some time, according to the current observers. */
+/** A period in which a member had one state, according to the members that currently report. */
 export interface Band {
   readonly kind: 'heard' | 'doubted' | 'lost' | 'absent'
   readonly from: number
   readonly to: number
 }
 
-/** Who first suspected a member, when, and until when it was suspect or failed. */
+/**
+ * One suspicion of a member: when it began, which member raised it, and until when the member was
+ * suspect or failed.
+ */
 export interface Doubt {
   readonly at: number
   readonly by: string | undefined
@@ -23,14 +33,17 @@ interface Step {
   readonly by: string | undefined
 }
 
-/** What each observer saw of each member, at any moment of the last hour. */
+/** The state of each member as each observer saw it, at any moment of the last hour. */
 export class Past {
   private readonly view: View
   private readonly now: number
-  /** By member, then by observer, oldest first. */
+  /** The recorded state changes, by member and then by observer, oldest first. */
   private readonly steps = new Map<string, Map<string, Step[]>>()
   private readonly observers: readonly string[]
-  /** Observers that recorded a change. Only agents do; other processes say what they see now. */
+  /**
+   * The observers that have recorded a change. Only agents keep a history; other processes report
+   * only the present.
+   */
   private readonly recorders = new Set<string>()
   private readonly startedAt: number
   /** The bands of each member, computed on demand. */
@@ -38,7 +51,7 @@ export class Past {
 
   /**
    * @param now when the view was made, by the agent's clock
-   * @param eyes the only observer that counts. Undefined: the majority decides
+   * @param eyes the single observer whose view to use. If it is undefined, the majority decides
    */
   constructor(view: View, { changes, startedAt }: Changes, now: number, eyes?: string) {
     this.view = view
@@ -46,7 +59,7 @@ export class Past {
     this.now = now
     this.observers = eyes === undefined ? Object.keys(view.sees) : [eyes]
     for (const { by, member, observer, state, time } of changes) {
-      // An observer that is silent now cannot correct what it said earlier.
+      // Skip observers that no longer report, because their old changes would never be corrected.
       if (view.sees[observer] === undefined) continue
       this.recorders.add(observer)
       const ofMember = this.steps.get(member) ?? new Map<string, Step[]>()
@@ -60,19 +73,23 @@ export class Past {
     const steps = this.steps.get(member)?.get(observer)
     const last = steps?.findLast((step) => step.at <= at)
     if (last !== undefined) return last.state
-    // Before it joined, it was not there. Before any other change, it was alive.
+    // Infer the state before the first change: unknown to the observer if that change is a join,
+    // and otherwise alive.
     if (steps?.[0] !== undefined) return steps[0].state === 'alive' ? 'never' : 'alive'
     const now = this.view.sees[observer]?.[member]
     if (now !== undefined && at >= this.now - now.sinceMs) return now.state
     return at >= this.now || this.remembers(observer) ? 'alive' : 'unknown'
   }
 
-  /** Whether we know what it saw earlier. If nobody recorded a change, nothing has happened. */
+  /**
+   * Whether an observer's past view is known. If no observer has recorded a change, nothing has
+   * happened, so it is.
+   */
   remembers(observer: string): boolean {
     return this.recorders.size === 0 || this.recorders.has(observer)
   }
 
-  /** Whether its state changed in the last hour. */
+  /** Whether the member's state changed in the last hour. */
   hasChanged(member: string): boolean {
     return this.steps.has(member)
   }
@@ -82,7 +99,10 @@ export class Past {
     return [...this.steps.keys()]
   }
 
-  /** How often it failed in the last hour, according to the observer that counted the most. */
+  /**
+   * How often the member failed in the last hour, according to the observer that saw the most
+   * failures.
+   */
   failures(member: string): number {
     const counts = [...(this.steps.get(member)?.values() ?? [])].map(
       (steps) => steps.filter(({ state }) => state === 'failed').length,
@@ -91,7 +111,7 @@ export class Past {
   }
 
   lastDoubt(member: string): Doubt | undefined {
-    // An observer can hear of a failure without having heard of the suspicion.
+    // Count a failure without a preceding suspicion too, since an observer can miss the suspicion.
     const doubts = [...(this.steps.get(member)?.values() ?? [])].flatMap((steps) =>
       steps.filter(
         ({ state }, index) =>
@@ -104,7 +124,7 @@ export class Past {
     const last = this.bands(member, first.at, this.now).findLast(
       ({ kind }) => kind === 'doubted' || kind === 'lost',
     )
-    // A member that was replaced or dismissed never recovers, so its trouble ends with its failure.
+    // A member that was replaced or dismissed never recovers, so the incident ends when it failed.
     const isGone = last?.to === this.now && !this.view.members.includes(member)
     return { at: first.at, by: first.by, until: (isGone ? last.from : last?.to) ?? first.at }
   }
@@ -126,14 +146,14 @@ export class Past {
       const now = this.view.sees[observer]?.[member]
       return now === undefined ? [] : [this.now - now.sinceMs]
     })
-    // Without a record of its coming, all we know is that it was there when the agent was.
+    // If no observer has a history, the member's state is known only since the agent started.
     const first = observers.some((observer) => this.remembers(observer)) ? 0 : this.startedAt
     const moments = [...new Set([first, ...times, ...begun])]
       .filter((at) => at >= first)
       .sort((a, b) => a - b)
     const bands: Band[] = []
     for (const at of moments) {
-      // Since the last change, everybody has seen what they see now.
+      // For the period after the last change, use each observer's current view.
       const seenAt = at === moments.at(-1) ? Math.max(at, this.now) : at
       const kind = kindOf(observers.map((observer) => this.seen(observer, member, seenAt)))
       const last = bands.at(-1)
@@ -145,7 +165,10 @@ export class Past {
   }
 }
 
-/** The majority of those who know it decides. If only one does not hear it, it is suspect. */
+/**
+ * Combines the observers' views of a member. It is lost if a majority of those that know it say
+ * failed, and doubted if any says failed or suspect.
+ */
 function kindOf(seen: readonly Seen[]): Band['kind'] {
   const knowing = seen.filter((each) => each !== 'never' && each !== 'unknown')
   const count = (state: Seen) => knowing.filter((each) => each === state).length

@@ -1,4 +1,6 @@
-/** The row that a key leads to from row `at`. Undefined: the key does nothing. */
+/**
+ * Returns the row to which a navigation key moves from row `at`, or undefined for any other key.
+ */
 export function rowAfterKey(
   key: string,
   at: number,

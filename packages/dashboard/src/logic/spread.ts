@@ -11,7 +11,7 @@ export function isSpread(value: object): value is Spread {
   )
 }
 
-/** The more complete of two reports about a write. */
+/** Returns whichever of two reports on a write's propagation lists more members. */
 export function newerSpread(known: Spread, more: Spread): Spread {
   return more.members.length < known.members.length ? known : more
 }
@@ -19,10 +19,10 @@ export function newerSpread(known: Spread, more: Spread): Spread {
 export interface SpreadSummary {
   readonly reached: number
   readonly total: number
-  /** When half of the members had the write, and when the last one so far got it. */
+  /** How long the write took to reach half of the members, and the last member so far. */
   readonly halfMs: number | undefined
   readonly lastMs: number | undefined
-  /** Members in the order in which they got it. */
+  /** The members in the order in which they received the write. */
   readonly order: readonly { readonly name: string; readonly afterMs: number }[]
 }
 

@@ -1,8 +1,8 @@
 import type { Topics } from '../api/types.ts'
 
 /**
- * The messages a second of each topic between two readings. A publisher counts only if both have it,
- * since a reading may lack a member, or the topics that were quiet.
+ * Computes each topic's messages per second between two readings. A publisher counts only if it is
+ * in both readings, because a reading may omit a member or its quiet topics.
  */
 export function topicRates(before: Topics, now: Topics, elapsedMs: number): Map<string, number> {
   const earlier = new Map(before.topics.map(({ name, publishers }) => [name, publishers]))

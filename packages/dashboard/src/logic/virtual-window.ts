@@ -5,7 +5,7 @@ export interface WindowInput {
   readonly viewportHeight: number
   /** How many extra rows to render on each side. */
   readonly overscan: number
-  /** A row that is always rendered, because it has the focus. -1: none. */
+  /** The index of a row that is always rendered because it has the focus, or -1. */
   readonly pinned: number
 }
 

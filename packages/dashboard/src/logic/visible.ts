@@ -1,4 +1,7 @@
-/** Line breaks and tabs count as white space. Persian, Hindi and emoji need the two joiners. */
+/**
+ * Matches invisible characters, except for line breaks, tabs and the two joiners that Persian,
+ * Hindi and emoji need.
+ */
 const unseen = /(?![\t\n\r\u200c\u200d])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu
 
 /**

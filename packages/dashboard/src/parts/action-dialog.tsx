@@ -8,7 +8,7 @@ import { Problem } from './notice.tsx'
 
 interface ActionDialogProps {
   readonly title: string
-  /** Explains what will happen, and to whom. */
+  /** A sentence that explains what the action does, and which members it affects. */
   readonly intro: string
   /** The text of the button: a verb, not "OK". By default the title. */
   readonly confirm?: string
@@ -18,12 +18,14 @@ interface ActionDialogProps {
    * the error.
    */
   readonly run: (form: FormData) => Promise<string>
-  /** Only for a dialog that a view shows by itself, not through `openDialog`. */
+  /** Needed only if a view renders the dialog itself, instead of through `openDialog`. */
   readonly onClose?: () => void
   readonly children?: ComponentChildren
 }
 
-/** Asks before an action, and stays open until it has succeeded. */
+/**
+ * A dialog that asks for confirmation of an action, and stays open until the action has succeeded.
+ */
 export function ActionDialog(props: ActionDialogProps) {
   const { title, intro, confirm = title, isDangerous, run, onClose = closeDialog, children } = props
   const isBusy = useSignal(false)

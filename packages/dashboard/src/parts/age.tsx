@@ -5,7 +5,7 @@ import { clockAhead, nowSeconds } from '../state/clock.ts'
 
 interface AgeProps {
   readonly since: string | undefined
-  /** For events, rather than for a state that lasts. */
+  /** If true, shows "5 s ago" for an event instead of "for 5 s" for a lasting state. */
   readonly isPast?: boolean
 }
 

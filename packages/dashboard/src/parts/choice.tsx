@@ -7,7 +7,7 @@ interface ChoiceProps<Value extends string | number> {
   readonly onChoose?: (value: Value) => void
 }
 
-/** A choice of one of a few options, all of them visible. */
+/** A group of buttons for choosing one of a few options. */
 export function Choice<Value extends string | number>(props: ChoiceProps<Value>) {
   const { label, value, choices, onChoose } = props
   return (

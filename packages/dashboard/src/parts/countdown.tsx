@@ -9,7 +9,7 @@ function remainingMs(suspicion: Suspicion, now: number): number {
   return Math.max(0, at - now)
 }
 
-/** How long a suspect still has to answer before it counts as failed. */
+/** Shows how long a suspect member has left to answer before it is declared failed. */
 export function Countdown({ suspicion }: { readonly suspicion: Suspicion }) {
   // While the agent does not answer, the countdown stands still.
   const left = remainingMs(suspicion, isLive.value ? nowTenths.value : heardAt.value)

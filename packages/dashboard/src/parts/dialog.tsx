@@ -5,7 +5,10 @@ interface DialogProps {
   readonly title: string
   readonly onClose: () => void
   readonly children: ComponentChildren
-  /** Whether an action is running that closing would not stop. */
+  /**
+   * Whether an action is in progress. The dialog then ignores Escape, because closing would not
+   * stop the action.
+   */
   readonly isBusy?: boolean
 }
 

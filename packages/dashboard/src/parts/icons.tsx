@@ -2,7 +2,10 @@ import type { JSX } from 'preact'
 import type { MemberState } from '../api/types.ts'
 import { t } from '../i18n/index.ts'
 
-/** A shape for each state, told apart without colour: disc, triangle, crossed square, ring. */
+/**
+ * An icon for each member state, distinguishable without colour: disc, triangle, crossed square and
+ * ring.
+ */
 const shapes: Readonly<Record<MemberState, () => JSX.Element>> = {
   alive: () => <circle cx="6" cy="6" r="4.5" fill="currentColor" />,
   suspect: () => <path d="M6 .8 11.6 11H.4Z" fill="currentColor" />,

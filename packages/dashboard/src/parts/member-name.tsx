@@ -8,13 +8,16 @@ const names = computed(() => [
   ...allMembers.value.map(({ name }) => name),
   ...(past.value?.members ?? []),
 ])
-/** The lengths are the characters that fit a narrow column, and the table of members. */
+/**
+ * Shortened member names. The numbers are how many characters fit in a narrow column, and in the
+ * member table.
+ */
 const forColumn = computed(() => shortNames(names.value, 18))
 const forTable = computed(() => shortNames(names.value, innerWidth < 600 ? 12 : 27))
 
 export const shortName = (name: string): string => forColumn.value.get(name) ?? name
 export const tableName = (name: string): string => forTable.value.get(name) ?? name
-/** Only the part that differs from the other names. */
+/** Returns only the part of a member's name that differs from the other names. */
 export const shortestName = (name: string): string => shortName(name).replace(/^.+…(.+?)…?$/, '$1')
 
 interface MemberNameProps {
@@ -22,7 +25,7 @@ interface MemberNameProps {
   readonly shorten?: (name: string) => string
 }
 
-/** A member's name where there is little room. The tooltip and screen readers have all of it. */
+/** Shows a member's name shortened to fit. The tooltip and screen readers get the full name. */
 export function MemberName({ name, shorten = shortName }: MemberNameProps) {
   const short = shorten(name)
   if (short === name) return name

@@ -22,7 +22,7 @@ export function Loading({ what }: { readonly what: string }) {
   )
 }
 
-/** A view that is waiting for its data. It has its title already, for screen readers. */
+/** A placeholder for a view that is loading. It includes the view's title for screen readers. */
 export function LoadingView({ title, what }: { readonly title: string; readonly what: string }) {
   return (
     <>
@@ -47,7 +47,7 @@ export function Banner({ kind, sign, children }: BannerProps) {
   )
 }
 
-/** Why a call failed: what happened, the code to look up, and what to do. */
+/** Shows a failed call's error message, its hint and its code. */
 export function Problem({ error }: { readonly error: unknown }) {
   const problem = problemOfError(error)
   return (

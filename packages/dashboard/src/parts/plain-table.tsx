@@ -5,9 +5,11 @@ interface PlainTableProps {
   readonly title: string
   readonly none: string
   readonly headings: readonly string[]
-  /** The first cell of a row is a text that tells it from the others. */
+  /**
+   * The rows. The first cell of each must be a unique string, because it is used as the row's key.
+   */
   readonly rows: readonly (readonly ComponentChildren[])[]
-  /** If there are more rows, we give their number. */
+  /** The maximum number of rows to show. Further rows are only counted. */
   readonly maxRows?: number
   /** A remark below the table. */
   readonly note?: string | undefined

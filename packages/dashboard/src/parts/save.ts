@@ -4,6 +4,6 @@ export function save(name: string, content: Blob): void {
   link.href = URL.createObjectURL(content)
   link.download = name
   link.click()
-  // By then the download has started.
+  // Free the URL after 10 s, by which time the download has started.
   setTimeout(() => URL.revokeObjectURL(link.href), 10_000)
 }

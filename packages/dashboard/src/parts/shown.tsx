@@ -1,6 +1,6 @@
 import { t } from '../i18n/index.ts'
 
-/** How many rows a filter leaves. Says nothing if it leaves all. */
+/** Shows how many rows match the filter, or nothing if all of them match. */
 export function Shown({ shown, count }: { readonly shown: number; readonly count: number }) {
   return (
     <p class="toolbar-end" role="status">

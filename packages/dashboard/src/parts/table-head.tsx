@@ -12,7 +12,7 @@ export interface TableColumn<Row> {
 
 const arrows = { ascending: '▲', descending: '▼', none: '' } as const
 
-/** The headings, which stay visible. Those that sort are buttons. */
+/** A table's sticky header row. The headings of sortable columns are buttons. */
 export function TableHead<Row>({ columns }: { readonly columns: readonly TableColumn<Row>[] }) {
   return (
     <thead>

@@ -7,7 +7,7 @@ interface TogglesProps<Value extends string> {
   readonly choices: readonly { readonly value: Value; readonly content: ComponentChildren }[]
 }
 
-/** A choice of several options. None means all. */
+/** A group of toggle buttons for a filter. If none is pressed, nothing is filtered out. */
 export function Toggles<Value extends string>({ label, chosen, choices }: TogglesProps<Value>) {
   const toggle = (value: Value): void => {
     const next = new Set(chosen.value)

@@ -6,7 +6,7 @@ import { type TableColumn, TableHead } from './table-head.tsx'
 
 interface VirtualTableProps<Row> {
   readonly label: string
-  /** The name of the column widths in the style sheet. */
+  /** The suffix of the CSS class that sets this table's column widths. */
   readonly kind: string
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string
@@ -17,7 +17,7 @@ interface VirtualTableProps<Row> {
   readonly rowClass?: (row: Row) => string
 }
 
-/** The same as in the style sheet. */
+/** The height of a row in pixels. It must match table.css. */
 const rowHeight = 32
 const overscan = 8
 
@@ -126,8 +126,8 @@ export function VirtualTable<Row>(props: VirtualTableProps<Row>) {
 }
 
 /**
- * A single cell: one that spans all columns would bring back columns that are hidden for lack of
- * room.
+ * A spacer for rows that are not rendered. It has one plain cell, because a cell that spans all
+ * columns would bring back the columns that are hidden on narrow screens.
  */
 function Gap({ height }: { readonly height: number }) {
   return (

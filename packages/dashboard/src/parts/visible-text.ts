@@ -1,7 +1,7 @@
 import { options } from 'preact'
 import { visible } from '../logic/visible.ts'
 
-/** Applies `visible` to every text on the page, except for what can be edited. */
+/** Escapes invisible characters in every text on the page, except in editable fields. */
 export function showWhatIsUnseen(): void {
   const next = options.vnode?.bind(options)
   options.vnode = (node) => {

@@ -2,11 +2,13 @@ import { signal } from '@preact/signals'
 import type { AgentEvent } from '../api/types.ts'
 import { namesText, t } from '../i18n/index.ts'
 
-/** Texts for screen readers: one interrupts, the other waits. */
+/**
+ * Announcements for screen readers: `urgent` interrupts the speech, and `polite` waits for a pause.
+ */
 export const urgent = signal('')
 export const polite = signal('')
 
-/** Failures interrupt the reader. Members that join, return or leave do not. */
+/** Announces member events to screen readers. Only failures interrupt the speech. */
 export function announceEvents(events: readonly AgentEvent[]): void {
   const names = (kind: string): string[] => [
     ...new Set(

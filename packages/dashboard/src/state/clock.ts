@@ -1,7 +1,7 @@
 import { type ReadonlySignal, signal } from '@preact/signals'
 import type { StreamClock } from '../api/event-stream.ts'
 
-/** The time as a signal. It only ticks while something shows it. */
+/** Returns the current time as a signal, which ticks only while a component uses it. */
 function ticking(everyMs: number): ReadonlySignal<number> {
   let timer: ReturnType<typeof setInterval> | undefined
   return signal(Date.now(), {
@@ -17,7 +17,7 @@ function ticking(everyMs: number): ReadonlySignal<number> {
   })
 }
 
-/** For ages. */
+/** A clock that ticks every second, for showing how long ago something happened. */
 export const nowSeconds = ticking(1_000)
 /** A finer clock, for countdowns. */
 export const nowTenths = ticking(100)

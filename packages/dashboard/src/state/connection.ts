@@ -17,9 +17,9 @@ import { pollStats } from './stats.ts'
 export const stream = signal<StreamState>({ phase: 'stopped' })
 /** When we last heard from the agent, by this browser's clock. */
 export const heardAt = signal(0)
-/** Whether the page shows the current state. */
+/** Whether the event stream is connected, so that the page is up to date. */
 export const isLive = computed(() => stream.value.phase === 'open')
-/** Whether we have read anything yet. */
+/** Whether any data has arrived from the agent yet. */
 export const hasData = computed(() => heardAt.value > 0)
 
 let polling: AbortController | undefined
@@ -35,7 +35,7 @@ const events = new EventStream({
     const event = listed(data)
     if (event === undefined) return
     waitingEvents.push(event)
-    // Render many events at once.
+    // Collect events for 100 ms, so that a burst causes only one render.
     if (flushTimer === undefined) flushTimer = setTimeout(flush, 100)
   },
   onState: (state) => {
@@ -54,8 +54,9 @@ export function connect(): void {
 const hiddenMs = 60_000
 
 /**
- * A browser opens at most six connections to an agent, for all tabs together. So hidden pages close
- * theirs, at once if another tab needs one, and continue when somebody looks at them.
+ * Keeps the event stream open only while the page is in use. A browser opens at most six
+ * connections to an agent, for all tabs together. So a hidden page closes its stream after a
+ * minute, or at once if another tab connects. It reconnects when it becomes visible.
  */
 export function connectWhileVisible(): void {
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -92,13 +93,16 @@ function stopPolling(): void {
   polling = undefined
 }
 
-/** Reads what events do not contain: round trips, and everything that was missed. */
+/**
+ * Reads the full member list. It has the round-trip times, which events lack, and repairs any
+ * missed events.
+ */
 export async function readAll(signal?: AbortSignal): Promise<void> {
   const response = await client.call('v1/members', { signal, timeoutMs: 5_000 })
   const list = (await response.json()) as Member[]
   batch(() => {
     const date = Date.parse(response.headers.get('date') ?? '')
-    // The header only has whole seconds, so smaller differences mean nothing.
+    // The Date header has only whole seconds, so ignore small differences between the clocks.
     const ahead = date - Date.now()
     clockAhead.value = Math.abs(ahead) > 1_500 ? ahead : 0
     heardAt.value = Date.now()
@@ -107,7 +111,9 @@ export async function readAll(signal?: AbortSignal): Promise<void> {
   isCatchingUp = false
 }
 
-/** Each confirmation brings the deadline of a suspect closer. */
+/**
+ * Polls the suspect members, because each confirmation of a suspicion brings its deadline closer.
+ */
 async function pollSuspects(signal: AbortSignal): Promise<void> {
   if (suspects.value.length === 0) return
   refreshMembers(await client.json<Member[]>('v1/members?state=suspect', { signal }), Date.now())
@@ -129,8 +135,8 @@ function flush(): void {
 }
 
 /**
- * If a poll gets no answer, the stream is lost, too. If the agent's version does not have what is
- * polled, that shows as missing, not as lost.
+ * Handles a failed poll. If it got no response, the event stream is treated as lost too. An HTTP
+ * error, such as from an older agent that lacks the route, does not count.
  */
 function lost(error: unknown): void {
   const problem = problemOfError(error)

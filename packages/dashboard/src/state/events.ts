@@ -3,18 +3,21 @@ import type { AgentEvent } from '../api/types.ts'
 import { filterEvents, type ListedEvent, withoutRepeats } from '../logic/event-filter.ts'
 import { objectOf } from '../logic/json.ts'
 
-/** More than the agent keeps. */
+/** The maximum number of events in the list, which is more than the agent keeps. */
 const maxEvents = 2_000
 
 export const events = signal<readonly ListedEvent[]>([])
 export const kinds = signal<ReadonlySet<string>>(new Set())
 export const eventSearch = signal('')
-/** While the list is paused, new events wait in `events`. */
+/**
+ * While the list is paused, the id of the last event to show. Newer events are still collected in
+ * `events`.
+ */
 export const heldAt = signal<number | undefined>(undefined)
 
 let last = 0
 
-/** Prepares an event for the list. Undefined if it is none. */
+/** Parses an event and gives it an id. Returns undefined if the JSON is not a valid event. */
 export function listed(json: string): ListedEvent | undefined {
   const event = objectOf(json) as AgentEvent | undefined
   if (typeof event?.event !== 'string' || typeof event.time !== 'string') return undefined
@@ -25,13 +28,13 @@ export function addEvents(more: readonly ListedEvent[]): void {
   events.value = [...events.value, ...more].slice(-maxEvents)
 }
 
-/** What the list has while nothing is filtered. */
+/** The events in the list before the search and the filter are applied. */
 export const listedEvents = computed(() => {
   const until = heldAt.value
   const all = events.value
   return withoutRepeats(until === undefined ? all : all.filter(({ id }) => id <= until))
 })
-/** How many of each kind there are, by name. */
+/** The number of events of each kind, sorted by kind. */
 export const kindCounts = computed(() => {
   const counts = new Map([...kinds.value].map((kind) => [kind, 0]))
   for (const { event } of listedEvents.value) {
@@ -39,7 +42,7 @@ export const kindCounts = computed(() => {
   }
   return new Map([...counts].sort(([a], [b]) => (a < b ? -1 : 1)))
 })
-/** The newest first. */
+/** The events that match the search and the filter, newest first. */
 export const shownEvents = computed(() =>
   filterEvents(listedEvents.value, kinds.value, eventSearch.value).reverse(),
 )

@@ -7,7 +7,7 @@ interface KeysAnswer {
   readonly keys: readonly GossipKey[]
 }
 
-/** The key that encrypts comes first. Empty if the member does not encrypt. */
+/** The member's gossip keys, with the primary key first. Empty if the member does not encrypt. */
 export const gossipKeys = signal<readonly GossipKey[] | undefined>(undefined)
 export const keysProblem = signal<unknown>(undefined)
 
@@ -20,7 +20,7 @@ export async function readGossipKeys(): Promise<void> {
   }
 }
 
-/** Adds a key, or makes an existing one encrypt from now on. */
+/** Adds a gossip key or, with `primary`, makes an existing key the one that encrypts. */
 export async function putGossipKey(key: string, primary: boolean): Promise<void> {
   await change('POST', { key, primary })
 }

@@ -3,7 +3,7 @@ import type { History } from '../api/types.ts'
 import { mergeHistory } from '../logic/history.ts'
 import { client } from './session.ts'
 
-/** Undefined until the first read. */
+/** The agent's recent metrics, for the charts. Undefined until the first read. */
 export const history = signal<History | undefined>(undefined)
 
 const newest = computed(() => history.value?.columns.time.at(-1))

@@ -10,7 +10,7 @@ import { followWrite } from './spread.ts'
 const pageSize = 200
 /** The most keys that the agent lists in one answer. */
 const maxPageSize = 1_000
-/** The largest list. To see further keys, the reader enters a prefix. */
+/** The maximum number of keys in the list. To see further keys, the reader enters a prefix. */
 const maxListed = 5_000
 const foldersAtOnce = 50
 
@@ -22,16 +22,16 @@ export async function writeKey(...write: Parameters<KeyApi['write']>): Promise<v
 }
 
 export const prefix = signal('')
-/** Undefined until the first page has arrived. */
+/** The listed keys. Undefined until the first page has arrived. */
 export const entries = signal<readonly KeyEntry[] | undefined>(undefined)
-/** Whether further keys follow the list. */
+/** Whether there are more keys than the list shows. */
 export const hasMore = signal(false)
-/** The prefixes to open, if there are too many keys to list. */
+/** The folders (key prefixes) that the reader can open when there are too many keys to list. */
 export const folders = signal<Folders | undefined>(undefined)
 /** The keys that changed between the last two reads. They are highlighted. */
 export const changed = signal<ReadonlySet<string>>(new Set())
 
-/** How many to show. Both grow when the reader asks for more. */
+/** How many keys and folders to show. Both numbers grow when the reader asks for more. */
 const wantedKeys = signal(pageSize)
 const wantedFolders = signal(foldersAtOnce)
 export const canListMore = computed(() => hasMore.value && wantedKeys.value < maxListed)
@@ -50,10 +50,13 @@ export function findMoreFolders(): void {
   wantedFolders.value += foldersAtOnce
 }
 
-/** A long list is read less often: a second for each request that it takes. */
+/** The pause between polls of the key list: one second for each request that the list needs. */
 export const keysPauseMs = (): number => Math.ceil(wantedKeys.peek() / maxPageSize) * 1_000
 
-/** What the list was last read for. After another question, new rows are no changes. */
+/**
+ * The size and prefix of the last query. When the query changes, new rows are not highlighted as
+ * changed.
+ */
 let listed = ''
 
 export async function pollKeys(signal: AbortSignal): Promise<void> {

@@ -5,17 +5,26 @@ import { clockAhead } from './clock.ts'
 import { localMember } from './members.ts'
 import { client } from './session.ts'
 
-/** Who sees whom. Undefined until the first read. */
+/**
+ * How each member sees every other member, and the agent's diagnosis. Undefined until the first
+ * read.
+ */
 export const matrix = signal<View | undefined>(undefined)
-/** The findings that may be intended or may pass. They are shown after the verdicts. */
+/**
+ * Minor findings, which may be intended or temporary. They are shown after the serious ones, the
+ * verdicts.
+ */
 export const notices = computed(() => matrix.value?.notices ?? [])
-/** When it was read, by the agent's clock. */
+/** When `matrix` was read, by the agent's clock. */
 export const matrixAt = signal(0)
 const changes = signal<Changes | undefined>(undefined)
 
-/** The observer whose view the board shows. Undefined: the majority's. */
+/**
+ * The member whose view the reader chose for the board. If it is undefined, the board shows the
+ * majority's view.
+ */
 const chosenEyes = signal<string | undefined>(undefined)
-/** An observer that fell silent has no view. */
+/** The chosen observer, or undefined if that member no longer reports its view. */
 export const eyes = computed(() => {
   const name = chosenEyes.value
   return name !== undefined && matrix.value?.sees[name] !== undefined ? name : undefined
@@ -44,10 +53,16 @@ export const isCutOff = computed(() => {
   return verdicts.some(({ code, members }) => code === 'cut-off' && members[0] === name)
 })
 
-/** The current view without its times. If it differs, there are new changes to read. */
+/**
+ * The last view as JSON, without its durations. When it changes, the history of changes is read
+ * again.
+ */
 let known = ''
 let readAt = 0
-/** A suspicion may come and go between two reads. */
+/**
+ * The history of changes is read at least this often, because a suspicion may begin and end between
+ * two polls.
+ */
 const changesAgainMs = 15_000
 
 export async function pollMatrix(signal: AbortSignal): Promise<void> {

@@ -8,7 +8,7 @@ import {
   sortMembers,
 } from '../logic/member-list.ts'
 
-/** By name. Bound: the members that the agent remembers. Undefined until the first read. */
+/** All members that the agent remembers, by name. Undefined until the first read. */
 export const members = signal<ReadonlyMap<string, Member> | undefined>(undefined)
 
 export const search = signal('')
@@ -19,9 +19,15 @@ export const allMembers = computed(() => [...(members.value?.values() ?? [])])
 export const stateCounts = computed(() => countStates(allMembers.value))
 export const localMember = computed(() => allMembers.value.find(({ local }) => local))
 export const suspects = computed(() => allMembers.value.filter(({ state }) => state === 'suspect'))
-/** A command that has joined for a moment. It holds nothing, so its failure is no problem. */
+/**
+ * Matches the name of a CLI command that has joined briefly. It holds no data, so its failure is
+ * harmless.
+ */
 const visitorName = /^visitor-[0-9a-f]{8}$/
-/** Suspect or failed. One that has just failed has no verdict until its port has been probed. */
+/**
+ * The members that are suspect or failed. The agent has no verdict on a newly failed member until
+ * it has probed its port.
+ */
 export const doubted = computed(() =>
   allMembers.value.filter(
     ({ name, state }) => (state === 'suspect' || state === 'failed') && !visitorName.test(name),
@@ -36,7 +42,9 @@ export function replaceMembers(list: readonly Member[], now: number): void {
   members.value = new Map(list.map((member) => [member.name, withDeadline(member, now)]))
 }
 
-/** Updates the suspects. An event tells when a member is no longer one. */
+/**
+ * Updates the members in the list of suspects. The end of a suspicion arrives as an event instead.
+ */
 export function refreshMembers(list: readonly Member[], now: number): void {
   if (members.value === undefined) return
   const next = new Map(members.value)
@@ -48,7 +56,7 @@ export function refreshMembers(list: readonly Member[], now: number): void {
   members.value = next
 }
 
-/** Applies the members in many events at once. */
+/** Updates the member list from a batch of events. */
 export function applyEvents(events: readonly AgentEvent[], now: number): void {
   if (members.value === undefined) return
   let next: Map<string, Member> | undefined
@@ -58,7 +66,7 @@ export function applyEvents(events: readonly AgentEvent[], now: number): void {
     if (known !== undefined && !isNoOlder(member, known)) continue
     next ??= new Map(members.value)
     if (event === 'forget') next.delete(member.name)
-    // Events have no round trips, so keep the known ones until the next read.
+    // Events have no round-trip time, so keep the known one until the next poll.
     else next.set(member.name, withDeadline({ roundTripMs: known?.roundTripMs, ...member }, now))
   }
   if (next !== undefined) members.value = next

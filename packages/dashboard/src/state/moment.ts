@@ -6,7 +6,10 @@ import { matrixAt, startedAt } from './matrix.ts'
 export const ranges = [2, 10, 60] as const
 type Minutes = (typeof ranges)[number]
 const chosenMinutes = signal<Minutes | undefined>(undefined)
-/** How many minutes the board shows. A new cluster would be tiny in ten minutes. */
+/**
+ * How many minutes the board shows. The default is 2 for a newly started agent, whose history would
+ * barely show at 10.
+ */
 export const minutesShown = computed<Minutes>(
   () => chosenMinutes.value ?? (end.value - startedAt.value < youngMs ? 2 : 10),
 )
@@ -41,7 +44,7 @@ export function isKept(at: number): boolean {
   return at > end.value - 3_600_000
 }
 
-/** Goes back to when something began, and shows enough time around it. */
+/** Selects a past moment, and widens the board's time range to include it if necessary. */
 export function goBackTo(at: number): void {
   const ageMs = end.value - at
   const wide = ranges.find((minutes) => ageMs < minutes * 60_000 * 0.95) ?? 60
@@ -49,7 +52,7 @@ export function goBackTo(at: number): void {
   lookAt(at)
 }
 
-/** The position of a moment on the board, as a share of its width. */
+/** Returns a moment's horizontal position on the board, as a CSS percentage. */
 export function placeOf(at: number): string {
   const part = (at - begin.value) / (end.value - begin.value)
   return `${(Math.min(1, Math.max(0, part)) * 100).toFixed(2)}%`

@@ -10,7 +10,7 @@ export const language = signal<Language>(languageOf([read('language'), ...naviga
 /** Whether single keys are shortcuts. People who use speech input may want to turn them off. */
 export const singleKeys = signal(read('keys') !== 'off')
 
-/** Applies the choices, now and whenever they change. */
+/** Applies the reader's preferences to the page, now and whenever they change. */
 export function applyPreferences(): void {
   effect(() => {
     document.documentElement.dataset['theme'] = theme.value
@@ -22,7 +22,10 @@ export function applyPreferences(): void {
   effect(() => write('keys', singleKeys.value ? 'on' : 'off'))
 }
 
-/** We only remember an explicit choice, since the browser's language may change. */
+/**
+ * Sets and saves the language. Only an explicit choice is saved, since the browser's language may
+ * change.
+ */
 export function chooseLanguage(chosen: Language): void {
   language.value = chosen
   write('language', chosen)

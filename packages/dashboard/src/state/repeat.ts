@@ -1,6 +1,6 @@
 /**
- * Repeats a task until the signal aborts, never twice at the same time.
- * @param everyMs the pause between two runs, asked each time
+ * Repeats a task until the signal aborts. Runs never overlap.
+ * @param everyMs returns the pause before the next run
  */
 export function repeat(
   task: (signal: AbortSignal) => Promise<void>,

@@ -6,10 +6,13 @@ const tokenKey = 'hearsay.token'
 /** `asked`: the agent wants a token. `wrong`: it refused the one we sent. */
 export type SignIn = 'none' | 'asked' | 'wrong'
 export const signIn = signal<SignIn>('none')
-/** Whether signing out is possible. */
+/** Whether a token is stored, so that the reader can sign out. */
 export const hasToken = signal(readToken() !== undefined)
 
-/** Only this tab has it, until it is closed. */
+/**
+ * Reads the token from session storage, which only this tab sees, and which is cleared when it
+ * closes.
+ */
 function readToken(): string | undefined {
   try {
     return sessionStorage.getItem(tokenKey) ?? undefined

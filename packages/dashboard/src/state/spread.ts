@@ -6,11 +6,14 @@ import { client } from './session.ts'
 
 /** How many traced writes we remember. */
 const maxSpreads = 20
-/** How long we follow a write. Then members without it are shown as missing. */
+/**
+ * How long to poll for a write's propagation. Members that do not have it by then are shown as
+ * missing.
+ */
 const followMs = 30_000
 const askEveryMs = 250
 
-/** The traced writes with the members that have them, by version, the newest last. */
+/** Which members have received each traced write, by the write's version, newest last. */
 export const spreads = signal<ReadonlyMap<string, Spread>>(new Map())
 
 export function followSpread(events: readonly AgentEvent[]): void {
@@ -27,7 +30,9 @@ function remember(more: Spread): void {
   spreads.value = next
 }
 
-/** The event stream also reports this, but may be late. */
+/**
+ * Polls which members have received a write. The event stream also reports that, but may be late.
+ */
 export async function followWrite(version: string): Promise<void> {
   const end = Date.now() + followMs
   const path = `v1/spread?version=${encodeURIComponent(version)}`

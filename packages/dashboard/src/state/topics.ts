@@ -13,7 +13,8 @@ export interface TopicsRead {
 }
 
 /**
- * Undefined until the first read. We only read while somebody looks, because it asks all members.
+ * The latest data for the Topics view, or undefined before the first read. It is read only while
+ * the view is open, because each read queries all members.
  */
 export const topicsRead = signal<TopicsRead | undefined>(undefined)
 

@@ -2,11 +2,17 @@ import { signal } from '@preact/signals'
 import type { Overview } from '../api/types.ts'
 import { client } from './session.ts'
 
-/** The rows of each list. The processes do the search, so it also finds the others. */
+/**
+ * The maximum number of rows in each list. The search runs in the application's processes, so it
+ * also finds rows beyond these.
+ */
 export const workRows = 100
 
 export const workSearch = signal('')
-/** Undefined until the first read. We only read while somebody looks, because it asks all members. */
+/**
+ * The latest data for the Work view, or undefined before the first read. It is read only while the
+ * view is open, because each read queries all members.
+ */
 export const overview = signal<Overview | undefined>(undefined)
 
 export async function pollWork(signal: AbortSignal): Promise<void> {

@@ -20,7 +20,7 @@ interface Client {
  * ```
  */
 export class ExpressStore {
-  /** express-rate-limit looks at it to find a store that counts one request twice. */
+  /** express-rate-limit reads this prefix to detect a store that counts one request twice. */
   readonly prefix: string
   private readonly name: string
   private readonly options: RateLimitOptions
@@ -37,12 +37,13 @@ export class ExpressStore {
     }
     this.prefix = name
     calls.check('new ExpressStore', arguments)
-    // The other adapters use these names, and a line break separates a name from a key.
+    // Quote a name that could collide with those of the other adapters, or that contains a line
+    // break, which separates a name from a key.
     this.name = /^(flexible$|fastify($|[ :])|["#])|\n/.test(name) ? JSON.stringify(name) : name
     this.options = options
   }
 
-  /** Version 6 calls the limit `max`. */
+  /** Called by express-rate-limit with its options. Version 6 calls the limit `max`. */
   init({
     windowMs,
     limit,

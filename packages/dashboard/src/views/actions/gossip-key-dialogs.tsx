@@ -74,7 +74,9 @@ export function KeyRemoveDialog({ id }: { readonly id: string }) {
   )
 }
 
-/** Something that only the operator knows, and must confirm. */
+/**
+ * A required checkbox, with which the operator confirms a condition that the agent cannot check.
+ */
 function Confirmed({ text }: { readonly text: string }) {
   return (
     <label class="check">

@@ -7,7 +7,7 @@ import { readAll } from '../../state/connection.ts'
 import { allMembers, localMember } from '../../state/members.ts'
 import { client } from '../../state/session.ts'
 
-/** Longer than the agent's own time-out. */
+/** The timeout for these actions, which is longer than the agent's own. */
 const timeoutMs = 15_000
 
 export function JoinDialog() {

@@ -7,7 +7,7 @@ import { Fact } from '../../parts/fact.tsx'
 import { localMember } from '../../state/members.ts'
 import { routeHash } from '../../state/route.ts'
 
-/** All that an event says, with a link to its member. */
+/** Lists all fields of an event, with a link to its member. */
 export function EventFacts({ event }: { readonly event: AgentEvent }) {
   const { event: _, from: __, member, time, ...others } = event
   return (
@@ -32,7 +32,7 @@ export function EventFacts({ event }: { readonly event: AgentEvent }) {
   )
 }
 
-/** The member that noticed it, or this agent. */
+/** Returns the member that reported the event, which by default is this agent. */
 export function sourceOf({ event, from }: AgentEvent): string {
   const isTold = event === 'suspect' || event === 'fail' || event === 'message'
   return isTold && typeof from === 'string' ? from : (localMember.value?.name ?? '')

@@ -22,7 +22,7 @@ import {
 import { EventFacts } from './event-facts.tsx'
 import { EventTable } from './event-table.tsx'
 
-/** What happened, the newest first. */
+/** The Events view: a list of the cluster's events, newest first. */
 export function EventsView() {
   const opened = useSignal<ListedEvent | undefined>(undefined)
   const isHeld = heldAt.value !== undefined

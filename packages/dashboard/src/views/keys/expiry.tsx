@@ -2,7 +2,7 @@ import { t } from '../../i18n/index.ts'
 import { spanText } from '../../i18n/span.ts'
 import { clockAhead, nowSeconds } from '../../state/clock.ts'
 
-/** When a key expires. Nothing if it never does. */
+/** Shows the time until a key expires, or "never". */
 export function Expiry({ at }: { readonly at: string | undefined }) {
   if (at === undefined) return <span class="nothing">{t('never')}</span>
   const ms = Date.parse(at) - clockAhead.value - nowSeconds.value

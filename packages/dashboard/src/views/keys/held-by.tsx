@@ -5,9 +5,9 @@ import { formatMs } from '../../logic/format.ts'
 import { summarizeSpread } from '../../logic/spread.ts'
 import { MemberName, shortestName } from '../../parts/member-name.tsx'
 
-/** Names in a sentence. If there are more, we give their number. */
+/** The maximum number of missing members to list by name. The rest are only counted. */
 const maxNames = 10
-/** How many cells have room for a name. */
+/** With more members than this, the cells are too narrow to show names. */
 const maxNamed = 12
 /** How long a slow replay takes. */
 const replayMs = 4_000

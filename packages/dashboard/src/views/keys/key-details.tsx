@@ -16,13 +16,13 @@ import { Expiry } from './expiry.tsx'
 import { HeldBy } from './held-by.tsx'
 import { ValueEditor } from './value-editor.tsx'
 
-/** A key: its value, its origin, and actions. */
+/** The details pane of a key, with its value, its writer, and buttons to edit or delete it. */
 export function KeyDetails({ name }: { readonly name: string }) {
   const value = useSignal<KeyValue | undefined>(undefined)
   const saves = useSignal(0)
   const isDeleting = useSignal(false)
   const read = async (signal: AbortSignal): Promise<void> => {
-    // Start anew after each attempt to save.
+    // Reading this signal makes polling restart after each attempt to save.
     void saves.value
     const shown = value.peek()?.version
     if (shown !== undefined && shown === (await keyApi.version(name, signal))) return

@@ -6,7 +6,10 @@ import { Field } from '../../parts/field.tsx'
 import { prefix, writeKey } from '../../state/keys.ts'
 import { look } from '../../state/route.ts'
 
-/** Asks for a key and its value. It does not overwrite an existing key unseen. */
+/**
+ * The dialog for a new key. It overwrites an existing key only if the reader ticks the box for
+ * that.
+ */
 export function KeyDialog({ onClose }: { readonly onClose: () => void }) {
   const write = async (form: FormData): Promise<string> => {
     const key = formText(form, 'key')

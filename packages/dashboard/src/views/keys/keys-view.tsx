@@ -21,7 +21,7 @@ import { KeyDetails } from './key-details.tsx'
 import { KeyDialog } from './key-dialog.tsx'
 import { KeyTable } from './key-table.tsx'
 
-/** Finding the folders takes a request for each. */
+/** Folders are polled rarely, because finding them can take one request per folder. */
 const foldersPauseMs = 30_000
 
 export function KeysView() {
@@ -72,7 +72,10 @@ export function KeysView() {
   )
 }
 
-/** They arrive later than the keys, so above the list they would move it under the pointer. */
+/**
+ * Lists the folders below the keys. They load later, so above the keys they would shift the list
+ * under the pointer.
+ */
 function Folders() {
   const problem = usePolling(pollFolders, () => foldersPauseMs)
   if (problem.value !== undefined) return <Problem error={problem.value} />
@@ -115,7 +118,7 @@ function List() {
   )
 }
 
-/** An agent without a store does not have these paths. */
+/** Whether an error means that the agent has no key/value store, and therefore no such routes. */
 function isWithoutStore(problem: unknown): boolean {
   return problem instanceof ApiProblem && (problem.status === 404 || problem.status === 405)
 }

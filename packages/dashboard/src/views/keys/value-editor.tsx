@@ -10,16 +10,18 @@ import { save } from '../../parts/save.ts'
 import { say } from '../../state/announcements.ts'
 import { writeKey } from '../../state/keys.ts'
 
-/** Longer text is shown as a dump, since nobody edits it in a field. */
+/**
+ * A value longer than this is shown as a hex dump, since it is too long to edit in a text field.
+ */
 const maxEditedBytes = 65_536
 const dumpedBytes = 1_024
 
 interface ValueEditorProps {
   readonly name: string
   readonly value: KeyValue
-  /** The key was deleted meanwhile. Saving creates it again. */
+  /** Whether the key has been deleted since it was opened. Saving then creates it again. */
   readonly isGone: boolean
-  /** Called after each attempt to save, also one that failed. */
+  /** Called after each attempt to save, whether or not it succeeded. */
   readonly onSave: () => void
 }
 

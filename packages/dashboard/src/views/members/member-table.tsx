@@ -26,7 +26,8 @@ const cells: Readonly<Record<MemberColumn, TableColumn<Member>['cell']>> = {
   address: ({ host, port }) => formatAddress(host, port),
   roundTrip: ({ roundTripMs, local }) =>
     local || roundTripMs == null ? <Nothing /> : formatMs(roundTripMs),
-  // How long it still has to answer matters more than since when it is suspect.
+  // For a suspect member, show the time left to answer, which matters more than how long it has
+  // been suspect.
   since: ({ since, suspicion }) =>
     suspicion === undefined ? <Age since={since} /> : <Countdown suspicion={suspicion} />,
   meta: ({ meta, suspicion }) => (
@@ -83,7 +84,7 @@ function sortBy(column: MemberColumn): void {
   order.value = { column, descending: isSame && !order.value.descending }
 }
 
-/** How many of the observers hear this member. */
+/** Shows how many of the reporting members see this member as alive. */
 export function HeardBy({ name }: { readonly name: string }) {
   const witnesses = Object.entries(matrix.value?.sees ?? {}).filter(([other]) => other !== name)
   const total = witnesses.length

@@ -4,7 +4,7 @@ import { matrix, notices } from '../../state/matrix.ts'
 import { localMember } from '../../state/members.ts'
 import { Steps } from '../now/steps.tsx'
 
-/** What is wrong with a member, how that is known, and what to do. */
+/** Shows the agent's diagnoses for one member, each with its evidence and recommended steps. */
 export function MemberVerdicts({ name }: { readonly name: string }) {
   const all = [...(matrix.value?.verdicts ?? []), ...notices.value]
   const found = all.filter(({ members }) => members.includes(name))

@@ -50,7 +50,7 @@ export function MembersView() {
   )
 }
 
-/** Hide states without members, unless they are selected. */
+/** Whether to show the filter button for a state: only if it has members, or is selected. */
 function isThere(state: MemberState): boolean {
   return stateCounts.value[state] > 0 || states.value.has(state)
 }

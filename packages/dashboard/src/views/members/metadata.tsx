@@ -5,7 +5,10 @@ import { formatBytes } from '../../logic/format.ts'
 import { pairsOf } from '../../logic/metadata.ts'
 import { Fact } from '../../parts/fact.tsx'
 
-/** Pairs as a list, other text as it is, other bytes as a dump. */
+/**
+ * Shows a member's metadata: key/value pairs as a list, other text unchanged, and binary data as a
+ * hex dump.
+ */
 export function Metadata({ meta }: { readonly meta: Bytes }) {
   return (
     <section>

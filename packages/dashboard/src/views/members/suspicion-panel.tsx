@@ -4,7 +4,7 @@ import { Countdown } from '../../parts/countdown.tsx'
 import { StateIcon } from '../../parts/icons.tsx'
 import { look } from '../../state/route.ts'
 
-/** Who suspects a member, and how long it has to answer. */
+/** Shows which members suspect this member, and how long it has left to answer. */
 export function SuspicionPanel({ member }: { readonly member: Member }) {
   const { suspicion } = member
   if (suspicion === undefined) return null

@@ -16,7 +16,7 @@ import {
 } from '../../state/moment.ts'
 import { speaks } from './cells.ts'
 
-/** Minutes between two labels. */
+/** The minutes between two labels on the time axis, for each time range. */
 const tickMinutes = { 2: 0.5, 10: 2, 60: 10 } as const
 
 interface AxisProps {
@@ -25,7 +25,10 @@ interface AxisProps {
   readonly hasLines: boolean
 }
 
-/** The time axis, where readers can go back, and the observers. */
+/**
+ * The board's header: a time axis on which the reader can pick a past moment, and the names of the
+ * observing members.
+ */
 export function Axis({ columns, hasLines }: AxisProps) {
   const widths = columns.map(({ members }) => `${members.length}fr`).join(' ')
   return (
@@ -51,7 +54,7 @@ export function Axis({ columns, hasLines }: AxisProps) {
   )
 }
 
-/** The choice of the observer. */
+/** A menu for choosing which member's view the board shows. */
 function Eyes() {
   const names = Object.keys(matrix.value?.sees ?? {}).sort()
   return (

@@ -4,7 +4,10 @@ import { heardAt, isLive } from '../../state/connection.ts'
 import { matrix } from '../../state/matrix.ts'
 import { allMembers, localMember } from '../../state/members.ts'
 
-/** The members that report nothing, such as Go programs. Until the view has come, that is all. */
+/**
+ * Counts the members that do not report their view, such as Go programs. Before the first poll, it
+ * counts all members.
+ */
 export function silentCount(): number {
   const { value: view } = matrix
   if (view === undefined) return allMembers.value.length

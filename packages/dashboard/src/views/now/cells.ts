@@ -5,14 +5,17 @@ import type { Seen } from '../../logic/past.ts'
 import { matrix, past } from '../../state/matrix.ts'
 import { end, moment } from '../../state/moment.ts'
 
-/** A cell: how the observers of a column hear the members of a row. */
+/** One cell of the board, which shows whether the column's members can reach the row's members. */
 export interface CellContent {
   readonly kind: 'silent' | 'self' | 'heard' | 'never' | 'doubted' | 'lost' | 'one'
   readonly text: string
   readonly label: string
 }
 
-/** How many members of a group we check for a cell. That is enough to see what is wrong. */
+/**
+ * The maximum number of a group's members to check for one cell. A sample of this size is enough to
+ * show a problem.
+ */
 const maxLooked = 60
 
 /** Whether we know what this member sees at the moment shown. */
@@ -28,7 +31,7 @@ export function cellOf(row: BoardRow, column: BoardRow, isLost: boolean): CellCo
   if (row.isMember && row.name === name) return { kind: 'self', text: '', label: t('itself') }
   const count = counter(witnesses, row.members)
   const [lost, doubted] = [count('failed'), count('suspect')]
-  // A row that stands for many says how many it is about.
+  // In a row for a group, add the number of affected members.
   const text = (sign: string, of: number) => (row.isMember ? sign : `${sign} ${of}`)
   if (lost > 0) {
     const kind = isLost ? 'lost' : 'one'
@@ -49,7 +52,10 @@ export function cellOf(row: BoardRow, column: BoardRow, isLost: boolean): CellCo
   }
 }
 
-/** Counts the members that any witness sees in a state. Those that never changed are alive. */
+/**
+ * Returns a function that counts the members which any observer sees in a given state. Members with
+ * no recorded change count as alive.
+ */
 function counter(witnesses: readonly string[], members: readonly string[]) {
   const { value: known } = past
   const at = moment.value ?? end.value

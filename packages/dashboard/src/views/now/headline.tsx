@@ -14,10 +14,10 @@ import { calmTitle, silentCount } from './calm-title.ts'
 import { lastDoubt } from './hour.ts'
 import { Calm, Steps } from './steps.tsx'
 
-/** How many further verdicts have a line. */
+/** The maximum number of additional verdicts to list below the main one. */
 const maxMore = 4
 
-/** The worst problem: what it is, since when, who says so and why. Next to it, what to do. */
+/** Shows the most serious problem, with its start, its evidence and the recommended steps. */
 export function Headline() {
   const verdicts = matrix.value?.verdicts ?? []
   const [member] = doubted.value
@@ -84,7 +84,7 @@ function Trouble({ verdict, more }: { readonly verdict: Verdict; readonly more: 
   )
 }
 
-/** Since when, with a link to that moment while the agents have data for it. */
+/** Shows when a problem began, as a link to that moment if the agents still have data for it. */
 function Since({ since }: { readonly since: string }) {
   const at = Date.parse(since)
   const span = spanText(nowSeconds.value + clockAhead.value - at)
@@ -147,7 +147,7 @@ function CalmSince() {
   )
 }
 
-/** The sentence, with a link for each member in it. */
+/** Turns each member name in a sentence into a link. */
 function linked(text: string, names: readonly string[]): ComponentChildren {
   const [name, ...others] = names
   const at = name === undefined ? -1 : text.indexOf(name)

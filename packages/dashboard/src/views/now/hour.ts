@@ -1,7 +1,7 @@
 import type { Doubt } from '../../logic/past.ts'
 import { past } from '../../state/matrix.ts'
 
-/** The suspicion of the last hour that ended last. */
+/** Returns the most recently ended suspicion of the last hour. */
 export function lastDoubt(): (Doubt & { readonly name: string }) | undefined {
   const doubts = (past.value?.members ?? []).flatMap((name) => {
     const doubt = past.value?.lastDoubt(name)

@@ -30,7 +30,10 @@ function bandsOf(row: BoardRow): Band[] {
   return [whole, ...marked.filter(({ kind }) => kind === 'doubted' || kind === 'lost')]
 }
 
-/** The bands of the member that hears nobody, since it began to suspect the others. */
+/**
+ * Returns the timeline of this agent when it is cut off: healthy until it began to suspect the
+ * others, and lost since.
+ */
 function ownBands(): Band[] {
   const verdict = matrix.value?.verdicts.find(({ code }) => code === 'cut-off')
   const since = Math.max(begin.value, Date.parse(verdict?.since ?? '') || begin.value)
@@ -84,7 +87,7 @@ function Words({ row, band, isHearsay }: WordsProps) {
     const heard = member?.lastSeen
     return <span>{heard === undefined ? '' : t('lastHeard', { time: momentText(heard) })}</span>
   }
-  // The band may start before the visible time.
+  // Use the member's own failure time, because the band is clipped to the visible time range.
   const since = member?.state === 'failed' ? Date.parse(member.since ?? '') : band.from
   return (
     <>
@@ -94,9 +97,12 @@ function Words({ row, band, isHearsay }: WordsProps) {
   )
 }
 
-/** Who first suspected it, beside the mark if there is room. */
+/**
+ * Labels a suspicion with its time and the member that raised it, if there is room beside the mark.
+ */
 function DoubtWords({ row, bands }: { readonly row: BoardRow; readonly bands: readonly Band[] }) {
-  // When a member returns, some still suspect it. Skip that, also because the band is in the way.
+  // Skip a suspicion that directly follows a failure. It only means that some members have not yet
+  // seen the recovery, and the failure's band leaves no room.
   const doubt = bands.findLast(
     ({ kind }, index) => kind === 'doubted' && bands[index - 1]?.kind !== 'lost',
   )

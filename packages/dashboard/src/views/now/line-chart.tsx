@@ -7,7 +7,7 @@ interface LineChartProps {
   readonly about: string
   /** The columns of the history to add up. */
   readonly columns: readonly string[]
-  /** A factor for the values. */
+  /** A factor by which all values are multiplied. */
   readonly times?: number
   readonly format: (value: number) => string
 }

@@ -20,7 +20,9 @@ const width = 1_000
 const x = (at: number): number =>
   Math.round(((at - begin.value) / (end.value - begin.value)) * width * 10) / 10
 
-/** Members at one place: each has a thin line over time, and a point for every observer. */
+/**
+ * The row for a group of members. Each member has a thin timeline, and a point for every observer.
+ */
 export function Lines({ row, columns }: LinesProps) {
   const { members, name } = row
   const pointed = useSignal<string | undefined>(undefined)
@@ -85,7 +87,7 @@ function Plate({ row, lost }: { readonly row: BoardRow; readonly lost: readonly 
   const from = Math.min(
     ...lost.map((name) => past.value?.bands(name, 0, end.value).at(-1)?.from ?? end.value),
   )
-  // If the block is narrow, the label goes to its end.
+  // If the block is too narrow for the label, align the label with its right end.
   const part = x(Math.max(from, begin.value)) / 10
   const isNarrow = part > 55
   return (
@@ -128,7 +130,10 @@ interface PointsProps extends Omit<LinesProps, 'row'> {
   readonly at: number
 }
 
-/** Who hears whom, with a column for each member. Silent members are no observers. */
+/**
+ * Draws a grid of which members can reach which, with a column for each member. A member that does
+ * not report has an empty column.
+ */
 function Points({ members, columns, at }: PointsProps) {
   const witnesses = columns.flatMap((column) => column.members)
   const speaking = witnesses.map(speaks)
@@ -183,7 +188,10 @@ interface Run {
   readonly to: number
 }
 
-/** Neighbours with the same state become one shape. Nothing is drawn for members that are heard. */
+/**
+ * Merges adjacent cells with the same state into one run. Cells that need no mark, such as alive
+ * members, are left out.
+ */
 function runs(states: readonly (string | undefined)[]): Run[] {
   const found: Run[] = []
   for (const [index, state] of states.entries()) {

@@ -11,7 +11,10 @@ import { Headline } from './headline.tsx'
 import { Lines } from './lines.tsx'
 import { Row } from './row.tsx'
 
-/** The first view: what is wrong, since when, who says so, and what to do. */
+/**
+ * The dashboard's first view: the current problem, its recommended steps, and the members' recent
+ * history.
+ */
 export function NowView() {
   const { value: view } = matrix
   if (view === undefined || members.value === undefined) {

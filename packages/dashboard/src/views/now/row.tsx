@@ -16,7 +16,7 @@ interface RowProps {
   readonly columns: readonly BoardRow[]
 }
 
-/** A row over time. It opens to show what each observer says. */
+/** One row of the board: a timeline, followed by one cell for each observer's view. */
 export function Row({ row, columns }: RowProps) {
   const trouble = troubleOf(row)
   const member = row.isMember ? members.value?.get(row.name) : undefined

@@ -12,7 +12,7 @@ interface StepsProps {
   readonly steps: Verdict['steps']
 }
 
-/** What to do, each with a command to copy. */
+/** Lists the recommended steps for a problem, with commands that the reader can copy. */
 export function Steps({ title, steps }: StepsProps) {
   return (
     <>
@@ -51,7 +51,7 @@ function Command({ text }: { readonly text: string }) {
   )
 }
 
-/** When there is nothing to do: a summary. */
+/** The cluster summary that replaces the recommended steps when nothing is wrong. */
 export function Calm() {
   const far = farthest()
   const failures = failuresOfHour()

@@ -82,7 +82,10 @@ export function App() {
   )
 }
 
-/** The address already names the view, so a normal link within the page would not work. */
+/**
+ * Returns a click handler that focuses an element. A normal in-page link would not work, because
+ * the URL's hash selects the view.
+ */
 function skipTo(id: string): (event: Event) => void {
   return (event) => {
     event.preventDefault()

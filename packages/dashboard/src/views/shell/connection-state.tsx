@@ -6,7 +6,7 @@ import { localMember } from '../../state/members.ts'
 import { signIn } from '../../state/session.ts'
 import { health } from '../../state/stats.ts'
 
-/** Whether the page is live, which agent it uses, and how healthy that agent feels. */
+/** Shows whether the page is connected, to which agent, and that agent's local health score. */
 export function ConnectionState() {
   if (signIn.value !== 'none') return null
   const score = health.value ?? 0
@@ -28,7 +28,10 @@ export function ConnectionState() {
   )
 }
 
-/** The agent that we use. Each agent has its own page, which shows what that agent sees. */
+/**
+ * Shows which agent serves this page, with a menu to switch to another. Each agent's page shows
+ * that agent's own view.
+ */
 function Through() {
   const name = localMember.value?.name
   if (name === undefined) return null

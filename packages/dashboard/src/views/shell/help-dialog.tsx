@@ -12,7 +12,7 @@ import { viewTitles } from './navigation.tsx'
 const languageNames = { en: 'EN', zh: '中文' } as const
 const themeNames = { system: 'themeSystem', light: 'themeLight', dark: 'themeDark' } as const
 
-/** Reload the page, so that none of the data stays. */
+/** Forgets the token and reloads the page, so that none of the cluster's data stays in memory. */
 function signOut(): void {
   useToken(undefined)
   location.reload()

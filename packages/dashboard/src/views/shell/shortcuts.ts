@@ -25,7 +25,7 @@ function pressed(key: string): boolean {
   return true
 }
 
-/** Returns the focus to the row of the details. */
+/** Closes the details pane, and returns the focus to its row in the table. */
 function closeDetails(): void {
   const close = document.querySelector<HTMLElement>('[data-close]')
   if (close === null) return

@@ -7,10 +7,10 @@ import { doubted, localMember } from '../../state/members.ts'
 import { routeHash } from '../../state/route.ts'
 import { calmTitle } from '../now/calm-title.ts'
 
-/** The headline of the first view, as a link to it. */
+/** Repeats the headline of the Now view above the other views, as a link to it. */
 export function VerdictLine() {
   const { value: view } = matrix
-  // Keeps its place until the verdicts are known.
+  // Render an empty line until the verdicts have loaded, so that the layout does not shift.
   if (view === undefined) return <p class="verdict-line">{'\u00a0'}</p>
   const [doubtful] = doubted.value
   const hasVerdicts = view.verdicts.length > 0

@@ -8,10 +8,16 @@ import { PlainTable } from '../../parts/plain-table.tsx'
 import { usePolling } from '../../state/polling.ts'
 import { pollTopics, type TopicsRead, topicsRead } from '../../state/topics.ts'
 
-/** Ignore small amounts: our own request for this table is on the link, too. */
+/**
+ * Fewer waiting bytes than this are not shown, because our own request for this table uses the link
+ * too.
+ */
 const worthTelling = 1_000
 
-/** Topics with their publishers and subscribers, who does what, and the connections in between. */
+/**
+ * The Topics view: topics with their publishers and subscribers, request handlers and singletons,
+ * and the links between members.
+ */
 export function TopicsView() {
   const problem = usePolling(pollTopics)
   if (problem.value instanceof ApiProblem && problem.value.status === 404) {
@@ -104,7 +110,7 @@ function LinkTable({ links }: Links) {
     const waitingBytes = link.waitingBytes + (other?.waitingBytes ?? 0)
     found.set(key, { ...(other ?? link), waitingBytes })
   }
-  // Those that somebody may have to look at come first: where data waits, then the newest.
+  // Sort the links that may need attention first: those with waiting data, and then the newest.
   const sorted = [...found.values()].sort(
     (a, b) =>
       Math.floor(b.waitingBytes / worthTelling) - Math.floor(a.waitingBytes / worthTelling) ||
