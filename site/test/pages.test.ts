@@ -41,8 +41,8 @@ afterAll(async () => {
 const says = (page: Page, text: RegExp) =>
   expect.poll(() => page.locator('.caption').textContent()).toMatch(text)
 
-describe('The cluster on the first page', () => {
-  it('finds out that a process was killed, and that it is back', async () => {
+describe('The demo cluster on the home page', () => {
+  it('detects that a process was killed, and that it has restarted', async () => {
     const page = await pages.open(`${origin}/index.html`)
     await page.locator('.cluster.ready').waitFor()
     await page.getByRole('button', { name: 'Kill web-3' }).click()
@@ -54,7 +54,7 @@ describe('The cluster on the first page', () => {
     await says(page, /^web.3 is back/)
   })
 
-  it('does so by keyboard, without motion, in Chinese', async () => {
+  it('works by keyboard, with reduced motion and in Chinese', async () => {
     const page = await pages.open(`${origin}/zh/index.html`, { reducedMotion: 'reduce' })
     await page.locator('.cluster.ready').waitFor()
     await page.getByRole('button', { name: '让 web-5 崩溃' }).focus()
@@ -62,7 +62,7 @@ describe('The cluster on the first page', () => {
     await says(page, /^其他进程都知道 web.5 故障了/)
   })
 
-  it('goes on in two halves when the network is cut, and becomes one again', async () => {
+  it('splits in two when the network is cut, and merges when it is repaired', async () => {
     const page = await pages.open(`${origin}/index.html`)
     await page.locator('.cluster.ready').waitFor()
     await page.getByRole('button', { name: 'Cut the network in two' }).click()
@@ -75,7 +75,7 @@ describe('The cluster on the first page', () => {
 it.each([
   ['English', ''],
   ['Chinese', 'zh/'],
-])('The first page, the top bar and the menu lead with the library in %s', async (_, folder) => {
+])('The home page, the top bar and the menu link to the library first in %s', async (_, folder) => {
   const page = await pages.open(`${origin}/${folder}index.html`)
   const firstLink = (part: string) => page.locator(`${part} a`).first()
   const library = `/${folder}packages/memberlist.html`
@@ -108,7 +108,7 @@ describe.each(['light', 'dark'] as const)('In the %s theme', (colorScheme) => {
     'internals/failure-detection',
     'api/hearsay',
   ]
-  it.each(shown)('%s fits a phone, and can be used by all', async (name) => {
+  it.each(shown)('%s fits a phone, and has no accessibility violation', async (name) => {
     const viewport = { width: 390, height: 844 }
     const page = await pages.open(`${origin}/${name}.html`, { colorScheme, viewport })
     await page.getByRole('heading', { level: 1 }).waitFor()

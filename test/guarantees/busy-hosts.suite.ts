@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { createNetwork, startMember } from '../support/index.ts'
 
-it('three hosts that block at the same moment have one winner and one holder', async () => {
+it('three hosts whose event loops block at once still have one claim winner and one lock holder', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
   const members = await Promise.all(hosts.map((host) => startMember({ host })))
@@ -33,29 +33,32 @@ it('three hosts that block at the same moment have one winner and one holder', a
   }
 })
 
-it.for([0, 1])('host %i keeps its lock while it works in steps of 2.3 s', async (index) => {
-  const network = await createNetwork()
-  const members = []
-  for (const host of network.hosts(3)) {
-    network.publish([host])
-    members.push(await startMember({ host }))
-  }
-  await Promise.all(members.map((each) => each.run((cluster) => cluster.ready({ members: 3 }))))
-  const wasAborted = await members[index].run((cluster) =>
-    cluster.lock('batch', async ({ signal }) => {
-      let endsAt = performance.now() + 2_300
-      for (let step = 0; step < 5; step++) {
-        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, endsAt - performance.now())
-        endsAt = performance.now() + 2_300
-        await new Promise(setImmediate)
-      }
-      return signal.aborted
-    }),
-  )
-  expect(wasAborted).toBe(false)
-})
+it.for([0, 1])(
+  'host %i keeps its lock while it blocks its event loop for 2.3 s at a time',
+  async (index) => {
+    const network = await createNetwork()
+    const members = []
+    for (const host of network.hosts(3)) {
+      network.publish([host])
+      members.push(await startMember({ host }))
+    }
+    await Promise.all(members.map((each) => each.run((cluster) => cluster.ready({ members: 3 }))))
+    const wasAborted = await members[index].run((cluster) =>
+      cluster.lock('batch', async ({ signal }) => {
+        let endsAt = performance.now() + 2_300
+        for (let step = 0; step < 5; step++) {
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, endsAt - performance.now())
+          endsAt = performance.now() + 2_300
+          await new Promise(setImmediate)
+        }
+        return signal.aborted
+      }),
+    )
+    expect(wasAborted).toBe(false)
+  },
+)
 
-it('a host keeps its lock in steps of 2.3 s while a deploy replaces the others', async () => {
+it('a host that blocks for 2.3 s at a time keeps its lock while a deploy replaces the others', async () => {
   const network = await createNetwork()
   const hosts = network.hosts(5)
   const start = (index) => startMember({ host: network.publish([hosts[index]])[0] })

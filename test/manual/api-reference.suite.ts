@@ -8,7 +8,7 @@ const pagesIn = (folder) =>
     readdirSync(folder).map((file) => [file, readFileSync(join(folder, file), 'utf8')]),
   )
 
-it('docs/api is what the sources say (npm run docs)', async () => {
+it('docs/api is up to date with the sources (npm run docs)', async () => {
   const folder = temporaryFolder()
   const script = ['--import', './scripts/typescript.mjs', 'scripts/docs/api-reference.ts', folder]
   await run([process.execPath, ...script], { cwd: root })

@@ -52,11 +52,11 @@ function brokenBold(text: string): string[] {
 describe.each(documents)('%s', (document) => {
   const text = read(document)
 
-  it('has bold text that is shown as such', () => {
+  it('has no broken bold markup', () => {
     expect(brokenBold(text)).toEqual([])
   })
 
-  it('links to what exists', () => {
+  it('has no links to missing files', () => {
     const broken = links(text)
       .filter((target) => !/^https?:/.test(target))
       .map((target) => target.split('#')[0])
@@ -92,7 +92,7 @@ describe.each(documents)('%s', (document) => {
     expect(named.filter((name) => !exist.has(name))).toEqual([])
   })
 
-  it('installs nothing by a name that is not ours yet', () => {
+  it('does not install our packages by name before they are published', () => {
     const commands = text.match(/\bnpm (?:install|i|exec|create) [^\n`&;|]+/g) ?? []
     const byName = /\s(?:hearsay|@hearsay\/\w+)(?:@\S+)?(?=['"\s]|$)/
     expect(commands.filter((command) => byName.test(command))).toEqual([])
@@ -113,14 +113,14 @@ describe.each(documents)('%s', (document) => {
   })
 })
 
-describe('A bound in a document', () => {
-  it.each(documents)('of %s is the one in the code (npm run docs)', (path) => {
+describe('A limit quoted in a document', () => {
+  it.each(documents)('matches the code in %s (npm run docs)', (path) => {
     const document = read(path)
     expect(document).toBe(withBounds(document))
     expect(halfSourced(document)).toEqual([])
   })
 
-  it('that the code does not have is told', () => {
+  it('is updated from the code, and is an error if its name or unit is unknown', () => {
     expect(() => withBounds('at most 7<!--kv.nothing-->')).toThrow('kv.nothing')
     expect(() => withBounds('at most 7 apples<!--kv.valueBytes-->')).toThrow('apples')
     expect(withBounds('up to 7 KiB<!--kv.valueBytes--> each')).toBe(
@@ -134,7 +134,7 @@ it('the type Settings has the current text and default of each setting (npm run 
 })
 
 describe.each(tuningDocuments)('%s', (path, language) => {
-  it('has the settings as they are (npm run docs)', () => {
+  it('has an up-to-date table of settings (npm run docs)', () => {
     const document = read(path)
     expect(document).toBe(withSettingsTable(document, language))
   })

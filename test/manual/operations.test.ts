@@ -73,7 +73,7 @@ describe.each(['docs/operations/monitoring.md', 'docs/zh/operations/monitoring.m
     const operations = read(page)
     const spans = new Set([...operations.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span))
 
-    it('has every metric', () => {
+    it('documents every metric', () => {
       const documented = [...exposed].filter(
         (name) => !/^(process|nodejs)_/.test(name) && !(name in deprecatedMetrics),
       )
@@ -81,7 +81,7 @@ describe.each(['docs/operations/monitoring.md', 'docs/zh/operations/monitoring.m
       expect(documented.filter((name) => !spans.has(name))).toEqual([])
     })
 
-    it('has every warning and every reason of refusal', () => {
+    it('documents every warning code and rejection reason', () => {
       const agent = [...read('packages/agent/src/daemon/run.ts').matchAll(/code: '([\w-]+)'/g)]
       const codes = [
         ...rejectionReasons,
@@ -93,7 +93,7 @@ describe.each(['docs/operations/monitoring.md', 'docs/zh/operations/monitoring.m
       expect(codes.filter((code) => !spans.has(code))).toEqual([])
     })
 
-    it('has every alert', () => {
+    it('documents every alert', () => {
       const rules = read('deploy/prometheus/hearsay.rules.yml')
       const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name)
       expect(alerts.length).toBeGreaterThan(15)
@@ -127,7 +127,7 @@ describe('deploy/', () => {
     expect(used.filter((name) => !exposed.has(name))).toEqual([])
   })
 
-  it('has a dashboard whose panels are told apart, and do not overlap', () => {
+  it('has a dashboard whose panels have unique ids and do not overlap', () => {
     expect(new Set(panels.map(({ id }) => id)).size).toBe(panels.length)
     const covers = ({ gridPos: one }: Panel, { gridPos: other }: Panel): boolean =>
       one.x < other.x + other.w &&
@@ -143,7 +143,7 @@ describe('deploy/', () => {
     }
   })
 
-  it('has a dashboard that uses no variable which it does not have', () => {
+  it('has a dashboard that uses no undefined variable', () => {
     const names = templating.list.map(({ name }) => `$${name}`)
     const used = queries.flatMap((query) => query.match(/\$(?!__)\w+/g) ?? [])
     expect(used.length).toBeGreaterThan(40)
@@ -151,7 +151,7 @@ describe('deploy/', () => {
   })
 })
 
-it('requests for an agent on Kubernetes what the manual says that it needs', () => {
+it('the Kubernetes manifest requests the resources that the manual says an agent needs', () => {
   const sizing = read('docs/operations/agent.md')
   const manifest = read('deploy/kubernetes/statefulset.yaml')
   const baseMiB = Number(/(\d+) MiB plus four times `--kv-max-bytes`/.exec(sizing)?.[1])

@@ -36,7 +36,7 @@ it.each(['README.md', 'README.zh-CN.md'])('%s stays short enough to be read', (d
 })
 
 describe('the membership program in the README', () => {
-  it('finds the other, and tells when it is killed', async () => {
+  it('finds a second process, and reports when that one is killed', async () => {
     needs('loopback addresses')
     const code = membership.replaceAll('127.0.0.1', '127.46.79.48')
     const both = [runExample('membership.mjs', code), runExample('membership.mjs', code)]
@@ -51,7 +51,7 @@ describe('the toolkit program in the README', () => {
   const machine = new Machine()
   afterAll(() => machine.close())
 
-  it('hears all who run it, and sends each report once', async () => {
+  it('receives the greetings of all processes, and sends each report once', async () => {
     // Beside the toolkit, put together: from its sources it takes long to load.
     const file = join(dirname(MEMBER), 'hello.mjs')
     writeFileSync(file, toolkit.replace("'hearsay'", "'./toolkit.js'"))
@@ -71,7 +71,7 @@ describe('the toolkit program in the README', () => {
 })
 
 describe('the code in the README of the library', () => {
-  it('runs as it stands', async () => {
+  it('runs unchanged', async () => {
     const program = runExample('members.mjs', twentyLines)
     expect(await program.ended).toBe(0)
     expect(program.lines.map((line) => line.replace(/[\d.]+ ms/, 'N ms')).sort()).toEqual([
@@ -93,8 +93,8 @@ describe('the example of requests in the README of the library', () => {
   })
 })
 
-describe('the example of a service in it', () => {
-  it('finds the others on its host, and says farewell when it is stopped', async () => {
+describe('the example of a service in the README of the library', () => {
+  it('finds the other instances on its host, and leaves gracefully when it is stopped', async () => {
     needs('loopback addresses')
     needs('signals')
     // On an address of its own, so that it meets no other test.

@@ -53,11 +53,11 @@ describe.each(translations)('%s', (chinese, english) => {
     expect(outline(read(chinese))).toEqual(outline(read(english)))
   })
 
-  it(`leads to the documents that ${english} leads to`, () => {
+  it(`links to the same documents as ${english}`, () => {
     expect(linked(chinese)).toEqual(linked(english))
   })
 
-  it('leads to the Chinese one where there are both', () => {
+  it('links to the Chinese version of a document if there is one', () => {
     const files = targets(chinese).filter((file) => !file.startsWith('docs/zh/'))
     const translated = new Set(translations.map(([, original]) => original))
     expect(files.filter((file) => translated.has(file) && file !== english)).toEqual([])

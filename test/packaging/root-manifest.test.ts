@@ -2,6 +2,6 @@ import { expect, it } from 'vitest'
 import manifest from '../../package.json' with { type: 'json' }
 import { rootManifest } from '../../scripts/build/root-manifest.ts'
 
-it('the root package offers what the toolkit and the command do (npm run build)', () => {
+it("the root package.json exports the toolkit's entry points and the command (npm run build)", () => {
   expect(manifest).toEqual(rootManifest())
 })

@@ -24,7 +24,7 @@ describe('a check that cannot run', { timeout: 120_000 }, () => {
     expect(status).toBe(1)
   })
 
-  it('is named with its reason elsewhere', () => {
+  it('is reported as skipped, with its reason, outside CI', () => {
     const { status, stdout } = checkWithoutGo('')
     expect(stdout).toMatch(/SKIPPED migration-table: .*needs Go\n0 passed, 0 failed, 1 skipped\n$/)
     expect(status).toBe(0)
@@ -32,7 +32,7 @@ describe('a check that cannot run', { timeout: 120_000 }, () => {
 })
 
 it.each(['build', 'unit-long', 'site', 'upgrade'])(
-  'the schedule runs every check once and in its turn, also if %s is late',
+  'the CI schedule runs every check once and in order, even if %s is slow',
   async (late) => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())

@@ -32,7 +32,7 @@ function startApplication(name: string, more: object = {}): void {
   onTestFinished(() => application.kill())
 }
 
-it("shows an application's joining and degraded processes, and who runs its singleton", async () => {
+it("the dashboard shows an application's joining and degraded processes, and which one runs its singleton", async () => {
   const page = await pages.open(`${agent.url}/#/now`)
   const text = () => page.locator('main').textContent()
   startApplication('web-1', { bootstrapTimeoutMs: 600_000 })

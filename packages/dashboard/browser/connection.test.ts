@@ -19,8 +19,8 @@ const first = (): Agent => {
   return agent
 }
 
-describe('an agent that asks for a token', () => {
-  it('is shown nothing of before the right one is given, which is kept for the tab', async () => {
+describe('the dashboard of an agent that requires a token', () => {
+  it('shows no data until the right token is entered, and keeps the token for the tab', async () => {
     const agent = cluster.add(await Agent.start('guarded', '--token', token))
     const page = await pages.open(agent.url)
     await page.getByText('This agent asks for a token').waitFor()
@@ -42,8 +42,8 @@ describe('an agent that asks for a token', () => {
   })
 })
 
-describe('an agent that ends', () => {
-  it('leaves its last picture, greyed and dated, until it is back', async () => {
+describe("the dashboard's connection to its agent", () => {
+  it('shows the last data greyed out and dated until a killed agent is back', async () => {
     const agent = first()
     const page = await pages.open(agent.url)
     await row(page, 'node-2').waitFor()
@@ -61,7 +61,7 @@ describe('an agent that ends', () => {
     await expect.poll(() => page.locator('main').getAttribute('data-stale')).toBe(null)
   })
 
-  it('that stands still is noticed too, though its connections are open', async () => {
+  it('detects a frozen agent although its connections stay open', async () => {
     const agent = cluster.add(await Agent.start('still'))
     const page = await pages.open(agent.url)
     await row(page, 'still').waitFor()
@@ -71,7 +71,7 @@ describe('an agent that ends', () => {
     await page.getByText('live', { exact: true }).first().waitFor()
   })
 
-  it('is let go by a page that nobody sees, and taken up again when somebody does', async () => {
+  it('closes after a minute in a hidden page, and reopens when the page is visible', async () => {
     const page = await pages.open(first().url)
     await row(page, 'node-2').waitFor()
     await page.clock.install()
@@ -87,7 +87,7 @@ describe('an agent that ends', () => {
     await page.getByText('live', { exact: true }).first().waitFor()
   })
 
-  it('is let go at once by a hidden page when another tab connects', async () => {
+  it('closes at once in a hidden page when another tab connects', async () => {
     const page = await pages.open(first().url)
     await row(page, 'node-2').waitFor()
     await page.evaluate(() => void Object.defineProperty(document, 'hidden', { value: true }))
@@ -97,7 +97,7 @@ describe('an agent that ends', () => {
     await row(other, 'node-2').waitFor()
   })
 
-  it('was never there for a page that is loaded when it cannot be read', async () => {
+  it('says that no data has been read if the API is unreachable when the page loads', async () => {
     const agent = cluster.add(await Agent.start('mute'))
     const page = await pages.open(agent.url)
     await row(page, 'mute').waitFor()
@@ -108,8 +108,8 @@ describe('an agent that ends', () => {
   })
 })
 
-describe('an action', () => {
-  it('joins members after a question, and tells why it could not', async () => {
+describe('the Actions view', () => {
+  it('joins members after a confirmation, and shows why a join failed', async () => {
     const agent = cluster.add(await Agent.start('lonely'))
     const page = await pages.open(agent.url)
     await page.getByText('This member is alone.').waitFor()
@@ -127,7 +127,7 @@ describe('an action', () => {
     await expect.poll(() => page.locator('tbody tr').count()).toBeGreaterThan(1)
   })
 
-  it('sets the metadata', async () => {
+  it("sets the member's metadata", async () => {
     const page = await pages.open(`${first().url}/#/actions`)
     await page.getByRole('button', { name: /^Set the metadata/ }).click()
     const dialog = page.getByRole('dialog')
@@ -138,7 +138,7 @@ describe('an action', () => {
     expect(self.meta).toEqual({ text: 'role=cache' })
   })
 
-  it('rotates the key in three steps, each with its question', async () => {
+  it('rotates the gossip key in three steps, each with a confirmation', async () => {
     const key = Buffer.alloc(32, 7).toString('base64')
     const agent = cluster.add(await Agent.start('sealed', '--key', key))
     const page = await pages.open(`${agent.url}/#/actions`)
@@ -158,7 +158,7 @@ describe('an action', () => {
     await expect.poll(() => page.locator('.key-list li').count()).toBe(1)
   })
 
-  it('leaves only when the name is written', async () => {
+  it("leaves the cluster only after the member's name is typed", async () => {
     const agent = cluster.add(await Agent.start('leaver', '--join', first().gossip))
     const page = await pages.open(`${agent.url}/#/actions`)
     await page.getByRole('button', { name: /^Leave the cluster/ }).click()

@@ -26,8 +26,8 @@ afterAll(async () => {
 
 const views = ['now', 'members', 'keys', 'topics', 'events', 'actions', 'work'] as const
 
-describe.each(['light', 'dark'] as const)('in the %s theme', (colorScheme) => {
-  it('axe finds no violation in any view', async () => {
+describe.each(['light', 'dark'] as const)('the dashboard in the %s theme', (colorScheme) => {
+  it('has no accessibility violation in any view, according to axe', async () => {
     const page = await pages.open(url, { colorScheme })
     await row(page, 'db-1').waitFor()
     for (const view of views) {
@@ -42,7 +42,7 @@ describe.each(['light', 'dark'] as const)('in the %s theme', (colorScheme) => {
     expect(await violations(page), 'help').toEqual([])
   })
 
-  it('tells who has a value that was just saved, and who does not have it yet', async () => {
+  it('shows which members have received a saved value, and which have not', async () => {
     const page = await pages.open(url, { colorScheme, viewport: { width: 1440, height: 900 } })
     const [, , , , victim] = cluster.agents
     victim?.signal('SIGSTOP')
@@ -66,8 +66,8 @@ describe.each(['light', 'dark'] as const)('in the %s theme', (colorScheme) => {
   })
 })
 
-describe('the language', () => {
-  it('is that of the browser, until another is chosen, which is remembered', async () => {
+describe("the dashboard's language", () => {
+  it('follows the browser until the reader chooses one, and remembers that choice', async () => {
     const page = await pages.open(url, { locale: 'zh-CN' })
     await page.getByRole('heading', { name: '成员' }).waitFor()
     expect(await page.locator('html').getAttribute('lang')).toBe('zh-CN')
@@ -84,8 +84,8 @@ describe('the language', () => {
   })
 })
 
-describe('the theme', () => {
-  it('is that of the system, until another is chosen, which is remembered', async () => {
+describe("the dashboard's theme", () => {
+  it('follows the system until the reader chooses one, and remembers that choice', async () => {
     const page = await pages.open(url, { colorScheme: 'dark' })
     const ground = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor)
     const scheme = () =>
@@ -101,8 +101,8 @@ describe('the theme', () => {
   })
 })
 
-describe('a keyboard', () => {
-  it('is enough: skip links, views, search, rows, details and back', async () => {
+describe('keyboard navigation', () => {
+  it('reaches the skip links, views, search, rows and details', async () => {
     const page = await pages.open(url)
     await row(page, 'db-1').waitFor()
     const focused = () => page.evaluate(() => document.activeElement?.textContent ?? '')
@@ -133,7 +133,7 @@ describe('a keyboard', () => {
     await expect.poll(() => page.getByRole('dialog').count()).toBe(0)
   })
 
-  it('has no single keys as shortcuts where they are turned off', async () => {
+  it('ignores single-key shortcuts when they are turned off', async () => {
     const page = await pages.open(url)
     await row(page, 'db-1').waitFor()
     await page.keyboard.press('?')
@@ -147,8 +147,8 @@ describe('a keyboard', () => {
   })
 })
 
-describe('a phone', () => {
-  it('shows every view without scrolling sideways, and whom an event is about', async () => {
+describe('the dashboard on a phone', () => {
+  it('shows every view without horizontal scrolling, and keeps member names in events visible', async () => {
     const page = await pages.open(url, { viewport: { width: 390, height: 844 } })
     await row(page, 'db-1').waitFor()
     for (const view of views) {
@@ -161,7 +161,7 @@ describe('a phone', () => {
     await expect.poll(() => page.getByText('cache-1 joined.').isVisible()).toBe(true)
   })
 
-  it('shows details in the place of the list, and the list again when they are closed', async () => {
+  it('replaces the list with the details, and shows the list again when they are closed', async () => {
     const page = await pages.open(url, { viewport: { width: 390, height: 844 } })
     await row(page, 'db-1').click()
     await page.locator('[data-details]').waitFor()
@@ -194,7 +194,7 @@ describe('events', () => {
 })
 
 describe('the list of events', () => {
-  it('is held while it is read, and tells how many came meanwhile', async () => {
+  it('stays unchanged while it is paused, and counts the new events', async () => {
     const page = await pages.open(`${url}/#/events`)
     await page.locator('tbody tr').first().waitFor()
     await page.getByRole('button', { name: 'Pause' }).click()
@@ -207,8 +207,8 @@ describe('the list of events', () => {
   })
 })
 
-describe('with reduced motion', () => {
-  it('nothing moves', async () => {
+describe('the dashboard with reduced motion', () => {
+  it('runs no animations', async () => {
     const page = await pages.open(`${url}/#/now`, { reducedMotion: 'reduce' })
     await page.locator('.rows tr').first().waitFor()
     expect(await page.evaluate(() => document.getAnimations().length)).toBe(0)

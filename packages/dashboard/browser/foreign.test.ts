@@ -63,9 +63,9 @@ afterAll(async () => {
   await agent.kill()
 })
 
-describe('a page from elsewhere', () => {
+describe("an agent's protection against other websites", () => {
   it.each(['elsewhere.test', 'localhost', '127.0.0.1'])(
-    'at %s can write nothing to an agent on this machine, and read nothing from it',
+    'lets a page at %s neither write nor read',
     async (host) => {
       await agent.call('kv/kept', { method: 'PUT', body: 'x' })
       const context = await browser.newContext()
@@ -94,7 +94,7 @@ describe('a page from elsewhere', () => {
     },
   )
 
-  it('whose name points to this machine is not taken for the agent', async () => {
+  it('refuses a foreign host name that resolves to this machine', async () => {
     const page = await browser.newPage()
     const { port } = new URL(agent.url)
     for (const path of ['', 'v1/members', 'add?key=rebound&val=1']) {
@@ -104,7 +104,7 @@ describe('a page from elsewhere', () => {
     expect((await agent.call('kv/rebound')).status).toBe(404)
   })
 
-  it('does not keep its user from typing an address', async () => {
+  it('allows a URL that the user types into the address bar', async () => {
     const page = await browser.newPage()
     const answer = await page.goto(`${agent.url}/add?key=typed&val=1`)
     expect(answer?.status()).toBe(200)

@@ -13,14 +13,14 @@ afterAll(async () => {
   await agent.kill()
 })
 
-it('a name that would turn the text around it is shown with what turns it', async () => {
+it("the dashboard escapes a right-to-left override in a member's name", async () => {
   const page = await pages.open(agent.url)
   await row(page, 'evil\\u{202e}gpj.exe').waitFor()
   expect(await page.locator('body').innerText()).not.toContain('\u202e')
   await expect.poll(() => page.title()).toContain('evil\\u{202e}gpj.exe')
 })
 
-it('a key that a path would take for a folder is written and read as any other', async () => {
+it('the dashboard writes and reads the key ".." like any other', async () => {
   const page = await pages.open(`${agent.url}/#/keys`)
   await page.getByRole('button', { name: 'New key' }).click()
   const dialog = page.getByRole('dialog')

@@ -92,13 +92,15 @@ afterAll(async () => {
   far.close()
 })
 
-it('counts a crash whose address a replacement took, and no replica that left', async () => {
+it('the summary counts a crash even if a replacement took its address, but not a graceful leave', async () => {
   const page = await pages.open(`${far.url}/#/now`)
   const summary = () => page.locator('.verdict').innerText()
   await expect.poll(summary).toMatch(/Failures\s+1 in the last hour/)
 })
 
-it('shows an opened value during an import, and reads it once', { timeout: 180_000 }, async () => {
+it('the Keys view shows an opened value during an import, and reads it only once', {
+  timeout: 180_000,
+}, async () => {
   const page = await pages.open(`${far.url}/#/keys`)
   const reads: string[] = []
   page.on('request', (request) => request.url().includes('key=') && reads.push(request.url()))
@@ -110,13 +112,13 @@ it('shows an opened value during an import, and reads it once', { timeout: 180_0
   expect(reads).toHaveLength(1)
 })
 
-it('follows a value that changes faster than it can be read', async () => {
+it('the Keys view keeps updating a value that changes faster than it can be read', async () => {
   const page = await pages.open(`${far.url}/#/keys/status%2Fworker-1`)
   const first = await valueOn(page).inputValue()
   await expect.poll(() => valueOn(page).inputValue()).not.toBe(first)
 })
 
-it('keeps the expiry of a value that is saved', async () => {
+it('saving a value keeps its expiry', async () => {
   const stored = async () => {
     const answer = await agent.call('kv/tenant-9/session')
     return [await answer.text(), answer.headers.get('hearsay-expires-at')]
@@ -129,7 +131,7 @@ it('keeps the expiry of a value that is saved', async () => {
   await expect.poll(stored).toEqual(['two', expires])
 })
 
-it('lists all 41 folders, in each of three tabs', { timeout: 180_000 }, async () => {
+it('the Keys view lists all 41 folders in each of three tabs', { timeout: 180_000 }, async () => {
   const first = await pages.open(`${far.url}/#/keys`)
   const others = [await first.context().newPage(), await first.context().newPage()]
   for (const tab of others) await tab.goto(first.url())
@@ -140,7 +142,7 @@ it('lists all 41 folders, in each of three tabs', { timeout: 180_000 }, async ()
   }
 })
 
-it('cuts off no name of a replica in any view', { timeout: 180_000 }, async () => {
+it("no view clips a replica's name", { timeout: 180_000 }, async () => {
   const page = await pages.open(`${far.url}/#/now`)
   await expect
     .poll(() => page.locator('.row .name [aria-hidden]').allInnerTexts())

@@ -29,8 +29,8 @@ const read = async (agent: Agent, key: string): Promise<string> =>
 const put = (agent: Agent, key: string, body: RequestInit['body']) =>
   agent.call(`kv/${encodeURIComponent(key)}`, { method: 'PUT', body: body ?? null })
 
-describe('a key', () => {
-  it('that is written on the page is read from another agent', async () => {
+describe('the Keys view', () => {
+  it('writes a key that another agent can then read', async () => {
     const page = await pages.open(`${here.url}/#/keys`)
     await page.getByRole('button', { name: 'New key' }).click()
     const dialog = page.getByRole('dialog')
@@ -43,7 +43,7 @@ describe('a key', () => {
     await expect.poll(() => page.locator('.facts').innerText()).toMatch(/Written by\s+node-1/)
   })
 
-  it('that is written elsewhere appears and changes while it is watched', async () => {
+  it('shows a key that another agent writes, changes and deletes', async () => {
     const page = await pages.open(`${here.url}/#/keys`)
     await put(there, 'watched', 'one')
     await row(page, 'watched').click()
@@ -56,7 +56,7 @@ describe('a key', () => {
     await expect.poll(() => row(page, 'watched').count()).toBe(0)
   })
 
-  it('that was changed meanwhile is not written over unasked', async () => {
+  it('asks before it overwrites a key that was changed during the edit', async () => {
     await put(here, 'shared', 'first')
     const page = await pages.open(`${here.url}/#/keys/shared`)
     const value = page.getByLabel('Value', { exact: true })
@@ -71,7 +71,7 @@ describe('a key', () => {
     await expect.poll(() => read(here, 'shared')).toBe('mine')
   })
 
-  it('is deleted after a question', async () => {
+  it('deletes a key after a confirmation', async () => {
     await put(here, 'doomed', 'x')
     const page = await pages.open(`${here.url}/#/keys/doomed`)
     await page.getByRole('button', { name: 'Delete the key' }).click()
@@ -85,7 +85,7 @@ describe('a key', () => {
     await expect.poll(async () => (await there.call('kv/doomed')).status).toBe(404)
   })
 
-  it('with bytes that are no text is shown by size and in hexadecimal', async () => {
+  it('shows a binary value with its size and as a hex dump', async () => {
     await put(
       here,
       'binary',
@@ -97,7 +97,7 @@ describe('a key', () => {
     expect(await violations(page)).toEqual([])
   })
 
-  it('is found by its prefix, a page at a time', async () => {
+  it('finds keys by prefix, one page at a time', async () => {
     const keys = Array.from({ length: 250 }, (_, index) => `many/${String(index).padStart(3, '0')}`)
     await Promise.all(keys.map((key) => put(here, key, 'x')))
     const page = await pages.open(`${here.url}/#/keys`)
@@ -107,7 +107,7 @@ describe('a key', () => {
     await expect.poll(() => page.getByText('250 keys').count()).toBe(1)
   })
 
-  it('is found by its folder where there are many', async () => {
+  it('offers folders when there are too many keys to list', async () => {
     await put(here, 'zone/a', 'x')
     const page = await pages.open(`${here.url}/#/keys`)
     await page.getByRole('button', { name: 'zone/', exact: true }).click()
@@ -115,8 +115,8 @@ describe('a key', () => {
   })
 })
 
-describe('an agent without a store', () => {
-  it('says so', async () => {
+describe('the Keys view of an agent without a store', () => {
+  it('says that there is no key/value store', async () => {
     await using agent = await FakeAgent.start(1)
     agent.answers['kv'] = undefined
     const page = await pages.open(`${agent.url}/#/keys`)
@@ -124,8 +124,8 @@ describe('an agent without a store', () => {
   })
 })
 
-describe('a write on the page', () => {
-  it('is followed to each member, and replayed slowly', async () => {
+describe('a write from the dashboard', () => {
+  it('is shown arriving at each member, and can be replayed slowly', async () => {
     await put(here, 'followed', 'one')
     const page = await pages.open(`${here.url}/#/keys/followed`)
     await page.getByLabel('Value', { exact: true }).fill('two')
@@ -139,8 +139,8 @@ describe('a write on the page', () => {
   })
 })
 
-describe('a store that is full', () => {
-  it('is told, with why a write failed and what to do', async () => {
+describe('the dashboard with a full store', () => {
+  it('shows why a write failed and what to do', async () => {
     const page = await pages.open(`${here.url}/#/keys`)
     for (let index = 0; index < 30; index++) {
       const { status } = await put(here, `big/${index}`, new Uint8Array(100_000))

@@ -19,8 +19,8 @@ afterAll(async () => {
   await cluster.stop()
 })
 
-describe('the members', () => {
-  it('are listed with state, address, round trip, incarnation, metadata and protocol', async () => {
+describe('the Members view', () => {
+  it('lists members with their state, address, round-trip time and metadata', async () => {
     const page = await pages.open(watched.url)
     await expect.poll(() => page.locator('tbody tr').count()).toBe(3)
     const text = await row(page, 'node-2').innerText()
@@ -31,7 +31,7 @@ describe('the members', () => {
     expect(await row(page, 'node-1').innerText()).toContain('this one')
   })
 
-  it('are found by name and filtered by state', async () => {
+  it('searches members by name and filters them by state', async () => {
     const page = await pages.open(watched.url)
     await page.locator('[data-search]').fill('node-3')
     await expect.poll(() => page.locator('tbody tr').count()).toBe(1)
@@ -42,7 +42,7 @@ describe('the members', () => {
     await expect.poll(() => page.locator('tbody tr').count()).toBe(3)
   })
 
-  it('are sorted by a column, either way', async () => {
+  it('sorts by a column in both directions', async () => {
     const page = await pages.open(watched.url)
     const names = () => page.locator('tbody .name').allInnerTexts()
     await page.getByRole('button', { name: 'Name' }).click()
@@ -52,7 +52,7 @@ describe('the members', () => {
     expect(await page.locator('th.column-name').getAttribute('aria-sort')).toBe('descending')
   })
 
-  it('are pinged when asked to, from their details', async () => {
+  it('pings a member from its details pane', async () => {
     const page = await pages.open(watched.url)
     await row(page, 'node-3').click()
     await page.getByRole('button', { name: 'Ping now' }).click()
@@ -61,7 +61,7 @@ describe('the members', () => {
 })
 
 describe('a member that is suspended', () => {
-  it('is shown as suspect, by whom and for how much longer, then as failed, then as alive', async () => {
+  it('is shown as suspect, with its accusers and a countdown, then as failed, then as alive', async () => {
     const page = await pages.open(watched.url)
     await row(page, 'node-2').click()
     victim.signal('SIGSTOP')
@@ -87,7 +87,7 @@ describe('a member that is suspended', () => {
 })
 
 describe('a member that is killed', () => {
-  it('fails, which is told at once with what to do, and is alive again when it is started anew', async () => {
+  it('is shown as failed with recommended steps, and as alive after a restart', async () => {
     const page = await pages.open(watched.url)
     await row(page, 'node-2').waitFor()
     await victim.kill()

@@ -23,8 +23,8 @@ afterAll(async () => {
   await cluster.stop()
 })
 
-describe('beside a member that is no agent', () => {
-  it('claims nothing about what it hears, and says how to share its keys', async () => {
+describe('the Now view with a member that is not an agent', () => {
+  it("does not claim to know that member's view, and explains how to share keys with it", async () => {
     const demo = new Cluster()
     onTestFinished(() => demo.stop())
     const [agent] = (await demo.start(['node-1', 'node-2'])) as [Agent]
@@ -41,8 +41,8 @@ describe('beside a member that is no agent', () => {
   })
 })
 
-describe('the first view', () => {
-  it('says that all is well, then what is wrong, since when and what to do', async () => {
+describe('the Now view', () => {
+  it('shows a healthy cluster, and then a failure with its start time and recommended steps', async () => {
     const page = await pages.open(url, { viewport: { width: 1440, height: 900 } })
     const headline = page.locator('h1')
     await expect.poll(() => headline.innerText()).toBe('All 6 hear each other.')
@@ -60,7 +60,7 @@ describe('the first view', () => {
     await screenshot(page, 'now-light', /, for 1\d s/)
   })
 
-  it('goes back to before it began, and to now with Escape', async () => {
+  it('goes back to before a failure with the slider, and returns to the present with Escape', async () => {
     const page = await pages.open(url)
     await page.locator('.cell-lost').first().waitFor()
     await page.getByLabel('Time shown').selectOption('2')
@@ -73,7 +73,7 @@ describe('the first view', () => {
     await expect.poll(() => page.locator('.cell-lost').count()).toBe(5)
   })
 
-  it('goes back to the moment at which it began, and shows what one member alone sees', async () => {
+  it("jumps to the start of a failure, and shows a single member's view", async () => {
     const page = await pages.open(url)
     await page.locator('.cell-lost').first().waitFor()
     await page.getByRole('button', { name: /^Since \d\d:\d\d:\d\d/ }).click()
@@ -83,7 +83,7 @@ describe('the first view', () => {
     await expect.poll(() => page.locator('.lane .lost').count()).toBe(1)
   })
 
-  it('fits a phone in the dark, and speaks Chinese', async () => {
+  it('fits a phone, in the dark theme and in Chinese', async () => {
     const viewport = { width: 390, height: 844 }
     const page = await pages.open(url, { viewport, colorScheme: 'dark', locale: 'zh-CN' })
     await expect.poll(() => page.locator('h1').innerText()).toBe('cache-1 已崩溃。')
@@ -92,15 +92,15 @@ describe('the first view', () => {
     expect(await violations(page)).toEqual([])
   })
 
-  it('forgets a lost member that is dismissed', async () => {
+  it('removes a failed member when it is dismissed', async () => {
     const page = await pages.open(url)
     await page.getByRole('button', { name: 'dismiss: cache-1' }).click()
     await expect.poll(() => page.locator('h1').innerText()).toBe('All 5 hear each other.')
   })
 })
 
-describe('many members', () => {
-  it('have a line each, and a row for each place', async () => {
+describe('the Now view of a large cluster', () => {
+  it('groups 60 members into one row for each zone', async () => {
     await using agent = await FakeAgent.start(60)
     const page = await pages.open(`${agent.url}/#/now`)
     await expect.poll(() => page.locator('.rows tr').count()).toBe(3)
@@ -108,7 +108,7 @@ describe('many members', () => {
     expect(await violations(page)).toEqual([])
   })
 
-  it('have a row for each place alone where they are a thousand', async () => {
+  it('summarizes 1,000 members in one row for each zone', async () => {
     await using agent = await FakeAgent.start(1_000)
     const page = await pages.open(`${agent.url}/#/now`)
     await expect.poll(() => page.locator('.rows tr').count()).toBe(3)

@@ -17,8 +17,8 @@ afterAll(async () => {
 /** A screenful, what is beyond it on both sides, the row with the focus, and the gaps. */
 const maxRows = 60
 
-describe('a cluster of 1,000 members', () => {
-  it('has a screenful of rows in the document, wherever the table is scrolled to', async () => {
+describe('the member table with 1,000 members', () => {
+  it('renders only a screenful of rows at any scroll position', async () => {
     const page = await pages.open(agent.url)
     await page.locator('tbody tr').first().waitFor()
     expect(await page.locator('table').getAttribute('aria-rowcount')).toBe('1001')
@@ -33,7 +33,7 @@ describe('a cluster of 1,000 members', () => {
     }
   })
 
-  it('fills its box on a phone, where some columns have no room', async () => {
+  it('fills the width of a phone, where some columns are hidden', async () => {
     const page = await pages.open(agent.url, { viewport: { width: 390, height: 844 } })
     await page.locator('tbody tr.gap').first().waitFor()
     const free = await page.locator('.table-box').evaluate((box) => {
@@ -44,7 +44,7 @@ describe('a cluster of 1,000 members', () => {
     expect(Math.abs(free)).toBeLessThan(2)
   })
 
-  it('scrolls from end to end without frames that take long', async () => {
+  it('scrolls from end to end without slow frames', async () => {
     const page = await pages.open(agent.url)
     await page.locator('tbody tr').first().waitFor()
     const frames = await page.locator('.table-box').evaluate(async (box) => {
@@ -61,7 +61,7 @@ describe('a cluster of 1,000 members', () => {
     expect(frames[Math.floor(frames.length / 2)]).toBeLessThan(100)
   })
 
-  it('is walked by keyboard from the first row to the last, in the order of what is urgent', async () => {
+  it('can be navigated by keyboard from the first row to the last, with problems first', async () => {
     const page = await pages.open(agent.url)
     await page.locator('tbody tr').first().waitFor()
     await page.locator('tbody tr[tabindex="0"]').focus()
@@ -79,7 +79,7 @@ describe('a cluster of 1,000 members', () => {
     expect(await page.locator('tbody tr').count()).toBeLessThan(maxRows)
   })
 
-  it('keeps the row that has the focus when it is scrolled away', async () => {
+  it('keeps the focused row rendered when it is scrolled out of view', async () => {
     const page = await pages.open(agent.url)
     await page.locator('tbody tr[tabindex="0"]').focus()
     await page.locator('.table-box').evaluate((box) => {

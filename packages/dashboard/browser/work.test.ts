@@ -53,7 +53,7 @@ afterAll(async () => {
 const cellsOf = (page: Parameters<typeof row>[0], name: string) => () =>
   row(page, name).locator('td').allInnerTexts()
 
-it('lists locks, singletons, jobs and objects, the longest held first', async () => {
+it('the Work view lists locks, singletons, jobs and objects, the longest held first', async () => {
   const page = await pages.open(`${agent.url}/#/work`, { viewport: { width: 1280, height: 800 } })
   const held: unknown = expect.stringMatching(/^\d+ (s|min)/)
   await expect
@@ -70,7 +70,7 @@ it('lists locks, singletons, jobs and objects, the longest held first', async ()
   await screenshot(page, 'work-light', /is stuck at/)
 })
 
-it('speaks Chinese, also in its verdicts, and fits a phone in the dark', async () => {
+it('the Work view and its verdicts appear in Chinese, and fit a phone in the dark theme', async () => {
   const viewport = { width: 360, height: 740 }
   const page = await pages.open(`${agent.url}/#/work`, {
     locale: 'zh-CN',
@@ -86,7 +86,7 @@ it('speaks Chinese, also in its verdicts, and fits a phone in the dark', async (
     .toContain('任务“daily-report”最近一次在 web-1 上运行失败。')
 })
 
-it('finds a name beyond the rows that it shows, and shows it as text', async () => {
+it("the Work view's search finds a name beyond the shown rows, and displays HTML in it as text", async () => {
   const name = '<img src=x onerror=alert(1)>\u202e'
   const [first] = shops as [Program]
   await Promise.all(Array.from({ length: 120 }, (_, index) => first.call('hold', `order:${index}`)))
@@ -100,7 +100,7 @@ it('finds a name beyond the rows that it shows, and shows it as text', async () 
   expect(await page.locator('main img').count()).toBe(0)
 })
 
-it('shows the failed starts of a singleton, and makes them a finding', async () => {
+it("the dashboard shows a singleton's failed starts, and reports them as a problem", async () => {
   await shops[0]?.call('failingSingleton', 'indexer')
   const page = await pages.open(`${agent.url}/#/work`)
   await expect.poll(() => row(page, 'indexer').innerText()).toMatch(/\d+ in a row/)
@@ -108,7 +108,7 @@ it('shows the failed starts of a singleton, and makes them a finding', async () 
   await page.getByText('The singleton "indexer" keeps failing at').waitFor()
 })
 
-it('names a process that does not answer', async () => {
+it('the Work view names a process that does not answer', async () => {
   const page = await pages.open(`${agent.url}/#/work`)
   await row(page, 'outbox').waitFor()
   shops[1]?.signal('SIGSTOP')

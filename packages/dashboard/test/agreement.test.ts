@@ -6,14 +6,14 @@ import { steps } from '../../agent/src/daemon/diagnosis/advice.ts'
 import type { AgentEvent, History, MemberState } from '../src/api/types.ts'
 import { chineseSteps, chineseVerdicts } from '../src/i18n/chinese-verdicts.ts'
 
-describe('what the page reads', () => {
-  it('is what the agent answers, as the compiler sees it', () => {
+describe('the dashboard and the agent', () => {
+  it("have compatible types for the API's responses", () => {
     expectTypeOf<MemberJson['state']>().toEqualTypeOf<MemberState>()
     expectTypeOf<Told>().toExtend<AgentEvent>()
     expectTypeOf<HistoryJson['columns']['time']>().toExtend<History['columns']['time']>()
   })
 
-  it('says every verdict in Chinese, too, with every step', () => {
+  it('agree on verdicts and steps, each of which has a Chinese translation', () => {
     expect(verdictCodes.filter((code) => !(code in chineseVerdicts))).toEqual([])
     const figure = { host: '10.0.0.1', port: 1, sinceMs: 0, hasLinks: true, isStuck: false }
     const label = steps.label(figure)

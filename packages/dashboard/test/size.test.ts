@@ -23,21 +23,21 @@ async function build(): Promise<Built[]> {
   }))
 }
 
-describe('the built page', async () => {
+describe('the built dashboard', async () => {
   const files = await build()
   const originals = files.filter(({ fileName }) => !/\.(br|gz)$/.test(fileName))
   const total = (compress: (bytes: Buffer) => Buffer) =>
     originals.reduce((sum, { bytes }) => sum + compress(bytes).length, 0)
 
-  it('is under 60 kB in all, compressed as a browser asks for it', { tags: 'slow' }, () => {
+  it('is under 60 kB in total with Brotli', { tags: 'slow' }, () => {
     expect(total((bytes) => brotliCompressSync(bytes))).toBeLessThan(60_000)
   })
 
-  it('is under 70 kB for a client that knows gzip alone', () => {
+  it('is under 70 kB in total with gzip', () => {
     expect(total((bytes) => gzipSync(bytes, { level: 9 }))).toBeLessThan(70_000)
   })
 
-  it('has each larger file compressed beside it', () => {
+  it('has a Brotli and a gzip copy of each file', () => {
     const names = files.map(({ fileName }) => fileName)
     for (const { fileName } of originals) {
       expect(names).toContain(`${fileName}.br`)
@@ -45,7 +45,7 @@ describe('the built page', async () => {
     }
   })
 
-  it('asks for nothing from elsewhere', () => {
+  it('refers to no external host', () => {
     for (const { fileName, bytes } of originals) {
       const addresses = bytes.toString().match(/(?:https?:)?\/\/[a-z][\w.-]+\.[a-z]{2,}/g) ?? []
       expect(

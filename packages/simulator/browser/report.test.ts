@@ -75,7 +75,7 @@ describe('The report of one set of settings', () => {
     await picture(page, 'results')
   })
 
-  it('draws one run in time and space, which moves and zooms by keys', async () => {
+  it('draws a time-space diagram of one run, which the keyboard pans and zooms', async () => {
     const page = await pages.open(`${origin}/crash`)
     await canvas(page).scrollIntoViewIfNeeded()
     await expect.poll(() => painted(page)).toBeGreaterThan(10_000)
@@ -98,7 +98,7 @@ describe('The report of one set of settings', () => {
     expect(await violations(page)).toEqual([])
   })
 
-  it('shows the picture to a pointer, too, and hides messages', async () => {
+  it('lets the mouse inspect and zoom the diagram, and can hide messages', async () => {
     const page = await pages.open(`${origin}/crash`)
     await canvas(page).scrollIntoViewIfNeeded()
     await expect.poll(() => painted(page)).toBeGreaterThan(10_000)
@@ -112,7 +112,7 @@ describe('The report of one set of settings', () => {
     await expect.poll(() => painted(page)).not.toBe(hidden)
   })
 
-  it('tells the same as a list, and the settings', async () => {
+  it("also shows the run's events as a list, and all settings", async () => {
     const page = await pages.open(`${origin}/crash`)
     await page.getByText('The same as a list').click()
     await expect.poll(() => page.locator('ol.story li').count()).toBeGreaterThan(24)
@@ -123,7 +123,7 @@ describe('The report of one set of settings', () => {
 })
 
 describe('The report of a sweep', () => {
-  it('holds the settings side by side, marks the Pareto set and draws the trade-off', async () => {
+  it('shows the settings side by side, marks the Pareto set and plots the trade-off', async () => {
     const page = await pages.open(`${origin}/sweep`, { colorScheme: 'dark' })
     await page.getByRole('heading', { name: 'The trade-off' }).waitFor()
     expect(await page.getByRole('columnheader', { name: /★/ }).count()).toBeGreaterThan(0)

@@ -7,15 +7,15 @@ import { smallScenario } from './small-scenario.ts'
 
 const crash = [{ at: 2_000, do: 'crash', who: [3] }] as const
 
-describe('a run', () => {
-  it('is the same to the byte for the same seed, and another for another', () => {
+describe('a simulation run', () => {
+  it('is identical for the same seed, and differs for another seed', () => {
     const scenario = { ...drawScenario(12), safetyMs: 20_000, endsAfterMs: 0, livenessMs: 0 }
     const first = simulate(scenario, 12)
     expect(simulate(scenario, 12)).toEqual(first)
     expect(simulate(scenario, 13).hash).not.toBe(first.hash)
   })
 
-  it('is not changed by who looks on', () => {
+  it('is not changed by an observer of its events', () => {
     const events: RunEvent[] = []
     const observed = simulate(smallScenario(crash), 1, { observe: (event) => events.push(event) })
     expect(observed.hash).toBe(simulate(smallScenario(crash), 1).hash)
@@ -24,7 +24,7 @@ describe('a run', () => {
     )
   })
 
-  it('has a hash over all events: one more event is another hash', () => {
+  it('gets a different hash if it has one more event', () => {
     const plain = simulate(smallScenario(), 1)
     const withFault = simulate(
       smallScenario([{ at: 9_999, do: 'clock-jump', who: [0], byMs: 1 }]),
@@ -33,7 +33,7 @@ describe('a run', () => {
     expect(withFault.hash).not.toBe(plain.hash)
   })
 
-  it('tells when a crash was first suspected, first seen, and seen by all', () => {
+  it('measures when a crash was first suspected, first detected, and detected by all', () => {
     const { measures, violations } = simulate(smallScenario(crash), 1)
     expect(violations).toEqual([])
     const [{ member, at, firstSuspectedAt = 0, firstFailedAt = 0, failedByAllAt = 0 }] =
@@ -46,7 +46,7 @@ describe('a run', () => {
     expect(measures.convergenceMs).toBeDefined()
   })
 
-  it('counts a failure of one that lives as a false one, by whether the two were disturbed', () => {
+  it('counts a live member that is declared failed as a false positive, by which side was disturbed', () => {
     const partition = { at: 0, do: 'partition', who: [0], kind: 'whole' } as const
     const { measures } = simulate(smallScenario([partition]), 1)
     const { falsePositives, wronglyFailed } = measures
@@ -56,7 +56,7 @@ describe('a run', () => {
     expect([...wronglyFailed]).toEqual([4, 1, 1, 1, 1])
   })
 
-  it('measures how a broadcast spreads, and what is sent', () => {
+  it("measures a broadcast's propagation and the traffic", () => {
     const scenario = smallScenario([{ at: 1_000, do: 'broadcast', who: [2], bytes: 100 }])
     const { measures } = simulate(scenario, 1)
     const [{ of, reachedMs }] = measures.spreads
@@ -70,7 +70,7 @@ describe('a run', () => {
     expect(sum(traffic.streamBytesOut)).toBeGreaterThan(0)
   })
 
-  it('says how long a bootstrap takes until all know all', () => {
+  it('measures how long a bootstrap takes until all members know each other', () => {
     const scenario = smallScenario([], { nodes: 20, start: 'bootstrap' })
     const { measures, violations } = simulate(scenario, 1)
     expect(violations).toEqual([])
@@ -78,15 +78,15 @@ describe('a run', () => {
     expect(measures.bootstrapMs).toBeLessThan(5_000)
   })
 
-  it('ends where it is told to', () => {
+  it('stops early when the progress callback returns false', () => {
     const result = simulate(smallScenario(), 1, { progress: (virtualMs) => virtualMs < 3_000 })
     expect(result.complete).toBe(false)
     expect(result.virtualMs).toBe(3_000)
   })
 })
 
-describe('a push/pull that tells nothing new', () => {
-  it('leaves everything as it is: a run that takes it for real is the same', () => {
+describe('skipping push/pulls that bring no new state', () => {
+  it('gives the same result as performing them', () => {
     const scenario = smallScenario([{ at: 3_000, do: 'crash', who: { draw: 3 } }], {
       nodes: 70,
       checkers: [],
@@ -101,7 +101,7 @@ describe('a push/pull that tells nothing new', () => {
 })
 
 describe('fast mode', () => {
-  it('is the same run, event for event, with other sizes of streams', () => {
+  it('produces the same events and hash as a normal run', () => {
     const bytes: RunEvent[] = []
     const messages: RunEvent[] = []
     const scenario = { ...drawScenario(3), safetyMs: 20_000, endsAfterMs: 0, livenessMs: 0 }

@@ -27,7 +27,7 @@ const newApp = () => ({ HEARSAY_COORDINATOR: urlOf(server), HEARSAY_LABEL: uniqu
 const startAll = (numbers: number[], variables: object) =>
   Promise.all(numbers.map((number) => startReplica(number, variables)))
 
-it('keeps claims through a restart of all processes, and keeps applications apart', async () => {
+it('PostgreSQL keeps claims through a restart of all processes, and keeps applications apart', async () => {
   const app = newApp()
   const [before, other] = await Promise.all([startReplica(1, app), startReplica(2, newApp())])
   expect(await winnersOf([before, other], 'report')).toBe(2)
@@ -53,7 +53,7 @@ it('aborts a holder that cannot reach PostgreSQL before another process takes ov
   expect(mostAtOnce([holder, next])).toBe(1)
 })
 
-it('doubles nothing while a rolling deploy switches the coordinator on', async () => {
+it('no job or singleton runs twice while a rolling deploy switches the coordinator on', async () => {
   const app = newApp()
   const seeds = { HEARSAY_JOIN: [1, 2, 3, 4].map(addressOf).join() }
   const live = await startAll([1, 2], { ...app, ...seeds, HEARSAY_COORDINATOR: '' })
@@ -101,7 +101,7 @@ it('makes at most one query a second in an idle process with 100 singletons', as
   await expect.poll(secondsForLast12).toBeGreaterThanOrEqual(12)
 })
 
-it('decides for a task that reaches PostgreSQL, but not the other processes', async () => {
+it('a process that reaches PostgreSQL but no other process can still claim and run singletons', async () => {
   const app = { ...newApp(), HEARSAY_BOOTSTRAP_TIMEOUT_MS: '600000' }
   const web = await startReplica(1, app)
   const established = "SELECT FROM hearsay_leases WHERE app = $1 AND name = '\\store' AND token = 1"
@@ -120,7 +120,7 @@ it('decides for a task that reaches PostgreSQL, but not the other processes', as
   await expect.poll(() => task.call('running')).toEqual(['clock'])
 })
 
-it('lets only one of two schemas decide, and doctor names both', async () => {
+it('only one of two schemas grants claims in a cluster, and doctor names both', async () => {
   const app = { ...newApp(), HEARSAY_JOIN: addressOf(1) }
   const replicas = []
   for (const [index, role] of ['web', 'worker'].entries()) {

@@ -39,7 +39,7 @@ async function setStandby(name: string) {
 }
 
 describe.each(ways)('PostgreSQL %s', (way) => {
-  it('ends abandoned commits while a synchronous standby is away, and names it', async () => {
+  it('cancels abandoned commits while a synchronous standby is down, and reports that cause', async () => {
     const warn = vi.fn()
     const name = unique()
     const { leases, lease } = await holding(`${urlAt(ports[way])}?application_name=${name}`, warn)
@@ -70,7 +70,7 @@ describe.each(ways)('PostgreSQL %s', (way) => {
     expect(await leases.renew([lease], never())).toEqual([true])
   })
 
-  it('ends a statement that waits for a table, also when the connection is closed', async () => {
+  it('cancels a statement that waits for a locked table, also when the coordinator is closed', async () => {
     const connection = await connect(postgres(urlAt(ports[way])))
     await connection.leases.claim(job, never())
     const client = await openClient(server.url)
@@ -84,7 +84,7 @@ describe.each(ways)('PostgreSQL %s', (way) => {
     await expect.poll(waiting).toBe(0)
   })
 
-  it('sends a renewal at once, and takes its answer after a blocked event loop', async () => {
+  it('sends a renewal at once, and accepts its answer after the event loop was blocked', async () => {
     const { app, leases, lease } = await holding(`${urlAt(ports[way])}?query_timeout=1`)
     await expect.poll(() => sessions("application_name = 'hearsay' AND state = 'active'")).toBe(0)
     await sql(server.url, 'UPDATE hearsay_leases SET expires_at = now() WHERE app = $1', app)
@@ -101,7 +101,7 @@ describe.each(ways)('PostgreSQL %s', (way) => {
     ['calls process.exit', 'process.exit()'],
     ['gets SIGTERM', 'process.kill(process.pid); setInterval(() => {}, 1000)'],
     ['throws', 'throw new Error()'],
-  ])('removes the row of a script that %s', async (_, ending) => {
+  ])('removes the member row of a script that %s', async (_, ending) => {
     const app = unique()
     const program = `import { joinCluster } from 'hearsay'
       const cluster = await joinCluster({ logger: false })
@@ -122,7 +122,7 @@ describe.each(ways)('PostgreSQL %s', (way) => {
 })
 
 // pgbouncer 1.18 dies if the sender of a request to cancel hangs up before the server has taken it.
-it('leaves pgbouncer alive when the server is slow to take a request to cancel', async () => {
+it('does not crash pgbouncer when the server is slow to accept a cancel request', async () => {
   const name = unique()
   const url = urlAt(ports['behind pgbouncer'])
   const connection = await connect(postgres(`${url}?application_name=${name}`))
@@ -151,7 +151,7 @@ it('leaves pgbouncer alive when the server is slow to take a request to cancel',
   expect(await sql(url, 'SELECT 1 AS one')).toEqual([{ one: 1 }])
 })
 
-it('renews on its only connection while the database is full, and names that cause', async () => {
+it('renews on its only connection while the database is at its connection limit, and reports that cause', async () => {
   await sql(server.url, 'CREATE DATABASE shop OWNER limited')
   await sql(server.url, 'ALTER ROLE limited CONNECTION LIMIT 1')
   const { leases, lease } = await holding(urlAt(server.port, 'shop', `limited:${PASSWORD}`))
@@ -170,7 +170,7 @@ it('renews on its only connection while the database is full, and names that cau
     .toContain('too many connections')
 })
 
-it('needs one more attempt for a renewal when a firewall has forgotten every connection', async () => {
+it('renews at the second attempt after a firewall has silently dropped every connection', async () => {
   const sockets: Socket[] = []
   const firewall = createServer((socket) => {
     const onward = dial(server.port, '127.0.0.1')

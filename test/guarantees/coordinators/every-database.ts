@@ -60,18 +60,19 @@ export async function checkFailover(url: string, failOver: () => Promise<unknown
 /** @param engine as messages name it */
 export function testDatabase(engine: string, server: () => LocalServer, sizes = {}) {
   const { increments, batch } = { increments: 1_000, batch: 5_000, ...sizes }
-  describe('as a store', () => {
+  describe('as a lease store', () => {
     conforms(() => coordinatorAt(server().url, { leaseMs: 5_000 }))
   })
-  describe('as the guides promise', () => keepsPromises(() => coordinatorAt(server().url)))
+  describe('keeps the guarantees in the guides', () =>
+    keepsPromises(() => coordinatorAt(server().url)))
   describe('a lease', () => testLeaseLengths(() => server().url))
-  describe('for a fence', () => testFence(server))
-  describe('for a connection', () => testConnection(engine, server, batch))
-  describe('for a cluster', () => testCluster(engine, server, increments))
+  describe('fence()', () => testFence(server))
+  describe("the coordinator's connection", () => testConnection(engine, server, batch))
+  describe('a cluster with this coordinator', () => testCluster(engine, server, increments))
 }
 
 function testFence(server: () => LocalServer) {
-  it.concurrent('keeps a new holder out while it is open, but no renewal or release', async () => {
+  it.concurrent('blocks a new holder while its transaction is open, but not a renewal or release', async () => {
     const { leases, others, lease, take, client } = await holding(server().url)
     await client.begin()
     await client.fence(lease)
@@ -83,7 +84,7 @@ function testFence(server: () => LocalServer) {
     expect((await take())?.token).toBeGreaterThan(lease.token)
   })
 
-  it.concurrent('refuses an old holder, also in a transaction from before the change', async () => {
+  it.concurrent('rejects a previous holder, even in a transaction that began before the takeover', async () => {
     const { leases, lease, take, client } = await holding(await server().newDatabase())
     await client.createCounter()
     await client.begin()
@@ -93,7 +94,7 @@ function testFence(server: () => LocalServer) {
     await expect(client.fence(lease)).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
   })
 
-  it.concurrent('refuses a lease that has expired, although nobody has taken it', async () => {
+  it.concurrent('rejects an expired lease even if no other process has taken it', async () => {
     const { lease, client } = await holding(server().url, SHORT_MS)
     await sleep(SHORT_MS + 100)
     await client.begin()
@@ -110,14 +111,14 @@ function testFence(server: () => LocalServer) {
     await expect(client.commit()).rejects.toThrow()
   })
 
-  it('needs a transaction', async () => {
+  it('rejects a client without an open transaction', async () => {
     const { lease, client } = await holding(server().url)
     await expect(client.fence(lease)).rejects.toThrow(/needs .*an open transaction/)
   })
 }
 
 function testConnection(engine: string, server: () => LocalServer, batch: number) {
-  it('lets 8 start at once on an empty database, without a warning', async () => {
+  it('lets 8 processes start at once on an empty database, without a warning', async () => {
     const [url, warn, ids] = [await server().newDatabase(), vi.fn(), new Set()]
     const results = await Promise.all(
       Array.from({ length: 8 }, async (_, index) => {
@@ -130,7 +131,7 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
     expect([results.filter(Boolean).length, ids.size, warn.mock.calls]).toEqual([1, 1, []])
   })
 
-  it(`takes and renews ${batch} leases in one call each`, async () => {
+  it(`acquires and renews ${batch} leases in one call each`, async () => {
     const { leases } = await connect(coordinatorAt(await server().newDatabase()))
     const requests = Array.from({ length: batch }, (_, n) => ({ name: `${n}`, holder: `$${n}` }))
     const take = async () => {
@@ -146,7 +147,7 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
     await expect.poll(renew, untilCalm).toEqual(held.map((_, index) => index > 0))
   })
 
-  it('keeps a record for each application and database', async () => {
+  it('keeps a separate store record for each application and database', async () => {
     const open = async (url: string, app: string) =>
       (await connect(coordinatorAt(url), app)).registry
     const [url, other] = [await server().newDatabase(), await server().newDatabase()]
@@ -159,7 +160,7 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
     expect((await read()).map((each) => each?.isEstablished)).toEqual([true, true, false, false])
   })
 
-  it('lists the processes of one application until they withdraw, and warns of a twin', async () => {
+  it("lists an application's processes until they withdraw, and warns if two have the same address", async () => {
     const [app, warn] = [unique(), vi.fn()]
     const open = async (name: string) =>
       (await connect(coordinatorAt(server().url), name, warn)).discovery
@@ -195,7 +196,7 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
     expect([await script.ended, script.output.trim()]).toEqual([0, '[ 1, 2, 3, 4 ]'])
   })
 
-  it('connects while the database is away, and decides once it is back', async () => {
+  it('can be opened while the database is down, and grants claims once it is back', async () => {
     await server().crash()
     const { leases } = await connect(coordinatorAt(server().url))
     const refusal = await leases.claim(job, never()).catch(String)
@@ -206,7 +207,7 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
 }
 
 function testCluster(engine: string, server: () => LocalServer, increments: number) {
-  it('decides nothing while the server is away, goes on with the rest, and recovers', async () => {
+  it('grants nothing while the server is down, keeps its other features working, and recovers', async () => {
     const app = appAt(server().url)
     const replicas = await Promise.all([1, 2].map((number) => startReplica(number, app)))
     await checkOutage(replicas, engine, async () => {
@@ -225,7 +226,7 @@ function testCluster(engine: string, server: () => LocalServer, increments: numb
     expect(await agent.stop()).toBe(0)
   })
 
-  it('takes an old snapshot for another store, although it lists no live process', async () => {
+  it('treats an old snapshot of the database as a different store, although it lists no live process', async () => {
     const app = appAt(server().url)
     const old = await startReplica(1, app)
     expect(await winnersOf([old], 'before')).toBe(1)
@@ -243,7 +244,7 @@ function testCluster(engine: string, server: () => LocalServer, increments: numb
     )
   })
 
-  it('doubles no job when the name of the oldest process is pointed at a copy', async () => {
+  it("runs no job twice when the oldest process's database name is pointed at a copy", async () => {
     const [app, name] = [appAt(server().url), await nameOf(server())]
     const env = { ...app, HEARSAY_COORDINATOR: name.url }
     const oldest = await startReplica(1, env)
@@ -272,6 +273,6 @@ function testCluster(engine: string, server: () => LocalServer, increments: numb
   it(`loses none of ${increments} fenced increments under faults`, () =>
     countUnderFaults(server(), increments))
 
-  it('loses increments at the first of these faults without the fence', () =>
+  it('loses increments under the same faults if fence() is not used', () =>
     countWithoutFence(server()))
 }

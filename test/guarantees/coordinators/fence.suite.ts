@@ -96,7 +96,7 @@ async function newRole(more = '') {
   return urlAt(server.port, 'postgres', `${role}:${PASSWORD}`)
 }
 
-describe.concurrent('an idle transaction', () => {
+describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
   it.each(ways)('is ended %s only if its own lease is over', async (way) => {
     const hearsay = urlAt(ports[way], 'postgres', `limited:${PASSWORD}`)
     const { begin, take, expire, warn } = await holding({ hearsay })
@@ -109,7 +109,7 @@ describe.concurrent('an idle transaction', () => {
     expect([(await living.query('COMMIT')).command, warn.mock.calls]).toEqual(['COMMIT', []])
   })
 
-  it('outlasts its released lease while its process lives, unless it is forgotten and in the way', async () => {
+  it('survives the release of its lease while its process lives, unless it is long unused and blocks another holder', async () => {
     const { app, begin, release, take, warn } = await holding({ hearsay: server.url })
     const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app, warn)
     const names = ['wanted', 'forgotten']
@@ -129,7 +129,7 @@ describe.concurrent('an idle transaction', () => {
     expect(warn).toHaveBeenCalledTimes(2)
   })
 
-  it('is ended with a warning if nobody wants its released lease, unless it is in use or has another', async () => {
+  it('is ended with a warning long after its lease was released, unless it is in use or has another lease', async () => {
     const { hold, begin, release, expireAt, ownWarn } = await holding({ hearsay: server.url })
     const [used, holder] = [await begin('used'), await begin('first')]
     await fence(holder, await hold('second'))
@@ -151,7 +151,7 @@ describe.concurrent('an idle transaction', () => {
     )
   })
 
-  it('is left to the server long after a release, if no process may end it', async () => {
+  it("is left to the server's timeout long after a release, if no process may end it", async () => {
     const urls = { hearsay: await newRole(), application: await newRole() }
     const { begin, release, take, expireAt, ownWarn } = await holding(urls)
     const [recent, forgotten] = [await begin('recent'), await begin('forgotten')]
@@ -172,7 +172,7 @@ describe.concurrent('an idle transaction', () => {
     expect(await once(client, 'error')).toMatchObject([{ code: '25P03' }])
   })
 
-  it('is ended if its object is given up, although the process lives', async () => {
+  it('is ended when hearsay abandons its stuck object, although the process lives', async () => {
     const coordinator = postgres(server.url, { leaseMs: LEASE_MS })
     const logger = { info: vi.fn(), warn: vi.fn() }
     const cluster = await joinCluster({
@@ -196,7 +196,7 @@ describe.concurrent('an idle transaction', () => {
     expect(logger.warn.mock.calls.join()).not.toContain('is still open')
   })
 
-  it('is only reported while a statement runs, or with idleTimeoutMs: 0', async () => {
+  it('is reported but not ended while a statement runs, or with idleTimeoutMs: 0', async () => {
     const { begin, take, expire, warn } = await holding({ hearsay: server.url })
     const blocker = await openClient(server.url)
     await blocker.query('SELECT pg_advisory_lock(1)')
@@ -220,7 +220,7 @@ describe.concurrent('an idle transaction', () => {
     expect(granted.resource).toContain('frozen')
   })
 
-  it('is ended by the sweep if nobody wants its lease', async () => {
+  it('is ended by the periodic cleanup if no process wants its expired lease', async () => {
     const { app, begin, expire } = await holding({ hearsay: server.url })
     const [living, frozen] = [await begin('living'), await begin('frozen')]
     const ended = vi.fn()
@@ -304,7 +304,7 @@ describe.concurrent('an idle transaction', () => {
     expect(await timeoutOf(client)).toBe('15min')
   })
 
-  it("keeps the session's own timeout, and makes it as long as a lease", async () => {
+  it("keeps the session's own idle timeout, but raises it to at least leaseMs", async () => {
     const { begin } = await holding({ hearsay: server.url })
     const given = (time: string) =>
       begin(time, `SET LOCAL idle_in_transaction_session_timeout = '${time}'`)
@@ -357,7 +357,7 @@ describe.concurrent('an idle transaction', () => {
     await running
   })
 
-  it('has no timeout in a process that was only passed the lease, since that sends no heartbeats', async () => {
+  it('has no timeout in a process that was only passed the lease, since that process sends no heartbeats', async () => {
     const { leases } = await connect(postgres(server.url))
     const [{ token, resource }] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
     const client = await openClient(server.url)
@@ -368,7 +368,7 @@ describe.concurrent('an idle transaction', () => {
   })
 
   it.for([{}, { idleTimeoutMs: 3_000 }])(
-    'is ended at a lookup if its client stops reading: %o',
+    'is ended at the next member lookup if its client stops reading: %o',
     async (options) => {
       const { app, begin, expire } = await holding({ hearsay: server.url })
       const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app)
@@ -400,7 +400,7 @@ describe.concurrent('an idle transaction', () => {
     },
   )
 
-  it('is named by a next holder whose role may not end it', async () => {
+  it('is reported in a warning by a waiting process whose role may not end it', async () => {
     const { begin, take, expire, warn } = await holding({
       hearsay: server.url,
       next: await newRole(),
@@ -414,7 +414,7 @@ describe.concurrent('an idle transaction', () => {
   })
 })
 
-it('refuses a client that gives each call a transaction of its own', async () => {
+it('fence() rejects a client that runs each call in its own transaction', async () => {
   const { leases } = await connect(postgres(server.url))
   const [grant] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
   const client = await openClient(server.url)
@@ -427,7 +427,7 @@ it.each([
   ['USING (false)', 'ERR_CONFIG', 'ERR_CONFIG', 'ERR_CONFIG'],
   ['FOR SELECT USING (true)', 'ERR_CONFIG', 'ERR_LEASE_LOST', 'ERR_CONFIG'],
   ['USING (true)', undefined, 'ERR_LEASE_LOST', 'ERR_LEASE_LOST'],
-])('names row-level security only if it hides the lease: %s', async (policy, ...codes) => {
+])('fence() blames row-level security only if it hides the lease: %s', async (policy, ...codes) => {
   const url = await newDatabaseAt(server.url)
   const { leases, registry } = await connect(postgres(url, { leaseMs: 600_000 }))
   await registry.read(never())
@@ -453,7 +453,7 @@ it.each([
   expect([held, released, await tryFence()]).toEqual(codes)
 })
 
-describe('postgres.js 3', () => {
+describe('fence() with postgres.js 3', () => {
   const open = async (name = 'postgres.js 3') =>
     holdingWith(libraries[name], folder, await newDatabaseAt(server.url))
   const END_OTHERS = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity

@@ -56,9 +56,9 @@ async function proxy(statusFor: (request: IncomingMessage) => number | false, sh
 }
 
 describe('Kubernetes', () => conforms(() => coordinator({ leaseMs: 5_000 }), 4_000))
-describe('as the guides promise', () => keepsPromises(() => coordinator()))
+describe('Kubernetes keeps the guarantees in the guides', () => keepsPromises(() => coordinator()))
 
-it('names the permissions that are missing', async () => {
+it('the Kubernetes coordinator lists the permissions that are missing', async () => {
   await server.admin('POST', ACCOUNTS, { metadata: { name: 'plain' } })
   const tokenFile = server.write('plain', await server.tokenOf('plain'))
   await expect
@@ -66,12 +66,12 @@ it('names the permissions that are missing', async () => {
     .toMatch(/needs a Role in the namespace shop that lets it get leases, .* list endpointslices/)
 })
 
-it('does not talk to a server with another certificate', async () => {
+it('the Kubernetes coordinator rejects an API server with an untrusted certificate', async () => {
   const caFile = server.write('other.crt', rootCertificates[0])
   await expect(firstClaim(coordinator({ caFile }))).rejects.toThrow('is not trusted')
 })
 
-it('uses a rotated token', async () => {
+it('the Kubernetes coordinator picks up a rotated token', async () => {
   const rotate = async () => server.write('rotated', await server.tokenOf('hearsay-coordinator'))
   const { leases } = await connect(coordinator({ tokenFile: await rotate() }), unique(), vi.fn())
   server.write('rotated', 'expired')
@@ -92,7 +92,7 @@ it('backs off from a server that refuses its token, and logs that', async () => 
   await expect.poll(() => leases.claim(job, never())).toBe(true)
 })
 
-it('waits as long as a 429 asks it to', async () => {
+it('the Kubernetes coordinator waits for the Retry-After of an HTTP 429', async () => {
   const times: number[] = []
   const url = await proxy(({ url }) => url === LEASES && times.push(performance.now()) === 1 && 429)
   expect(await firstClaim(coordinator({ url }))).toBe(true)
@@ -114,7 +114,7 @@ it('finds the Service of a pod, its gossip port, and pods that are not ready', a
   expect((await named.discovery.lookup(pod('192.0.2.9'))).toSorted()).toEqual(pods)
 })
 
-it('reads all pages, and starts again after a 410', async () => {
+it('listing EndpointSlices reads all pages, and starts again after an HTTP 410', async () => {
   for (let host = 1; host <= 254; host++) await addSlice('large', [`198.51.100.${host}`])
   let continued = 0
   const url = await proxy(({ url = '' }) => url.includes('continue=') && ++continued === 1 && 410)
@@ -158,7 +158,7 @@ it('keeps a lease that a controller labels, and then renews it with one request'
   expect(await objectOf()).toBeUndefined()
 })
 
-it('keeps the owner and the finalizer of a lease, and still frees it at once', async () => {
+it("keeps a Lease's owner reference and finalizer, and still frees it at once on release", async () => {
   const app = unique()
   const { leases } = await connect(coordinator(), app)
   const lease = { ...lock('one')[0], token: 0n, ...(await leases.acquire(lock('one'), never()))[0] }
@@ -180,7 +180,7 @@ it('keeps the owner and the finalizer of a lease, and still frees it at once', a
   expect((await objectOf()).metadata).toMatchObject(added)
 })
 
-it('keeps one record for each namespace', async () => {
+it('keeps a separate store record for each namespace', async () => {
   await server.admin('POST', '/api/v1/namespaces', { metadata: { name: 'staging' } })
   const staging = { namespace: 'staging', tokenFile: server.write('admin', 'admin') }
   const all = await Promise.all([{}, {}, staging].map((each) => connect(coordinator(each), 'shop')))
@@ -205,7 +205,7 @@ it('finds the IPv6-only Service of a dual-stack pod', async () => {
 it.each([
   ['without looking for others', 12, { join: [] }, []],
   ['while it looks for others', 13, {}, ['discovery-failed', 'joining']],
-])('decides for a Job that no Service selects, %s', async (_, number, cluster, codes) => {
+])('grants claims to a Job that no Service selects, %s', async (_, number, cluster, codes) => {
   const app = unique()
   await (await connect(coordinator(), app)).registry?.setEstablished(true, never())
   const variables = { HEARSAY_LABEL: app, HEARSAY_BOOTSTRAP_TIMEOUT_MS: '600000' }
@@ -231,7 +231,7 @@ it("sweeps old claims, and leaves recent ones and other programs' Leases", async
   expect(await server.admin('GET', LEASES)).toMatch(/"foreign".*recent claim/s)
 })
 
-it('forms a cluster, decides nothing while the API server hangs, and recovers', async () => {
+it('pods form a cluster, get no grants while the API server hangs, and recover', async () => {
   await addSlice('pods', [10, 11].map(addressOf))
   const options = { kubernetes: { ...server.access, leaseMs: 5_000 } }
   const start = (number: number, index: number) =>

@@ -10,14 +10,17 @@ export function testLeaseLengths(url: () => string) {
     { own: undefined, general: undefined, expected: 8_000 },
     { own: undefined, general: 30_000, expected: 30_000 },
     { own: 12_000, general: 30_000, expected: 12_000 },
-  ])('is $expected ms if its own is $own and the general one $general', async (given) => {
-    const context = { app: unique(), leaseMs: given.general, warn: console.warn }
-    const connection = await coordinatorAt(url(), { leaseMs: given.own }).connect(context)
-    defer(() => connection.close())
-    expect(connection.leases.leaseMs).toBe(given.expected)
-  })
+  ])(
+    "lasts $expected ms if the coordinator's leaseMs is $own and the cluster's is $general",
+    async (given) => {
+      const context = { app: unique(), leaseMs: given.general, warn: console.warn }
+      const connection = await coordinatorAt(url(), { leaseMs: given.own }).connect(context)
+      defer(() => connection.close())
+      expect(connection.leases.leaseMs).toBe(given.expected)
+    },
+  )
 
-  it.concurrent('is not shortened by a renewal that a later one has overtaken', async () => {
+  it.concurrent('is not shortened by a delayed renewal with an earlier expiry', async () => {
     const app = unique()
     const { leases } = await connect(coordinatorAt(url(), { leaseMs: 600_000 }), app)
     // Its expiry is the earlier one, like that of a statement that began long ago.

@@ -41,7 +41,7 @@ beforeAll(async () => {
 })
 
 function testOwnTransactions(newDatabase: () => Promise<string>) {
-  it('refuses Prisma with an extension that gives each call a transaction of its own', async () => {
+  it('fence() rejects Prisma with an extension that runs each call in its own transaction', async () => {
     const { inTransaction, fence } = await holdingWith(
       prismaWithOwnTransactions,
       folder,
@@ -72,17 +72,20 @@ describe('on PostgreSQL', () => {
   it.each([
     ['Knex', (_, tx, work) => tx.transaction(work)],
     ['Sequelize', (db, transaction, work) => db.transaction({ transaction }, work)],
-  ])('keeps a transaction open after the nested one that called fence: %s', async (name, nest) => {
-    const url = await newDatabase()
-    const holding = await holdingWith(libraries[name], folder, url, 2_000)
-    await sql(url, `UPDATE "Our ""jobs""?".hearsay_leases SET expires_at = 'infinity'`)
-    const work = holding.inTransaction(async (tx) => {
-      await nest(holding.pool, tx, holding.fence)
-      await sleep(4_000)
-      await holding.send(tx, 'SELECT 1')
-    })
-    await expect(work).resolves.toBeUndefined()
-  })
+  ])(
+    'keeps a transaction open after a nested transaction that called fence() has ended: %s',
+    async (name, nest) => {
+      const url = await newDatabase()
+      const holding = await holdingWith(libraries[name], folder, url, 2_000)
+      await sql(url, `UPDATE "Our ""jobs""?".hearsay_leases SET expires_at = 'infinity'`)
+      const work = holding.inTransaction(async (tx) => {
+        await nest(holding.pool, tx, holding.fence)
+        await sleep(4_000)
+        await holding.send(tx, 'SELECT 1')
+      })
+      await expect(work).resolves.toBeUndefined()
+    },
+  )
 
   it('keeps a transaction open that has fenced thousands of leases', async () => {
     const url = await newDatabase()
@@ -132,7 +135,7 @@ describe.each(['MySQL', 'MariaDB'] as const)('on %s', (flavour) => {
   })
 })
 
-it('takes the transaction of each library for the TypeScript compiler', async () => {
+it('the types of fence() accept the transaction of each library', async () => {
   const sources = join(root, 'packages/toolkit/src/coordinators')
   const program = `
     import { fence as onMysql } from '${sources}/mysql/fence.ts'

@@ -60,8 +60,8 @@ export function testLibraries(
   const holding = async (name: Library) =>
     holdingWith(libraries[name], folder(), await newDatabase())
 
-  describe.each(names)('%s', (name) => {
-    it('keeps the next holder out until the commit, and the old one after it', async () => {
+  describe.each(names)('fence() with %s', (name) => {
+    it('blocks the next holder until the commit, and rejects the old holder afterwards', async () => {
       const { pool, inTransaction, fence, release, take } = await holding(name)
       await expect(fence(pool)).rejects.toThrow('needs an open transaction')
       await inTransaction(async (tx) => {

@@ -41,7 +41,7 @@ const operations = (url: string, filter: object) =>
 
 testDatabase('MongoDB', () => server, { increments: 500, batch: 500 })
 
-it('follows a replica set of three to its new primary, and decides nothing without a majority', async () => {
+it('follows a replica set of three to its new primary, and grants nothing without a majority', async () => {
   const set = await LocalMongodb.create(3, network.gateway)
   const [first, ...others] = set.members
   // The URL asks for what would let a minority decide.
@@ -56,7 +56,7 @@ it('follows a replica set of three to its new primary, and decides nothing witho
   await expect(leases.acquire([job], never())).rejects.toThrow('unavailable')
 })
 
-it('decides on a single server, where there is no fence', async () => {
+it('grants leases on a standalone server, where fence() says that it needs a replica set', async () => {
   const url = atPort(server.url, (await server.copy()).port)
   const { leases, lease, client } = await holding(url)
   expect(await leases.renew([lease], never())).toEqual([true])
@@ -64,7 +64,7 @@ it('decides on a single server, where there is no fence', async () => {
   await expect(client.fence(lease)).rejects.toThrow('fence() needs a replica set')
 })
 
-it('works for a user that may create no index, and names what is missing', async () => {
+it('works for a user that may not create indexes, and names any missing privileges', async () => {
   const [url, warn] = [await server.newDatabase(), vi.fn()]
   await expect(
     firstClaim(mongodb(await limitedUser(url, 'find', 'insert', 'update'))),
@@ -87,13 +87,13 @@ it.each([
   [/admin:.*@/, '', /does not let this user use/],
   [/$/, '&retryWirtes=true', /these settings: .*(unsupported|not supported)/],
   [/$/, '&tls=true&tlsCAFile=missing.pem', /these settings: .*missing\.pem/],
-])('refuses a URL in which %s is %s', async (right, wrong, reason) => {
+])('rejects a URL in which %s is replaced by %s', async (right, wrong, reason) => {
   const error = await firstClaim(mongodb(server.url.replace(right, wrong))).catch((e: unknown) => e)
   expect(String(error)).toMatch(reason)
   expect(inspect(error)).not.toContain('mistyped')
 })
 
-it("takes another database, and works whatever the application's options are", async () => {
+it("can use another database, and works whatever the application's driver options are", async () => {
   const database = unique()
   const options = { promoteLongs: false, promoteValues: false, raw: true, timeoutMS: 1 }
   const given = [
@@ -123,7 +123,7 @@ it('works with the strict Stable API, which Atlas suggests', async () => {
   expect(warn).not.toHaveBeenCalled()
 })
 
-it('backs off from a server that is away or refuses the login, and logs both', async () => {
+it('backs off from a server that is down or refuses the login, and logs both', async () => {
   const actions = ['find', 'insert', 'update', 'remove', 'createIndex']
   const url = await limitedUser(await server.newDatabase(), ...actions)
   const setPassword = (pwd: string) =>
@@ -173,7 +173,7 @@ it('lets withTransaction repeat one of two transactions under one lease', async 
 })
 
 it.each(['a lookup', 'the next holder'])(
-  'lets %s abort the fence of a lease that has expired, and no other',
+  'lets %s abort the fenced transaction of an expired lease, and no other transaction',
   async (who) => {
     const actions = ['find', 'insert', 'update', 'remove', 'createIndex']
     const [url, app] = [await limitedUser(await server.newDatabase(), ...actions), unique()]
@@ -221,7 +221,7 @@ it.each(['a lookup', 'the next holder'])(
   },
 )
 
-it('has four connections and a monitor, renews while claims wait, and leaves none waiting', async () => {
+it('uses four connections and a monitor, renews while claims are blocked, and leaves no operation running', async () => {
   const [url, appName] = [await server.newDatabase(), unique()]
   const connection = await connect(mongodb(`${url}&appName=${appName}`, { leaseMs: 600_000 }))
   const [grant] = await connection.leases.acquire([job], never())
@@ -245,7 +245,7 @@ it('has four connections and a monitor, renews while claims wait, and leaves non
   await expect.poll(() => operations(url, { appName })).toEqual([])
 })
 
-it('creates no lease that a sweep could delete before it is taken', async () => {
+it('creates new lease documents with a recent date, so that the cleanup cannot delete them', async () => {
   const url = await server.newDatabase()
   const { leases } = await connect(mongodb(url))
   await expect.poll(() => leases.claim(job, never())).toBe(true)

@@ -40,7 +40,7 @@ export function testMysql(flavour: Flavour) {
 
   testDatabase('MySQL', () => server)
 
-  it('follows a primary that turns read-only to the new one, also as a privileged user', async () => {
+  it('fails over when the primary turns read-only, even as a privileged user', async () => {
     const name = await nameOf(server)
     await checkFailover(name.url, async () => {
       await setGlobal('read_only', 'ON')
@@ -65,7 +65,7 @@ export function testMysql(flavour: Flavour) {
     await expect(firstClaim(limited)).rejects.toThrow(/may not use .* GRANT .* TO `\w+`@`%`;$/)
   })
 
-  it("names the idle fence that it may not end, because it is another user's", async () => {
+  it('warns about an idle fenced transaction that it may not end, because it belongs to another user', async () => {
     const [url, warn] = [await server.newDatabase(), vi.fn()]
     const limitedUrl = await limitedUser(url)
     await server.sql(`${schemaSql} GRANT ALL ON * TO ${new URL(limitedUrl).username}`, url)
@@ -95,7 +95,7 @@ export function testMysql(flavour: Flavour) {
     await expect(client.begin()).resolves.toBeDefined()
   })
 
-  it('ends at a lookup a fence whose client stops reading, and names one that is busy', async () => {
+  it('ends a fenced transaction whose client stops reading, and warns about one that is busy', async () => {
     const [url, app, warn] = [await server.newDatabase(), unique(), vi.fn()]
     const { leases, discovery } = await connect(mysql(url, { leaseMs: 1_000 }), app, warn)
     const { leases: patient } = await connect(mysql(url, { leaseMs: 600_000 }), app)
@@ -133,7 +133,7 @@ export function testMysql(flavour: Flavour) {
   })
 
   it.each(['query', 'execute'])(
-    'tells one transaction from one for each call, by %s',
+    'fence() distinguishes an open transaction from one transaction per call, using %s',
     async (method) => {
       const [{ lease }, connection] = [
         await holding(server.url),
@@ -150,7 +150,7 @@ export function testMysql(flavour: Flavour) {
     },
   )
 
-  it('confirms the transaction of a client that prepares every statement and has a hook', async () => {
+  it('fence() verifies the transaction of a client that prepares every statement and has a hook', async () => {
     const { leases, lease, take } = await holding(server.url)
     const connection = await createConnection(server.url)
     defer(() => connection.destroy())
@@ -192,7 +192,7 @@ export function testMysql(flavour: Flavour) {
     ['admin@', 'admin:mistyped@', /these settings: .*(Access denied|RSA public key)/],
     ['/shop', '/shpo', /these settings: Unknown database 'shpo'\.$/],
     ['/shop', '/shop?ssl-mode=VERIFY_IDENTITY', /these settings: .*(certificate|secure conn)/],
-  ])('refuses a URL in which %s is %s', async (right, wrong, reason) => {
+  ])('rejects a URL in which %s is replaced by %s', async (right, wrong, reason) => {
     const error = await firstClaim(mysql(server.url.replace(right, wrong))).catch((e: unknown) => e)
     expect(String(error)).toMatch(reason)
     expect(inspect(error)).not.toContain('mistyped')
@@ -200,14 +200,17 @@ export function testMysql(flavour: Flavour) {
 
   describe.runIf(flavour === 'MySQL')('with TLS', () => testTls(() => server))
 
-  it.runIf(flavour === 'MariaDB')('breaks off no login at a server without TLS', async () => {
-    const broken = () => server.sql("SHOW GLOBAL STATUS LIKE 'Aborted_connects'")
-    const before = await broken()
-    expect(await firstClaim(mysql(`${server.url}?ssl-mode=PREFERRED`))).toBe(true)
-    expect(await broken()).toEqual(before)
-  })
+  it.runIf(flavour === 'MariaDB')(
+    'aborts no login when it prefers TLS and the server has none',
+    async () => {
+      const broken = () => server.sql("SHOW GLOBAL STATUS LIKE 'Aborted_connects'")
+      const before = await broken()
+      expect(await firstClaim(mysql(`${server.url}?ssl-mode=PREFERRED`))).toBe(true)
+      expect(await broken()).toEqual(before)
+    },
+  )
 
-  it('backs off from a server that is away or refuses the login, and logs both', async () => {
+  it('backs off from a server that is down or refuses the login, and logs both', async () => {
     const url = await limitedUser(await server.newDatabase())
     const { username, pathname } = new URL(url)
     await server.sql(`GRANT ALL ON ${pathname.slice(1)}.* TO ${username}`)
@@ -217,8 +220,9 @@ export function testMysql(flavour: Flavour) {
     })
   })
 
-  it.runIf(flavour === 'MySQL')('keeps its tables from drizzle-kit, or warns', async () =>
-    checkDrizzlePush('mysql', await server.newDatabase()),
+  it.runIf(flavour === 'MySQL')(
+    'keeps its tables through a drizzle-kit push, or warns that they were dropped',
+    async () => checkDrizzlePush('mysql', await server.newDatabase()),
   )
 
   it("works whatever the server's defaults and the application's options are", async () => {
@@ -244,7 +248,7 @@ export function testMysql(flavour: Flavour) {
     expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('trx_commit = 2'))
   })
 
-  it('has four connections at most, renews while claims wait, and leaves none waiting', async () => {
+  it('uses at most four connections, renews while claims are blocked, and leaves no statement running', async () => {
     const url = await server.newDatabase()
     const connection = await connect(mysql(url, { leaseMs: 600_000 }))
     const [grant] = await connection.leases.acquire([job], never())
@@ -267,7 +271,7 @@ export function testMysql(flavour: Flavour) {
     await expect.poll(() => sessions('TRUE')).toEqual([])
   })
 
-  it('makes do with one connection', async () => {
+  it('works for a user that is limited to one connection', async () => {
     const url = await limitedUser(await server.newDatabase())
     const { username, pathname } = new URL(url)
     await server.sql(`GRANT ALL ON ${pathname.slice(1)}.* TO ${username};

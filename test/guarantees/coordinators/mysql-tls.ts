@@ -97,7 +97,7 @@ export function testTls(server: () => LocalMysql) {
     }
   })
 
-  it('goes without TLS that is offered and broken, unless the URL requires it', async () => {
+  it("falls back to plaintext if the server's TLS is broken, unless the URL requires TLS", async () => {
     const url = await throughProxy(server().url, true)
     expect(await firstClaim(mysql(url))).toBe(true)
     await expect(firstClaim(mysql(`${url}?ssl-mode=REQUIRED`))).rejects.toThrow('unavailable')
@@ -122,7 +122,7 @@ export function testTls(server: () => LocalMysql) {
     },
   )
 
-  it('takes a certificate for localhost at a loopback address', async () => {
+  it('accepts a certificate for localhost at a loopback address', async () => {
     await certify('DNS:localhost')
     expect(await firstClaim(mysql((await throughProxy(server().url, false)) + verified))).toBe(true)
   })

@@ -76,16 +76,24 @@ it.concurrent('keeps the lock of a stopped inline job until it has ended', async
 it.concurrent.for([
   ['an inline', () => undefined],
   ['a background', ''],
-] as const)('frees the lock if %s job is stopped in its delay', async ([, work], { expect }) => {
-  const { task, locks } = await schedule(work, { maxRandomDelay: 2 ** 30, distributedLease: 2_000 })
-  await next(task, 'execution:started')
-  await new Promise(setImmediate)
-  expect(locks()).toBe('held')
-  await task.stop()
-  await expect.poll(locks).toBe('free')
-})
+] as const)(
+  'frees the lock if %s job is stopped during its random delay',
+  async ([, work], { expect }) => {
+    const { task, locks } = await schedule(work, {
+      maxRandomDelay: 2 ** 30,
+      distributedLease: 2_000,
+    })
+    await next(task, 'execution:started')
+    await new Promise(setImmediate)
+    expect(locks()).toBe('held')
+    await task.stop()
+    await expect.poll(locks).toBe('free')
+  },
+)
 
-it.concurrent('gives a claim up while a background job still waits for it', async ({ expect }) => {
+it.concurrent('abandons an undecided claim before a background job stops waiting for the answer', async ({
+  expect,
+}) => {
   const { cluster, warnings } = await schedule('', { distributedLease: 600_000 }, cron, 2)
   await expect.poll(() => cluster.stats().claims.undecided).toBeGreaterThan(0)
   expect(warnings).toContainEqual(expect.stringContaining('could not be decided'))

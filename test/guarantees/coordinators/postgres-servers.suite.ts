@@ -69,7 +69,7 @@ it('follows a failover to a standby', async () => {
   })
 })
 
-it('backs off from a server that is away or refuses the login, and logs both', async () => {
+it('backs off from a server that is down or refuses the login, and logs both', async () => {
   const role = unique()
   await sql(server.url, `CREATE ROLE ${role} LOGIN SUPERUSER`)
   const url = server.url.replace(/\/\/\w+/, `//${role}`)
@@ -79,7 +79,7 @@ it('backs off from a server that is away or refuses the login, and logs both', a
   })
 })
 
-it('keeps its tables from drizzle-kit, or warns', async () =>
+it('keeps its tables through a drizzle-kit push, or warns that they were dropped', async () =>
   checkDrizzlePush('postgresql', await server.newDatabase()))
 
 const codesOf = (member: Member) =>

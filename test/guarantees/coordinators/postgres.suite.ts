@@ -58,7 +58,7 @@ describe.each(ways)('PostgreSQL %s', (way) => {
     ['serializable', undefined],
     ['serializable', 'jobs'],
   ])(
-    'lets 16 start at once on an empty database, under %s with the schema %s',
+    'lets 16 processes start at once on an empty database, under %s with the schema %s',
     async (level, schema) => {
       const database = await newDatabase(`default_transaction_isolation = '${level}'`)
       const ids = new Set()
@@ -99,7 +99,7 @@ describe.each(ways)('PostgreSQL %s', (way) => {
     },
   )
 
-  it('names a wrong password in one sentence, and does not show it', async () => {
+  it('reports a wrong password in one sentence, without showing it', async () => {
     const coordinator = postgres(url('postgres', 'limited:mistyped'))
     const error = await firstClaim(coordinator).catch((thrown: unknown) => thrown)
     expect(String(error)).toMatch(/with these settings: password authentication failed[^.\n]*\.$/)
@@ -139,7 +139,7 @@ describe.each(ways)('PostgreSQL %s', (way) => {
     await expect(fence(client, lease)).rejects.toThrow('needs an open transaction')
   })
 
-  it('gives the table of leases a fillfactor, if it has none and nothing is in the way', async () => {
+  it('sets a fillfactor on the lease table, unless it has one or is locked', async () => {
     const database = await newDatabase()
     const [owner, warn] = [await openClient(urlAt(server.port, database)), vi.fn()]
     defer(() => owner.end())
@@ -199,7 +199,7 @@ it('gives each schema and each copy of a database an identity of its own', async
   for (const each of others) expect((await recordAt(each))?.id).not.toBe(record?.id)
 })
 
-it("warns of Prisma's parameter and of tables in another schema, and moves nothing", async () => {
+it("warns about Prisma's schema parameter and about tables in another schema, without changing its own schema", async () => {
   const url = urlAt(server.port, await newDatabase())
   const warningsWith = async (query: string) => {
     const warn = vi.fn()
@@ -298,7 +298,7 @@ it('sweeps old rows, and tokens still grow if the clock was set back', async () 
   expect(grant?.token).toBeGreaterThan(future)
 })
 
-it('finds a lease by its key, although the table was tiny when the plan was made', async () => {
+it('looks a lease up by index, although the table was tiny when the plan was made', async () => {
   const url = urlAt(server.port, await newDatabase())
   const connection = await connect(postgres(url), 'shop')
   const acquire = (n: number) => connection.leases.acquire([{ name: `${n}`, holder: 'x' }], never())
@@ -316,23 +316,26 @@ it.each([
   [false, 'SELECT'],
   [true, 'REVOKE SELECT ON pg_locks FROM PUBLIC'],
   [true, 'REVOKE EXECUTE ON FUNCTION pg_lock_status FROM PUBLIC'],
-])('scans the leases at a lookup although no fence exists: %s after %s', async (scans, setup) => {
-  const database = await newDatabase()
-  const url = urlAt(server.port, database)
-  await sql(
-    url,
-    `CREATE EXTENSION pg_stat_statements; GRANT CREATE ON SCHEMA public TO limited; ${setup}`,
-  )
-  const limited = postgres(urlAt(server.port, database, `limited:${PASSWORD}`), {
-    leaseMs: 600_000,
-  })
-  const { leases, discovery } = await connect(limited, unique(), vi.fn())
-  await leases.acquire([{ name: 'lock', holder: 'one' }], never())
-  await discovery.lookup({ name: 'web', host: '127.0.0.1', port: 1, signal: never() })
-  const statistics = `SELECT shared_blks_hit + shared_blks_read > 0 AS scans
+])(
+  'without any fence, a member lookup scans the lease table: %s after %s',
+  async (scans, setup) => {
+    const database = await newDatabase()
+    const url = urlAt(server.port, database)
+    await sql(
+      url,
+      `CREATE EXTENSION pg_stat_statements; GRANT CREATE ON SCHEMA public TO limited; ${setup}`,
+    )
+    const limited = postgres(urlAt(server.port, database, `limited:${PASSWORD}`), {
+      leaseMs: 600_000,
+    })
+    const { leases, discovery } = await connect(limited, unique(), vi.fn())
+    await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+    await discovery.lookup({ name: 'web', host: '127.0.0.1', port: 1, signal: never() })
+    const statistics = `SELECT shared_blks_hit + shared_blks_read > 0 AS scans
     FROM pg_stat_statements JOIN pg_database ON oid = dbid WHERE datname = $1 AND query LIKE $2`
-  await expect.poll(() => sql(url, statistics, database, '%AND token > %')).toEqual([{ scans }])
-})
+    await expect.poll(() => sql(url, statistics, database, '%AND token > %')).toEqual([{ scans }])
+  },
+)
 
 it('warns of renewals that stay slow, and names the likely cause', async () => {
   const [url, warn] = [urlAt(server.port, await newDatabase()), vi.fn()]
@@ -359,7 +362,7 @@ it('lists the processes while the table of leases is locked', async () => {
   for (let left = 5; left > 0; left--) expect(await discovery.lookup(self)).toEqual(['127.0.0.1:1'])
 })
 
-it('gives up a blocked statement when the caller does, and renews meanwhile', async () => {
+it('cancels a blocked statement when its caller aborts, and keeps renewing meanwhile', async () => {
   const { leases, lease, client } = await holding(server.url)
   await client.query('BEGIN; LOCK TABLE hearsay_claims')
   const callers = Array.from({ length: 8 }, () => new AbortController())

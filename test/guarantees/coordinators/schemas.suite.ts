@@ -55,7 +55,7 @@ describe("behind a pooler, with another client's settings on the session", () =>
     },
   )
 
-  it("creates the tables on the database's own path, and says so", async () => {
+  it("creates the tables on the database's default search path, and warns that it ignored the session's", async () => {
     const { name, direct, pooled } = await newDatabase('CREATE SCHEMA own')
     await sql(direct, `ALTER DATABASE ${name} SET search_path TO own`)
     await sql(pooled, 'SET search_path TO tenant')
@@ -64,14 +64,14 @@ describe("behind a pooler, with another client's settings on the session", () =>
     expect(first.warnings()).toMatch(/ignores the search path .* schema tenant\./)
   })
 
-  it('creates no tables in the schema of a role that was set', async () => {
+  it('does not create the tables in the schema of a role from SET ROLE', async () => {
     const { pooled } = await newDatabase('CREATE ROLE tenant SUPERUSER')
     await sql(pooled, 'SET ROLE tenant')
     expect((await start(pooled)).schema).toBe('public')
     expect(await sql(pooled, 'SELECT current_user')).toEqual([{ current_user: 'tenant' }])
   })
 
-  it('stays with tables that the application has only on that path', async () => {
+  it("follows the session's search path if the application's only tables are there", async () => {
     const { direct, pooled } = await newDatabase()
     await start(direct, 'blog')
     const earlier = await start(`${direct}?hearsay_schema=tenant`)
@@ -82,7 +82,7 @@ describe("behind a pooler, with another client's settings on the session", () =>
     ])
   })
 
-  it('leaves a second set of tables aside, unless processes are running on it', async () => {
+  it('ignores a second set of tables, unless processes are running on it', async () => {
     const { direct, pooled } = await newDatabase()
     await (await start(direct)).list()
     const stray = await start(`${direct}?hearsay_schema=tenant`)
@@ -94,7 +94,7 @@ describe("behind a pooler, with another client's settings on the session", () =>
     expect((await start(pooled)).schema).toBe('tenant')
   })
 
-  it('follows that path if the role may create tables nowhere else', async () => {
+  it("follows the session's search path if the role may create tables nowhere else", async () => {
     const { limited } = await newDatabase(
       'REVOKE CREATE ON SCHEMA public FROM PUBLIC; GRANT ALL ON SCHEMA tenant TO limited',
     )
@@ -127,7 +127,7 @@ it.each(['is listed', 'holds a lease'])(
   },
 )
 
-it('keeps one store while the tables move as the guide says', async () => {
+it('claims stay valid while the tables are moved to another schema as the guide describes', async () => {
   const page = readFileSync(join(root, 'docs/operations/coordinators.md'), 'utf8')
   const [move, finish] = [...page.matchAll(/```sql\n(.*?)```/gs)].map(([, text]) => text)
   const { direct } = await newDatabase()
@@ -165,7 +165,7 @@ it('keeps one store while the tables move as the guide says', async () => {
   expect(await moved.leases.claim(rival, never())).toBe(false)
 })
 
-it('names a full pooler, also to a process that starts meanwhile', async () => {
+it('the error names a full pooler as the likely cause, also in a process that starts meanwhile', async () => {
   const { pooled } = await newDatabase()
   const running = await start(pooled)
   const client = await openClient(pooled)

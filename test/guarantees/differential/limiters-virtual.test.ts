@@ -65,30 +65,39 @@ function keepStalling(world, replicas, seed: number) {
   })
 }
 
-it.each(seeds)('calls during a stall leave the count that Redis has (seed %i)', async (seed) => {
-  await using world = new Deployment(seed, 0.5)
-  const replicas = await start(world, seed)
-  // It begins and ends at any point of the programs.
-  world.after(3 * (seed % 5), () => replicas[0].process.block(100 + ((seed * 97) % 800)))
-  await expectAll(world, replicas, expectSameAfterStall, (calls) => programs(calls, 10, seed))
-})
+it.each(seeds)(
+  'limiter calls while one replica stalls leave the same count as on Redis (seed %i)',
+  async (seed) => {
+    await using world = new Deployment(seed, 0.5)
+    const replicas = await start(world, seed)
+    // It begins and ends at any point of the programs.
+    world.after(3 * (seed % 5), () => replicas[0].process.block(100 + ((seed * 97) % 800)))
+    await expectAll(world, replicas, expectSameAfterStall, (calls) => programs(calls, 10, seed))
+  },
+)
 
-it.each(seeds)('so they do if every replica stalls (seed %i)', async (seed) => {
-  await using world = new Deployment(seed, 0.5)
-  const replicas = await start(world, seed)
-  keepStalling(world, replicas, seed)
-  await expectAll(world, replicas, expectSameAfterStall, (calls) => programs(calls, 10, seed))
-})
+it.each(seeds)(
+  'limiter calls while every replica stalls leave the same count as on Redis (seed %i)',
+  async (seed) => {
+    await using world = new Deployment(seed, 0.5)
+    const replicas = await start(world, seed)
+    keepStalling(world, replicas, seed)
+    await expectAll(world, replicas, expectSameAfterStall, (calls) => programs(calls, 10, seed))
+  },
+)
 
-it.each(seeds)('replicas that stall keep the bounds (seed %i)', async (seed) => {
-  await using world = new Deployment(seed, 0.5)
-  const replicas = await start(world, seed)
-  keepStalling(world, replicas, seed)
-  const withoutSet = (calls) =>
-    programs(
-      calls.filter((call) => call !== 'set'),
-      20,
-      seed,
-    )
-  await expectAll(world, replicas, expectBounds, withoutSet)
-})
+it.each(seeds)(
+  'limiters stay within their documented bounds while replicas stall (seed %i)',
+  async (seed) => {
+    await using world = new Deployment(seed, 0.5)
+    const replicas = await start(world, seed)
+    keepStalling(world, replicas, seed)
+    const withoutSet = (calls) =>
+      programs(
+        calls.filter((call) => call !== 'set'),
+        20,
+        seed,
+      )
+    await expectAll(world, replicas, expectBounds, withoutSet)
+  },
+)

@@ -31,7 +31,7 @@ async function expectRight(processes: readonly Program[], heavyActs: readonly Ac
   }
 }
 
-it('programs are right on Redis', async () => {
+it('the generated pub/sub programs pass the checker on Redis', async () => {
   const [server, folder] = [
     await installDebian('redis-server'),
     await installNpm('ioredis', 'ioredis@6.2.0'),
@@ -43,7 +43,7 @@ it('programs are right on Redis', async () => {
   await expectRight(await Promise.all(starting), HEAVY_ACTS)
 })
 
-it('the same programs are right on hearsay, on three hosts with a key', async () => {
+it('the generated pub/sub programs pass the checker on hearsay, on three hosts with a key', async () => {
   const network = await createNetwork()
   const starting = network
     .publish(network.hosts(PROCESSES))

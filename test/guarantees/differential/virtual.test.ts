@@ -61,7 +61,7 @@ async function violationsOf(
 }
 
 it.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
-  'program %i, which is right on Redis, is right on hearsay',
+  'generated pub/sub program %i passes the same checks on hearsay as on Redis',
   async (seed) => {
     const more: readonly Act[] = seed % 4 === 0 ? [...HEAVY_ACTS, 'flood'] : LIGHT_ACTS
     expect((await violationsOf(seed, [...LIGHT_ACTS, ...more])).slice(0, 10)).toEqual([])
@@ -70,7 +70,7 @@ it.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
 
 describe.each(Object.entries(HOSTS).slice(1))('with a host that is %s', (_, host) => {
   it.each(Array.from({ length: Math.ceil(SEEDS / 4) }, (_, index) => index + 1))(
-    'program %i is right',
+    'generated pub/sub program %i passes the checker',
     async (seed) => {
       const acts = [...LIGHT_ACTS, 'backlog', 'backlog'] as const
       expect((await violationsOf(seed, acts, undefined, host)).slice(0, 10)).toEqual([])
@@ -95,7 +95,7 @@ function takeTurns(field) {
   })
 }
 
-describe('the checker notices it when', () => {
+describe('the pub/sub checker reports a violation when', () => {
   afterEach(() => vi.restoreAllMocks())
 
   async function expectBroken(rule: string, act: Act, change = undefined, host = undefined) {
@@ -107,17 +107,17 @@ describe('the checker notices it when', () => {
     expect([...rules]).toContain(rule)
   }
 
-  it('topics take turns in a backlog', async () => {
+  it('a backlog is delivered round-robin by topic', async () => {
     takeTurns('receiver')
     await expectBroken('order', 'backlog')
   })
 
-  it('publishers take turns in a backlog', async () => {
+  it('a backlog is delivered round-robin by publisher', async () => {
     takeTurns('from')
     await expectBroken('arrival', 'backlog')
   })
 
-  it('the messages of a turn are grouped by topic', async () => {
+  it('the messages of one event loop turn are grouped by topic', async () => {
     changeArguments(Links.prototype, 'publish', (now, publications) => [
       now,
       publications.toSorted((one, other) => one.topic.localeCompare(other.topic)),
@@ -125,51 +125,51 @@ describe('the checker notices it when', () => {
     await expectBroken('order', 'chatter')
   })
 
-  it('a new subscription gets messages that others have overtaken', async () => {
+  it('a new subscription gets older messages after newer ones', async () => {
     vi.spyOn(Link.prototype, 'keepsOrder', 'get').mockReturnValue(false)
     await expectBroken('order', 'churn')
   })
 
-  it('a message overtakes a write', async () => {
+  it('a message overtakes an earlier map write', async () => {
     await expectBroken('stale', 'writes', ({ pubsub }) => (pubsub.beforeSend = undefined))
   })
 
-  it('a busy host gives its listeners only the shortest slices', async () => {
+  it('a busy host gives its listeners only the minimum time in each turn', async () => {
     const shorten = ({ slices }) => vi.spyOn(slices.limit, 'spareMs').mockReturnValue(0)
     await expectBroken('lost', 'backlog', shorten, HOSTS['busy in steps of 200 ms'])
   })
 
-  it('a subscription cannot be awaited', async () => {
+  it('ready() resolves before the subscription is known to the peers', async () => {
     vi.spyOn(PubSub.prototype, 'ready').mockResolvedValue()
     await expectBroken('receivers', 'join')
   })
 
-  it('the log drops what a linked peer has not taken', async () => {
+  it('the log drops messages that a connected peer has not read', async () => {
     vi.spyOn(Log.prototype, 'firstUnread').mockReturnValue(Number.POSITIVE_INFINITY)
     await expectBroken('lost', 'burst')
   })
 
-  it('an overflow hits quiet topics, too', async () => {
+  it('an overflow also drops the messages of quiet topics', async () => {
     vi.spyOn(Inbox.prototype, 'overflow').mockImplementation(function () {
       for (const { item } of this.entries.places()) this.release(item)
     })
     await expectBroken('gap', 'flood')
   })
 
-  it('a message may have only 1 MiB', async () => {
+  it('messages are limited to 1 MiB', async () => {
     await expectBroken('refused', 'large', ({ pubsub }) => {
       pubsub.outbox.host.messageBytes = 2 ** 20
     })
   })
 
-  it('a message is charged for each of its readers', async () => {
+  it('a message counts against the memory budget once for each reader', async () => {
     changeArguments(LoopQueue.prototype, 'hold', function (data, delivery, bytes) {
       return [data, delivery, bytes * this.readers.size]
     })
     await expectBroken('loops', 'readers')
   })
 
-  it('what toJSON returns is only JSON', async () => {
+  it('an object with toJSON is sent as plain JSON', async () => {
     changeArguments(Outbox.prototype, 'add', (topic, value, ...rest) => {
       const document = value.document && JSON.parse(JSON.stringify(value.document))
       return [topic, document ? { ...value, document } : value, ...rest]

@@ -10,7 +10,7 @@ const STANDS_STILL_MS = 4_000
 /** For the slowest to catch up, on a busy machine. */
 const CATCH_UP_MS = 60_000
 
-it('keeps order and reports each gap while one process is killed and one stands still', async () => {
+it('topics keep their order and report each gap while one process is killed and another is paused', async () => {
   const members: Program[] = []
   for (let index = 0; index < MEMBERS; index++) {
     const seed = members[1] ?? members[0]

@@ -48,7 +48,7 @@ function reject(host: Host) {
   host.shell(`nft 'table inet wall { chain in { type filter hook input priority 0; ${rules}; }; }'`)
 }
 
-it('a rejecting firewall fails nobody', async () => {
+it('a firewall that briefly rejects connections causes no member to be declared failed', async () => {
   const [first, ...others] = await deploy([undefined, undefined, undefined])
   await untilWatched(first.host, 2)
   reject(first.host)
@@ -57,7 +57,7 @@ it('a rejecting firewall fails nobody', async () => {
   expect((await Promise.all([first, ...others].map(failuresAt))).flat()).toEqual([])
 })
 
-it('a kill and a segmentation fault are known at once', async () => {
+it('a kill and a segmentation fault are detected at once', async () => {
   const [first, ...others] = await deploy([undefined, undefined, undefined])
   await untilWatched(first.host, 2)
   expect(await crash(first, others)).toBeLessThan(EARLY_MS)
@@ -76,7 +76,7 @@ slowIt('there is no early verdict until the last process of 0.4 has left', async
   expect(await crash(second, [third])).toBeLessThan(EARLY_MS)
 })
 
-it('a newcomer that a firewall rejects for a moment runs no job again', async () => {
+it('a new process that a firewall briefly rejects does not run a claimed job again', async () => {
   const network = await createNetwork()
   const claim = (cluster) => cluster.claim('report', { ttlMs: 600_000 })
   const [host] = network.publish(network.hosts(1))

@@ -13,7 +13,7 @@ async function expectHosts(members: Member[], hosts: string[]): Promise<void> {
   }
 }
 
-it('processes of one machine follow its address, and can then be joined from outside', async () => {
+it('processes on one machine follow a change of its address, and can then be joined from outside', async () => {
   const network = await createNetwork()
   const [host, outside] = network.hosts(2)
   const local = await Promise.all([startMember({ host, env }), startMember({ host, env })])

@@ -26,23 +26,29 @@ it.each([
   [300, 60],
   [2_000, 300],
   [100_000, 12_000],
-])('fails %i seeds if %i need an excuse that one in twenty usually needs', (seeds, users) => {
-  expect(tallyOf(seeds, users).excessive).toEqual(['claimInSplit'])
-})
+])(
+  'a run of %i seeds fails if %i of them need an exemption that usually only one in twenty needs',
+  (seeds, users) => {
+    expect(tallyOf(seeds, users).excessive).toEqual(['claimInSplit'])
+  },
+)
 
-it.each([1, 60, 300, 2_000])('does not fail %i seeds by chance, after a small sample', (seeds) => {
-  const draws = new Generator(seeds, 'ceilings')
-  for (const share of [0.002, 0.02, 0.1, 0.4]) {
-    const usersOf = (length: number) =>
-      Array.from({ length }).filter(() => draws.chance(share)).length
-    for (let run = 0; run < 50; run++) {
-      const { usage } = tallyOf(200, usersOf(200))
-      expect(tallyOf(seeds, usersOf(seeds), usage).excessive).toEqual([])
+it.each([1, 60, 300, 2_000])(
+  'the limits on exemptions, set from a small sample, do not fail a run of %i seeds by chance',
+  (seeds) => {
+    const draws = new Generator(seeds, 'ceilings')
+    for (const share of [0.002, 0.02, 0.1, 0.4]) {
+      const usersOf = (length: number) =>
+        Array.from({ length }).filter(() => draws.chance(share)).length
+      for (let run = 0; run < 50; run++) {
+        const { usage } = tallyOf(200, usersOf(200))
+        expect(tallyOf(seeds, usersOf(seeds), usage).excessive).toEqual([])
+      }
     }
-  }
-})
+  },
+)
 
-it('gives a single seed a ceiling that grows with its processes', () => {
+it('the limit on exemptions in one seed grows with its number of processes', () => {
   expect(excessesOfSeed([['claimInSplit', 600]], 3, usual)).toEqual([])
   expect(excessesOfSeed([['claimInSplit', 601]], 30, usual)).toEqual([])
   expect(excessesOfSeed([['claimInSplit', 601]], 3, usual)).toEqual([
@@ -50,16 +56,19 @@ it('gives a single seed a ceiling that grows with its processes', () => {
   ])
 })
 
-it.each(Object.entries(usualExcuses))('lets no excuse apply to all of 60 seeds: %s', (_, real) => {
-  const names = Object.keys(EXCUSES)
-  const counts = names.map((name) => [name, 1])
-  const tally = new Tally(60, real)
-  for (let seed = 0; seed < 60; seed++) tally.add(counts, 3)
-  expect(Object.keys(real.excuses)).toEqual(names)
-  expect(tally.excessive).toEqual(names)
-})
+it.each(Object.entries(usualExcuses))(
+  'a run fails if any exemption applies to all of 60 seeds: %s',
+  (_, real) => {
+    const names = Object.keys(EXCUSES)
+    const counts = names.map((name) => [name, 1])
+    const tally = new Tally(60, real)
+    for (let seed = 0; seed < 60; seed++) tally.add(counts, 3)
+    expect(Object.keys(real.excuses)).toEqual(names)
+    expect(tally.excessive).toEqual(names)
+  },
+)
 
-it('finds broken claims that too wide an excuse hides from the checker', async () => {
+it('the limit on exemptions catches broken claims that an overly broad exemption hides from the checker', async () => {
   const { start } = Fleet.prototype
   vi.spyOn(Fleet.prototype, 'start').mockImplementation(function (...given) {
     const replica = start.apply(this, given)

@@ -77,11 +77,11 @@ describe('random deployments', () => {
     expect((await runSeed(Number(seed), kept)).violations).toEqual([])
   })
 
-  it('replay exactly', async () => {
+  it('give the same result when a seed is replayed', async () => {
     expect(await runSeed(2)).toEqual({ ...(await runSeed(2)), violations: [] })
   })
 
-  it('fail at every checker when the features are broken', async () => {
+  it('fail every checker when the features are sabotaged', async () => {
     const { start } = Deployment.prototype
     vi.spyOn(Deployment.prototype, 'start').mockImplementation(function (...given) {
       const process = start.apply(this, given)
@@ -105,7 +105,7 @@ describe('random deployments', () => {
     expect(violations).toEqual([expect.stringMatching(/^waits: a claim at p\d took 25\d\d ms/)])
   })
 
-  it('fail when a goodbye counts before its process has ended', async () => {
+  it('fail when a process counts as exited as soon as it says goodbye', async () => {
     vi.spyOn(Exits.prototype, 'byeOnLink').mockImplementation(function (name, instanceId) {
       this.ended.emit(name, instanceId, true)
     })
@@ -114,7 +114,7 @@ describe('random deployments', () => {
     expect(violations).toEqual([expect.stringMatching(/^singleton: .* may still run/)])
   })
 
-  it('fail when an early verdict is followed although the link is open', async () => {
+  it('fail when a member is declared crashed although its link is still open', async () => {
     vi.spyOn(Membership.prototype, 'hearEarlyVerdict').mockImplementation(function (name) {
       this.failEarly(name)
     })
@@ -134,7 +134,7 @@ describe('random deployments', () => {
     expect(violations).toEqual([expect.stringMatching(/^lockedWrites: p3 reads undefined/)])
   })
 
-  it('fail when processes recover without a loss', async () => {
+  it('fail when the lease vote starts a recovery although its quorum was not lost', async () => {
     vi.spyOn(Proposer.prototype, 'possibleFounders').mockReturnValue(['p9'])
     const { violations } = await runSeed(1, { ...plan, checkers: ['recovery'] })
     expect(violations).toEqual([expect.stringMatching(/^recovery: p\d recovers although/)])
@@ -169,7 +169,7 @@ describe('random deployments', () => {
   })
 })
 
-describe('excuses that no sampled seed needs', () => {
+describe('checker exemptions that no sampled seed needs', () => {
   const pinned = {
     leaseLostAfterDrain: {
       seed: 1,
@@ -202,13 +202,16 @@ describe('excuses that no sampled seed needs', () => {
   const samples = Object.values(usualExcuses)
   const isRare = (name: string) => samples.every(({ excuses }) => !excuses[name]?.seeds)
 
-  it.each(Object.keys(EXCUSES).filter(isRare))('%s has a plan that needs it', async (name) => {
-    expect(pinned).toHaveProperty(name)
-    const { seed, ...situation } = pinned[name]
-    const { excuses, violations } = await runSeed(seed, { ...plan, ...situation })
-    expect(violations).toEqual([])
-    expect(Object.fromEntries(excuses)).toHaveProperty(name)
-  })
+  it.each(Object.keys(EXCUSES).filter(isRare))(
+    '%s is needed by a fixed test plan',
+    async (name) => {
+      expect(pinned).toHaveProperty(name)
+      const { seed, ...situation } = pinned[name]
+      const { excuses, violations } = await runSeed(seed, { ...plan, ...situation })
+      expect(violations).toEqual([])
+      expect(Object.fromEntries(excuses)).toHaveProperty(name)
+    },
+  )
 })
 
 describe('the seeds that CI runs find the faults of earlier versions, if they are put back', {
@@ -228,7 +231,7 @@ describe('the seeds that CI runs find the faults of earlier versions, if they ar
   const hasOnly = ({ episodes }: Plan, name: string) =>
     episodes.some(({ change, faults }) => [change ?? [], faults].flat().join() === name)
 
-  it('a process that finds nobody takes itself for the first', async () => {
+  it('a process that finds no peers assumes that it is the first', async () => {
     vi.spyOn(Joining.prototype, 'hasEvidence').mockReturnValue(true)
     vi.spyOn(Joining.prototype, 'isSure').mockReturnValue(true)
     const isLate = ({ size, minimum, dnsLagMs }: Plan) =>
@@ -236,13 +239,13 @@ describe('the seeds that CI runs find the faults of earlier versions, if they ar
     expect(await finds(/^claimsOnce.*cold start/, isLate)).toBe(true)
   })
 
-  it('a busy waiter keeps its grant', async () => {
+  it('a process that is too busy to use a granted lock keeps it', async () => {
     vi.spyOn(LeaseClient.prototype, 'isTooBusy').mockReturnValue(false)
     const isBusy = (drawn: Plan) => drawn.leasesMs[0] === 6_000 && hasOnly(drawn, 'long steps')
     expect(await finds(/has waited \d+ ms for a free/, isBusy)).toBe(true)
   })
 
-  it('the sides of a split do not compare their tokens', async () => {
+  it('the two sides of a partition do not compare their fencing tokens', async () => {
     vi.spyOn(Tokens.prototype, 'addForeign').mockReturnValue(false)
     expect(await finds(/holds the singleton with/, (each) => hasOnly(each, 'isolation'))).toBe(true)
   })

@@ -50,33 +50,36 @@ async function remove(how: 'stop first' | 'overlap' | 'overlap in an outage' | '
   return { fleet, start, old, voter, judge, setMark }
 }
 
-describe('the excuse for an unrecorded removal', () => {
-  it.each(['stop first', 'overlap in an outage'])('covers a newcomer after: %s', async (how) => {
-    const { fleet, start, voter, judge } = await remove(how)
-    fleet.world.partition([voter.process])
-    const newcomer = await start(true, 1_000)
-    expect(await fleet.world.during(newcomer.cluster.claim('job', { ttlMs: 60_000 }))).toBe(true)
-    expect(judge(newcomer, voter)).toEqual([EXCUSE, EXCUSE])
-  })
+describe("the checker's exemption for a coordinator that was removed without a record", () => {
+  it.each(['stop first', 'overlap in an outage'])(
+    'applies to a new process after: %s',
+    async (how) => {
+      const { fleet, start, voter, judge } = await remove(how)
+      fleet.world.partition([voter.process])
+      const newcomer = await start(true, 1_000)
+      expect(await fleet.world.during(newcomer.cluster.claim('job', { ttlMs: 60_000 }))).toBe(true)
+      expect(judge(newcomer, voter)).toEqual([EXCUSE, EXCUSE])
+    },
+  )
 
-  it.each(['overlap', 'never used'])('covers no newcomer after: %s', async (how) => {
+  it.each(['overlap', 'never used'])('does not apply to a new process after: %s', async (how) => {
     const { start, voter, judge } = await remove(how)
     expect(judge(await start(true, 0), voter)).toEqual(NONE)
   })
 
-  it('does not hide a process that saw a voter, and left the mark in silence', async () => {
+  it('does not apply if a process saw a voter, but silently left the database marked as in use', async () => {
     const { start, voter, judge, setMark } = await remove('overlap')
     setMark(true)
     expect(judge(await start(true, 0), voter)).toEqual(NONE)
   })
 
-  it('does not cover a return to an empty database', async () => {
+  it('does not apply to a return to an empty database', async () => {
     const { start, voter, judge, setMark } = await remove('stop first')
     setMark(false)
     expect(judge(await start(true, 0), voter)).toEqual(NONE)
   })
 
-  it('covers no other pair of processes', async () => {
+  it('does not apply to any other pair of processes', async () => {
     const { start, old, voter, judge } = await remove('stop first')
     const otherVoter = await start(false)
     const [one, other] = [await start(true, 0), await start(true, 0)]

@@ -54,7 +54,7 @@ async function startAlertmanager(address, host, ...flags) {
   }
 }
 
-it('has an address that both reach, and passes on every silence', async () => {
+it('the Alertmanager example advertises an address that both peers reach, and relays every silence', async () => {
   const network = await createNetwork()
   const host = network.host()
   const near = await startAlertmanager(network.gateway, undefined)
@@ -101,7 +101,7 @@ const example = (...flags) =>
     { cwd: root },
   )
 
-it('mutes by a matcher as it prints it, and shows each change that amtool makes', async () => {
+it('the Alertmanager example mutes by a matcher in the form that it prints, and shows each change from amtool', async () => {
   const { amtool, get } = await startAlertmanager('127.0.0.1')
   await amtool('alert', 'add', 'Failed', 'job=backup')
   const watching = example()

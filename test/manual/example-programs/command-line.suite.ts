@@ -24,13 +24,13 @@ it.each([...files, 'scripts/example.mjs'])('%s --help says how to use it', async
   expect(await outcome(file, ['--help'])).toEqual([0, expect.stringMatching(/^usage: /)])
 })
 
-it('names an unknown option, and shows the usage', async () => {
+it('an example reports an unknown option, and shows its usage', async () => {
   const [code, text] = await outcome('examples/key-value/main.ts', ['--member', 'a'])
   expect([code, text]).toEqual([2, expect.stringMatching(/^Unknown option '--member'.*usage: /s)])
   expect(text).not.toMatch(/^ +at /m)
 })
 
-it('says in one line that a port is taken or wrong, and how to choose another', async () => {
+it('an example says in one line that a port is taken or invalid, and how to choose another', async () => {
   const taken = createServer().listen(4_001, '127.0.0.1')
   defer(() => void taken.close())
   await once(taken, 'listening')
@@ -52,13 +52,13 @@ it.each([
   ['examples/alertmanager/main.ts', ['--peer', '127.0.0.1:9']],
   ['examples/dskit-ring/main.ts', ['--peer', '127.0.0.1:9']],
   ['examples/chat.mjs', ['ann', '127.0.0.1:9']],
-])('%s says without a stack trace that nobody answers', async (file, args) => {
+])('%s reports an unreachable peer without a stack trace', async (file, args) => {
   const [code, text] = await outcome(file, args)
   expect([code, text]).toEqual([1, expect.stringContaining('127.0.0.1:9')])
   expect(text).not.toMatch(/^ +at /m)
 })
 
-it('shares keys with the demo, started and joined as the demo says', async () => {
+it('the key/value example shares keys with the demo when it is started as the demo suggests', async () => {
   const demo = new Process([...hearsayOf(), 'cluster', '--kv', 'go-example'])
   const hint = await demo.printed(/npm run example key-value/)
   const example = start('examples/key-value/main.ts', hint.split(' -- ')[1].trim().split(' '))

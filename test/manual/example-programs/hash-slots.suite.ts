@@ -56,7 +56,7 @@ async function startNodes() {
   return nodes
 }
 
-it('puts every key into the same slot as Redis', async () => {
+it('the hash slot example puts every key into the same slot as Redis', async () => {
   await startRedis()
   const redis = closedLater(new IoRedis(REDIS, '127.0.0.1'))
   // Every key of up to five of these characters has every odd arrangement of braces.
@@ -68,7 +68,7 @@ it('puts every key into the same slot as Redis', async () => {
   expect(keys.filter((key, index) => slotOf(key) !== slots[index])).toEqual([])
 })
 
-it('serves redis-cli, ioredis and node-redis, refuses what it lacks, and hands over at SIGTERM', async () => {
+it('the hash slot example serves redis-cli, ioredis and node-redis, rejects unsupported commands, and hands over on SIGTERM', async () => {
   await startRedis()
   await cli(REDIS, 'cluster', 'addslotsrange', '0', '16383')
   const [leaving] = await startNodes()

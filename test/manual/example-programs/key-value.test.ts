@@ -22,7 +22,7 @@ async function members(count) {
 }
 
 describe('the key/value example', () => {
-  it('ends with the later of two quick writes, at one member or at two', async () => {
+  it('keeps the later of two quick writes, from one member or from two', async () => {
     const { cluster, stores, settled } = await members(2)
     stores[0].write('add', 'same', 'a longer value goes first')
     stores[0].write('add', 'same', 'later')

@@ -7,13 +7,13 @@ const wallet = generateKeyPairSync('ed25519')
 const payment = () => pay(wallet, 'shop', 5)
 
 describe('the mempool example', () => {
-  it('takes two equal payments, but no copy of one', () => {
+  it('accepts two payments with equal content, but not the same payment twice', () => {
     const node = new Mempool(() => undefined)
     const [first, second] = [payment(), payment()]
     expect([first, second, first].map((each) => node.take(each))).toEqual([true, true, false])
   })
 
-  it('drops what a block confirms, even if gossip brings it later', () => {
+  it('drops a payment that a block confirms, even if gossip delivers it later', () => {
     const node = new Mempool(() => undefined)
     const [early, late, open] = [payment(), payment(), payment()]
     for (const each of [early, open]) node.take(each)
@@ -31,7 +31,7 @@ describe('the mempool example', () => {
     expect(node.take(next)).toBe(true)
   })
 
-  it('refuses a payment that fits no packet', () => {
+  it('refuses a payment that does not fit into a packet', () => {
     expect(new Mempool(() => undefined).take(pay(wallet, '店'.repeat(500), 5))).toBe(false)
   })
 })

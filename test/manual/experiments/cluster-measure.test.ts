@@ -10,8 +10,8 @@ const bootstrap = {
   start: 'bootstrap',
 } as const
 
-describe('a measured cluster', () => {
-  it('says when all first knew all, at whatever moment that was', { tags: 'slow' }, () => {
+describe('measureCluster', () => {
+  it('reports the same bootstrap time whether or not the run stops there', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 40; seed++) {
       const task = { ...bootstrap, seed, safetyMs: 20_000 }
       const stopped = measureCluster({ ...task, onlyBootstrap: true })
@@ -20,7 +20,7 @@ describe('a measured cluster', () => {
     }
   })
 
-  it('says nothing where that did not happen in time', () => {
+  it('reports no bootstrap time if the members did not all meet in time', () => {
     const { bootstrapMs } = measureCluster({ ...bootstrap, seed: 1, safetyMs: 1 })
     expect(bootstrapMs).toBeUndefined()
   })

@@ -72,7 +72,7 @@ for (const [installer, install] of Object.entries(installers)) {
   }
 }
 
-await test('the toolkit has neither Serf nor the transports over TCP in it', () => {
+await test("the toolkit's bundle contains neither Serf nor the TCP transports", () => {
   const has = (folder: string, text: string) => {
     const dist = join(root, 'packages', folder, 'dist')
     const files = readdirSync(dist, { recursive: true }).filter((name) => /\.c?js$/.test(name))
@@ -83,7 +83,7 @@ await test('the toolkit has neither Serf nor the transports over TCP in it', () 
   }
 })
 
-await test('hearsay installs beside old hosts of adapters that are not used', async () => {
+await test('hearsay installs beside old versions of libraries whose adapters are not used', async () => {
   const project = newProject()
   const hosts = ['rate-limiter-flexible@5', 'graphql-subscriptions@2', 'cacheable@1', 'crossws@0.3']
   for (const names of [hosts, tarballsInReadme('toolkit')]) {

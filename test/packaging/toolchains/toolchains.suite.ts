@@ -78,18 +78,21 @@ describe('a process', () => {
   it.for([
     ['exits at once', 1],
     ['leaves first', 0],
-  ] as const)('with close-with-grace that %s loses counts only aloud', async ([how, warnings]) => {
-    const [old, young] = [1, 2].map(() => start(how, 'shutdown.js', how))
-    await Promise.all([old, young].map((each) => each.printed('ready')))
-    old.writeLine('take')
-    await old.printed('first takes')
-    await old.stop()
-    expect(old.stderr.match(/rate limit counts of \d+ keys.*leave\(\)/g) ?? []).toHaveLength(
-      warnings,
-    )
-    young.writeLine('take')
-    expect((await young.printed('first takes')) === 'first takes 0').toBe(warnings === 0)
-  })
+  ] as const)(
+    'with close-with-grace that %s never loses limiter counts without a warning',
+    async ([how, warnings]) => {
+      const [old, young] = [1, 2].map(() => start(how, 'shutdown.js', how))
+      await Promise.all([old, young].map((each) => each.printed('ready')))
+      old.writeLine('take')
+      await old.printed('first takes')
+      await old.stop()
+      expect(old.stderr.match(/rate limit counts of \d+ keys.*leave\(\)/g) ?? []).toHaveLength(
+        warnings,
+      )
+      young.writeLine('take')
+      expect((await young.printed('first takes')) === 'first takes 0').toBe(warnings === 0)
+    },
+  )
 
   it('with signals: false has no signal listeners', async () => {
     const program = `await (await import('hearsay')).joinCluster({ signals: false, join: [], logger: false })
@@ -107,7 +110,7 @@ describe('a process', () => {
     await start('threads', 'threads.js').printed('Another thread of this process')
   })
 
-  it('recognizes the errors of another copy', async () => {
+  it('recognizes the errors of another installed copy of hearsay', async () => {
     const copy = join(project, 'library/node_modules/hearsay')
     cpSync(join(project, 'node_modules/hearsay'), copy, { recursive: true })
     expect(await inProject('copies.cjs')).toBe('true true false')

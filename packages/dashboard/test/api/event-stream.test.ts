@@ -61,7 +61,7 @@ function setUp() {
 }
 
 describe('an event stream', () => {
-  it('is open until it ends, then waits, then goes on after the last id', async () => {
+  it('reconnects after it ends, and resumes from the last event id', async () => {
     const { stream, send, end, phases, data, asked, clock } = setUp()
     stream.start()
     await settled()
@@ -85,7 +85,7 @@ describe('an event stream', () => {
     expect(data).toEqual([])
   })
 
-  it('waits twice as long after each failure, up to 15 s, and is quick again after a success', async () => {
+  it('doubles its retry delay after each failure, up to 15 s, and resets it after a success', async () => {
     const { stream, state, states, clock, end } = setUp()
     state.refusal = new ApiProblem(0, 'UNREACHABLE', 'gone')
     stream.start()
@@ -104,7 +104,7 @@ describe('an event stream', () => {
     expect(last?.phase === 'waiting' && last.retryAt - clock.now()).toBe(1_000)
   })
 
-  it('waits first for as long as the agent asks for', async () => {
+  it('uses the retry delay that the agent sends', async () => {
     const { stream, send, end, states, clock } = setUp()
     stream.start()
     await settled()
@@ -114,7 +114,7 @@ describe('an event stream', () => {
     expect(last?.phase === 'waiting' && last.retryAt - clock.now()).toBe(3_000)
   })
 
-  it.each([401, 403, 404])('does not try again after a refusal: %i', async (status) => {
+  it.each([401, 403, 404])('does not retry after HTTP %i', async (status) => {
     const { stream, state, phases, clock, asked } = setUp()
     state.refusal = new ApiProblem(status, 'ERR', 'no')
     stream.start()
@@ -124,7 +124,7 @@ describe('an event stream', () => {
     expect(asked).toHaveLength(1)
   })
 
-  it.each([408, 429, 500, 503])('tries again after what may pass: %i', async (status) => {
+  it.each([408, 429, 500, 503])('retries after the temporary error HTTP %i', async (status) => {
     const { stream, state, phases } = setUp()
     state.refusal = new ApiProblem(status, 'ERR', 'later')
     stream.start()
@@ -132,7 +132,7 @@ describe('an event stream', () => {
     expect(phases()).toEqual(['connecting', 'waiting'])
   })
 
-  it('is lost when it is silent for 35 s, and not while anything comes', async () => {
+  it('counts as lost after 35 s without data, but not while keep-alives arrive', async () => {
     const { stream, send, phases, clock } = setUp()
     stream.start()
     await settled()
@@ -144,7 +144,7 @@ describe('an event stream', () => {
     expect(phases()).toEqual(['connecting', 'open', 'waiting'])
   })
 
-  it('connects at once when told to, and never when stopped', async () => {
+  it('connects at once on start(), and never reconnects after stop()', async () => {
     const { stream, end, phases, clock } = setUp()
     stream.start()
     await settled()
@@ -157,7 +157,7 @@ describe('an event stream', () => {
     expect(phases().at(-1)).toBe('stopped')
   })
 
-  it('takes nothing from a connection that it gave up', async () => {
+  it('ignores data from a connection that it has abandoned', async () => {
     const { stream, send, data, connections } = setUp()
     stream.start()
     await settled()

@@ -16,8 +16,8 @@ const tables = [
 ]
 const texts = tables.flatMap((table) => Object.entries<readonly string[]>(table))
 
-describe('the texts', () => {
-  it('are there in every language', () => {
+describe("the dashboard's texts", () => {
+  it('exist in every language', () => {
     for (const [key, forms] of texts) {
       expect(forms, key).toHaveLength(languages.length)
       expect(
@@ -27,30 +27,30 @@ describe('the texts', () => {
     }
   })
 
-  it('have the same values filled in, in every language', () => {
+  it('have the same placeholders in every language', () => {
     for (const [key, [english = '', chinese = '']] of texts) {
       expect(placeholders(chinese), key).toEqual(placeholders(english))
     }
   })
 
-  it('have one meaning for a key', () => {
+  it('have no duplicate keys', () => {
     const keys = texts.map(([key]) => key)
     expect(keys.filter((key, index) => keys.indexOf(key) !== index)).toEqual([])
   })
 
-  it('are filled in, and left as they are where there is no value', () => {
+  it('get their placeholders filled in, and keep a placeholder that has no value', () => {
     expect(fill('{a} of {b} {a} {c}', { a: 1, b: '{a}' })).toBe('1 of {a} 1 {c}')
   })
 })
 
-describe('the language', () => {
+describe('languageOf', () => {
   it.each([
     [['zh-TW', 'en'], 'zh'],
     [['fr', 'zh'], 'zh'],
     [[undefined, 'EN-gb'], 'en'],
     [['de'], 'en'],
     [[], 'en'],
-  ])('of someone who reads %j is %s', (wishes, expected) => {
+  ])('given the preferences %j picks %s', (wishes, expected) => {
     expect(languageOf(wishes)).toBe(expected)
   })
 })

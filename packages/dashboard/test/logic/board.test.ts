@@ -17,8 +17,8 @@ function boardWith(count: number, verdicts: View['verdicts'] = []) {
 const namesAndAbout = ({ rows }: ReturnType<typeof boardWith>) =>
   rows.map(({ about, name }) => [name, about])
 
-describe('the board', () => {
-  it('has a row for each member by place and name, whatever their state', () => {
+describe("the layout of the Now view's board", () => {
+  it('gives each member of a small cluster a row, sorted by zone and name', () => {
     const { columns, rows } = boardWith(5)
     expect(rows.map(({ name }) => name)).toEqual(['m0', 'm2', 'm4', 'm1', 'm3'])
     expect(columns).toBe(rows)
@@ -34,7 +34,7 @@ describe('the board', () => {
     ])
   })
 
-  it('has a line for each of some dozens, within a row for their place', () => {
+  it("gives each of 61 members a line within its zone's row", () => {
     const board = boardWith(61)
     expect(board.hasLines).toBe(true)
     expect(namesAndAbout(board)).toEqual([
@@ -43,7 +43,7 @@ describe('the board', () => {
     ])
   })
 
-  it('has a row on top for those of many that are in trouble, named by what only they share', () => {
+  it('puts unreachable members of a large cluster in top rows, named after the metadata that only they share', () => {
     const verdict = (members: string[]): View['verdicts'][number] => {
       return { code: 'hangs', text: '', why: '', agree: 1, of: 1, steps: [], members }
     }
@@ -59,6 +59,6 @@ describe('the board', () => {
   })
 })
 
-it('the median of nothing is not known', () => {
+it('median returns the middle value, or undefined for an empty list', () => {
   expect([median([]), median([3, 1, 2])]).toEqual([undefined, 2])
 })

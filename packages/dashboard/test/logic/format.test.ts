@@ -10,7 +10,7 @@ import {
 } from '../../src/logic/format.ts'
 import { metadataLine, pairsOf } from '../../src/logic/metadata.ts'
 
-describe('numbers for people', () => {
+describe('number formatting', () => {
   it.each([
     [0, '0 B'],
     [999, '999 B'],
@@ -18,7 +18,7 @@ describe('numbers for people', () => {
     [1_234, '1.23 kB'],
     [999_600, '1.00 MB'],
     [16_777_216, '16.8 MB'],
-  ])('%i bytes are %s', (bytes, text) => {
+  ])('formats %i bytes as %s', (bytes, text) => {
     expect(formatBytes(bytes).replace(/^1 /, '1.00 ')).toBe(text)
   })
 
@@ -28,7 +28,7 @@ describe('numbers for people', () => {
     [12.34, '12.3 ms'],
     [345.6, '346 ms'],
     [1_500, '1.50 s'],
-  ])('%d ms are %s', (ms, text) => {
+  ])('formats %d ms as %s', (ms, text) => {
     expect(formatMs(ms)).toBe(text)
   })
 
@@ -40,15 +40,15 @@ describe('numbers for people', () => {
     [18_120_000, '5 h 2 min'],
     [529_200_000, '6 d 3 h'],
     [86_405_000, '1 d'],
-  ])('a span of %i ms is %s', (ms, text) => {
+  ])('formats a span of %i ms as %s', (ms, text) => {
     expect(formatSpan(ms, ['d', 'h', 'min', 's'])).toBe(text)
   })
 
-  it('a countdown ends at nothing', () => {
+  it('never shows a countdown below zero', () => {
     expect([formatCountdown(1_234), formatCountdown(-1)]).toEqual(['1.2 s', '0.0 s'])
   })
 
-  it('addresses of IPv6 are in brackets', () => {
+  it('puts IPv6 addresses in brackets', () => {
     expect([formatAddress('10.0.0.1', 1), formatAddress('::1', 2)]).toEqual([
       '10.0.0.1:1',
       '[::1]:2',
@@ -56,8 +56,8 @@ describe('numbers for people', () => {
   })
 })
 
-describe('bytes', () => {
-  it('are text only where a reader can see all of it', () => {
+describe('byte formatting', () => {
+  it('decodes bytes as text only if they are valid UTF-8 without invisible characters', () => {
     const bytes = (text: string) => new TextEncoder().encode(text)
     expect(textOf(bytes('größe\n\t1'))).toBe('größe\n\t1')
     expect(textOf(bytes('a\u0000b'))).toBeUndefined()
@@ -65,7 +65,7 @@ describe('bytes', () => {
     expect(textOf(Uint8Array.of(0xff))).toBeUndefined()
   })
 
-  it('are dumped sixteen to a line, up to a bound', () => {
+  it('makes a hex dump with sixteen bytes to a line, up to a limit', () => {
     const bytes = Uint8Array.from({ length: 40 }, (_, index) => index + 60)
     expect(hexDump(bytes, 18)).toBe(
       [
@@ -75,12 +75,12 @@ describe('bytes', () => {
     )
   })
 
-  it('are read from hexadecimal, or not at all', () => {
+  it('parses hexadecimal, and returns undefined for invalid input', () => {
     expect(bytesOfHex('0xDE ad')).toEqual(Uint8Array.of(0xde, 0xad))
     expect([bytesOfHex('abc'), bytesOfHex('zz')]).toEqual([undefined, undefined])
   })
 
-  it('of metadata are pairs in the usual forms, and else as they are', () => {
+  it('parses metadata in JSON or name=value form into pairs, and leaves other metadata unchanged', () => {
     expect(pairsOf('{"role":"db","n":1}')).toEqual([
       ['role', 'db'],
       ['n', '1'],
@@ -98,8 +98,8 @@ describe('bytes', () => {
   })
 })
 
-describe('a moment', () => {
-  it('has its date if it was another day', () => {
+describe('formatMoment', () => {
+  it('includes the date only if the time is not today', () => {
     vi.useFakeTimers({ now: new Date(2026, 11, 24, 3, 5), toFake: ['Date'] })
     onTestFinished(() => void vi.useRealTimers())
     const today = new Date(2026, 11, 24, 3, 4, 5, 67).getTime()

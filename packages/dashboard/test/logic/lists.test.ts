@@ -17,34 +17,34 @@ describe('the search for folders', () => {
   const large = Array.from('abcdefghijkl', (letter) => `app/${letter}`)
   const keys = [...large, 'flags/x', 'jobs/1/state', 'plain', 'users/7']
 
-  it('skips the rest of each folder, and finds all', async () => {
+  it('finds all folders, skipping the remaining keys of each', async () => {
     const names = ['app/', 'flags/', 'jobs/', 'users/']
     expect(await search(keys, 4)).toEqual({ names, mayHaveMore: false })
     expect(await search(keys, 4, 'jobs/')).toEqual({ names: ['jobs/1/'], mayHaveMore: false })
   })
 
-  it('says so when there are more than it may list', async () => {
+  it('reports that there may be more when it reaches the folder limit', async () => {
     expect(await search(keys, 3)).toEqual({ names: ['app/', 'flags/', 'jobs/'], mayHaveMore: true })
   })
 
-  it('says so when it gives up among keys that are in no folder', async () => {
+  it('reports that there may be more when it reaches the page limit without finding a folder', async () => {
     expect(await search([...'abcdefg', 'z/1'], 2)).toEqual({ names: [], mayHaveMore: true })
   })
 })
 
-describe('the history', () => {
+describe('mergeHistory', () => {
   const history = (time: number[], queue: (number | null)[]) => ({
     intervalMs: 1_000,
     columns: { time, queue },
   })
 
-  it('takes on what is newer, once, and lets go of what is over 15 minutes old', () => {
+  it('appends new rows without duplicates, and drops rows older than 15 minutes', () => {
     const merged = mergeHistory(history([1, 2], [5, 6]), history([2, 3], [6, 7]))
     expect(merged.columns).toEqual({ time: [1, 2, 3], queue: [5, 6, 7] })
     expect(mergeHistory(merged, history([903], [1])).columns.time).toEqual([903])
   })
 
-  it('begins anew with another interval, and fills what a row lacks', () => {
+  it('starts over when the interval changes, and fills missing values with null', () => {
     const other = { ...history([9], [1]), intervalMs: 5_000 }
     expect(mergeHistory(history([1], [5]), other)).toBe(other)
     const more = { intervalMs: 1_000, columns: { time: [2], kvKeys: [4] } }
@@ -56,7 +56,7 @@ describe('the history', () => {
   })
 })
 
-describe('a write that spreads', () => {
+describe("the report on a write's propagation", () => {
   const spread = (afterMs: Record<string, number>, missing: string[] = []) => ({
     version: 'v',
     key: 'k',
@@ -64,13 +64,13 @@ describe('a write that spreads', () => {
     members: Object.entries(afterMs).map(([name, ms]) => ({ name, afterMs: ms })),
   })
 
-  it('is summed up in the order of arrival', () => {
+  it('lists members in the order in which they received the write', () => {
     const summary = summarizeSpread(spread({ b: 30, a: 10, c: 20 }, ['d']))
     expect(summary).toMatchObject({ reached: 3, total: 4, halfMs: 20, lastMs: 30 })
     expect(summary.order.map(({ name }) => name)).toEqual(['a', 'c', 'b'])
   })
 
-  it('never shrinks by a report that comes late', () => {
+  it('is not replaced by a late report with fewer members', () => {
     const late = spread({ a: 1 })
     const full = spread({ a: 1, b: 2 })
     expect(newerSpread(full, late)).toBe(full)
@@ -78,7 +78,7 @@ describe('a write that spreads', () => {
   })
 })
 
-describe('events', () => {
+describe('the event list', () => {
   const listed = (event: object, id: number) => {
     const whole = { time: now, event: 'x', ...event }
     return { id, event: whole, json: JSON.stringify(whole) }
@@ -90,13 +90,13 @@ describe('events', () => {
     listed({ event: 'pause', pausedMs: 681.7110839999987 }, 4),
   ]
 
-  it('are filtered by kind and by all words', () => {
+  it('filters by kind and by all search words', () => {
     expect(filterEvents(events, new Set(['fail']), '')).toHaveLength(1)
     expect(filterEvents(events, new Set(), 'DB-1 api')).toHaveLength(1)
     expect(filterEvents(events, new Set(['message']), 'db')).toEqual([])
   })
 
-  it('say what there is to them', () => {
+  it("formats each event's details as one line", () => {
     expect(events.map(({ event }) => eventDetail(event))).toEqual([
       'from api-1',
       'hello',
@@ -105,7 +105,7 @@ describe('events', () => {
     ])
   })
 
-  it('say what is new about a member', () => {
+  it('shows which fields of an updated member changed', () => {
     const member = (port: number, text: string) => {
       return { host: '10.0.0.5', port, meta: { text }, protocol: { current: 2 } }
     }
@@ -115,14 +115,14 @@ describe('events', () => {
     expect(changed(member(7946, 'blue'), member(7950, 'blue'))).toBe('10.0.0.5:7950')
   })
 
-  it('have only the last of several changes of health that follow each other', () => {
+  it('keeps only the last of consecutive health events', () => {
     const listed = ['fail', 'health', 'health', 'alive', 'health'].map((event, id) => {
       return { id, event: { event, time: now }, json: '' }
     })
     expect(withoutRepeats(listed).map(({ id }) => id)).toEqual([0, 2, 3, 4])
   })
 
-  it('are downloaded as they came, a line each', () => {
+  it('exports the original JSON, one event per line', () => {
     expect(ndjson(events).trim().split('\n')).toEqual(events.map(({ json }) => json))
   })
 })

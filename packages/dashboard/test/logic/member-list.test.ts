@@ -29,8 +29,8 @@ const names = (members: readonly Member[]): string[] => members.map(({ name }) =
 const sorted = (members: readonly Member[], column: MemberColumn, descending = false) =>
   names(sortMembers(members, { column, descending }))
 
-describe('members in order', () => {
-  it('of their names have their numbers counted, not spelled', () => {
+describe('sorting members', () => {
+  it('by name compares numbers numerically', () => {
     expect(sorted([member('n-10'), member('n-9'), member('n-1')], 'name')).toEqual([
       'n-1',
       'n-9',
@@ -38,19 +38,19 @@ describe('members in order', () => {
     ])
   })
 
-  it('of their states have the urgent ones first, and names within a state', () => {
+  it('by state puts failed and suspect members first, and breaks ties by name', () => {
     const states: MemberState[] = ['left', 'alive', 'failed', 'suspect', 'failed']
     const members = states.map((state, index) => member(`n-${5 - index}`, { state }))
     expect(sorted(members, 'state')).toEqual(['n-1', 'n-3', 'n-2', 'n-4', 'n-5'])
   })
 
-  it('of round trips have what is not known last, either way', () => {
+  it('by round-trip time puts unknown values last in both directions', () => {
     const members = [member('a'), member('b', { roundTripMs: 2 }), member('c', { roundTripMs: 1 })]
     expect(sorted(members, 'roundTrip')).toEqual(['c', 'b', 'a'])
     expect(sorted(members, 'roundTrip', true)).toEqual(['b', 'c', 'a'])
   })
 
-  it('of addresses go by the host, then the port', () => {
+  it('by address compares the host and then the port', () => {
     const members = [
       member('a', { host: '10.0.0.10' }),
       member('b', { host: '10.0.0.2', port: 9 }),
@@ -60,7 +60,7 @@ describe('members in order', () => {
   })
 })
 
-describe('a search', () => {
+describe('the member search', () => {
   const members = [
     member('api-1', { meta: { text: 'role=API zone=a' } }),
     member('db-1', { host: '10.9.9.9', state: 'failed' }),
@@ -69,7 +69,7 @@ describe('a search', () => {
   const found = (search: string, ...states: MemberState[]) =>
     names(filterMembers(members, { search, states: new Set(states) }))
 
-  it('looks in names, addresses and metadata, for all words, in any case', () => {
+  it('matches all words in names, addresses and metadata, ignoring case', () => {
     expect(found('')).toHaveLength(3)
     expect(found('10.9')).toEqual(['db-1'])
     expect(found('ZONE=a api')).toEqual(['api-1'])
@@ -77,13 +77,13 @@ describe('a search', () => {
     expect(found('0xdeadbeef')).toEqual(['raw'])
   })
 
-  it('is within the chosen states', () => {
+  it('returns only members in the selected states', () => {
     expect(found('', 'failed', 'left')).toEqual(['db-1'])
     expect(found('api', 'failed')).toEqual([])
   })
 })
 
-describe('what an event tells of a member', () => {
+describe('member updates from events', () => {
   const known = member('a', { incarnation: 5, since: '2026-01-01T00:00:10.000Z' })
 
   it.each([
@@ -99,7 +99,7 @@ describe('what an event tells of a member', () => {
     expect(isNoOlder(member('a', told), known)).toBe(expected)
   })
 
-  it('is counted by state', () => {
+  it('countStates counts the members in each state', () => {
     expect(countStates([known, member('b', { state: 'left' })])).toEqual({
       alive: 1,
       suspect: 0,

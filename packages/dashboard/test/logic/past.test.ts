@@ -17,8 +17,8 @@ function pastOf(sees: View['sees'], ...changes: Change[]): Past {
 
 const failed = (sinceMs: number) => ({ d: { state: 'failed' as const, sinceMs } })
 
-describe('the past of a member', () => {
-  it('goes from heard over doubted to lost, when most say so', () => {
+describe("a member's timeline", () => {
+  it('goes from heard to doubted, and to lost once a majority sees a failure', () => {
     const past = pastOf(
       { a: failed(5_000), b: failed(4_000), c: failed(3_000) },
       change(9_000, 'a', 'suspect', 'b'),
@@ -35,7 +35,7 @@ describe('the past of a member', () => {
     expect(past.lastDoubt('d')).toMatchObject({ at: now - 9_000, by: 'b' })
   })
 
-  it('has each failure once, however many observers saw it', () => {
+  it('counts each failure once, however many observers saw it', () => {
     const twice = (observer: string) => [
       change(9_000, observer, 'failed'),
       change(7_000, observer, 'alive'),
@@ -44,13 +44,13 @@ describe('the past of a member', () => {
     expect(pastOf({ a: {}, b: {} }, ...twice('a'), ...twice('b')).failures('d')).toBe(2)
   })
 
-  it('is kept when the member is gone, and its doubt ends with its failure', () => {
+  it('is kept after the member is removed, and its incident ends at the failure', () => {
     const past = pastOf({ a: {} }, { ...change(5_000, 'a', 'failed'), member: 'replaced' })
     expect([past.members, past.failures('replaced')]).toEqual([['replaced'], 1])
     expect(past.lastDoubt('replaced')?.until).toBe(now - 5_000)
   })
 
-  it('has a doubt that lasts until it is heard again', () => {
+  it('has an incident that lasts until the member is alive again', () => {
     const past = pastOf(
       { a: {} },
       change(9_000, 'a', 'suspect', 'b'),
@@ -60,7 +60,7 @@ describe('the past of a member', () => {
     expect(past.lastDoubt('d')).toEqual({ at: now - 9_000, by: 'b', until: now - 2_000 })
   })
 
-  it('may be seen through the eyes of one alone', () => {
+  it("can follow a single observer's view instead of the majority's", () => {
     const view: View = {
       members: ['a', 'b', 'c', 'd'],
       sees: { a: failed(5_000), b: {}, c: {} },
@@ -74,40 +74,40 @@ describe('the past of a member', () => {
     expect([kindBy(), kindBy('a'), kindBy('b')]).toEqual([['doubted'], ['lost'], ['heard']])
   })
 
-  it('may have begun before the last hour', () => {
+  it('shows a failure that began more than an hour ago', () => {
     const past = pastOf({ a: failed(9_000_000), b: failed(9_000_000) })
     expect(past.bands('d', now - 60_000, now)).toMatchObject([{ kind: 'lost' }])
     expect(past.seen('a', 'd', now - 9_500_000)).toBe('alive')
   })
 
-  it('begins when it came', () => {
+  it('begins when the member joined', () => {
     const past = pastOf({ a: {}, b: {} }, change(8_000, 'a', 'alive'), change(8_000, 'b', 'alive'))
     expect(past.bands('d', now - 60_000, now).map(({ kind }) => kind)).toEqual(['absent', 'heard'])
   })
 
-  it('is not what a member said that says nothing now', () => {
+  it('ignores the changes recorded by an observer that no longer reports', () => {
     const past = pastOf({ a: {}, b: {} }, change(8_000, 'c', 'failed'))
     expect(past.bands('d', now - 60_000, now)).toMatchObject([{ kind: 'heard' }])
   })
 
-  describe('where most observers keep no record', () => {
+  describe('when most observers keep no history', () => {
     // Only `a` is an agent.
     const sees = { a: {}, b: {}, c: {}, d: {} }
     const kindsOf = (past: Past, member: string): string[] =>
       past.bands(member, now - 60_000, now).map(({ kind }) => kind)
 
-    it('begins when it came', () => {
+    it('begins when the member joined', () => {
       const past = pastOf(sees, change(8_000, 'a', 'alive'))
       expect(kindsOf(past, 'd')).toEqual(['absent', 'heard'])
     })
 
-    it('stays as it was recorded after the member is back', () => {
+    it('keeps a recorded failure after the member is back', () => {
       const past = pastOf(sees, change(9_000, 'a', 'failed'), change(5_000, 'a', 'alive'))
       expect(kindsOf(past, 'd')).toEqual(['heard', 'lost', 'heard'])
       expect(past.seen('b', 'd', now - 8_000)).toBe('unknown')
     })
 
-    it('begins with the agent for the agent itself', () => {
+    it("begins at the agent's start for the agent's own member", () => {
       const past = pastOf(sees, change(8_000, 'a', 'alive'))
       expect(kindsOf(past, 'a')).toEqual(['heard'])
       expect(past.bands('a', now - 60_000, now)[0]?.from).toBe(now - 20_000)

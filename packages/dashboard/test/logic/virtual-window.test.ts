@@ -8,28 +8,28 @@ function rows(input: Parameters<typeof virtualWindow>[0]): number[] {
   return virtualWindow(input).flatMap((each) => (each.kind === 'row' ? [each.index] : []))
 }
 
-describe('the window on a long list', () => {
-  it('has what is in sight and a little more', () => {
+describe('virtualWindow', () => {
+  it('renders the visible rows and a few more on each side', () => {
     expect(rows({ ...base, count: 1_000, scrollTop: 3_200 })).toEqual(
       Array.from({ length: 14 }, (_, index) => 98 + index),
     )
   })
 
-  it('has all of a short list, and nothing of an empty one', () => {
+  it('renders all of a short list, and nothing of an empty one', () => {
     expect(rows({ ...base, count: 3, scrollTop: 0 })).toEqual([0, 1, 2])
     expect(virtualWindow({ ...base, count: 0, scrollTop: 0 })).toEqual([])
   })
 
-  it('shows the end when the list became shorter than where it was scrolled to', () => {
+  it('shows the end of a list that has shrunk below the scroll position', () => {
     expect(rows({ ...base, count: 20, scrollTop: 30_000 }).at(-1)).toBe(19)
   })
 
-  it('keeps the row that has the focus', () => {
+  it('always renders the focused row', () => {
     expect(rows({ ...base, count: 1_000, scrollTop: 16_000, pinned: 3 })[0]).toBe(3)
     expect(rows({ ...base, count: 1_000, scrollTop: 0, pinned: 900 }).at(-1)).toBe(900)
   })
 
-  it('is always as high as the list, in order, without doubles, and bounded', () => {
+  it("keeps the list's full height, and renders a bounded number of rows in order without duplicates", () => {
     const any = fc.record({
       count: fc.nat(2_000),
       scrollTop: fc.nat(70_000),
@@ -58,7 +58,7 @@ describe('scrolling to a row', () => {
     ['above', 2, 320, 64],
     ['in sight', 12, 320, 320],
     ['below', 30, 320, 672],
-  ])('%s moves as little as it takes', (_where, index, scrollTop, expected) => {
+  ])('that is %s moves as little as possible', (_where, index, scrollTop, expected) => {
     expect(scrollToShow(index, { ...base, scrollTop })).toBe(expected)
   })
 })

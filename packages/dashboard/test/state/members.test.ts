@@ -20,21 +20,21 @@ const known: Member = {
 const { roundTripMs: _unsaid, ...told } = known
 const time = '2026-01-01T00:00:01.000Z'
 
-describe('an event, which does not tell the round trip', () => {
-  it('leaves the one that is known: also when the whole log is read after the list', () => {
+describe('applying a member event', () => {
+  it('keeps the known round-trip time, which events do not carry', () => {
     replaceMembers([known], 0)
     applyEvents([{ time, event: 'join', member: told }], 0)
     expect(allMembers.value).toEqual([known])
   })
 
-  it('changes what it does tell', () => {
+  it('updates the fields that the event carries', () => {
     replaceMembers([known], 0)
     const suspect: Member = { ...told, state: 'suspect', since: time }
     applyEvents([{ time, event: 'suspect', member: suspect }], 0)
     expect(allMembers.value).toEqual([{ ...suspect, roundTripMs: 0.7 }])
   })
 
-  it('of one that is new tells of none', () => {
+  it('adds a new member without a round-trip time', () => {
     replaceMembers([], 0)
     applyEvents([{ time, event: 'join', member: told }], 0)
     expect(allMembers.value).toEqual([told])
@@ -42,14 +42,14 @@ describe('an event, which does not tell the round trip', () => {
 })
 
 describe('a member that has just failed', () => {
-  it('is in doubt, like a suspect, until a verdict tells more', () => {
+  it('is listed with the suspects until the agent has a verdict', () => {
     replaceMembers([known], 0)
     expect(doubted.value).toEqual([])
     applyEvents([{ time, event: 'fail', member: { ...told, state: 'failed', since: time } }], 0)
     expect(doubted.value.map(({ name }) => name)).toEqual(['db-1'])
   })
 
-  it('is no problem if it was a visiting command', () => {
+  it('is ignored if it was a CLI command that joined briefly', () => {
     replaceMembers([{ ...known, name: visitorName('0badcafe'), state: 'failed' }], 0)
     expect(doubted.value).toEqual([])
   })

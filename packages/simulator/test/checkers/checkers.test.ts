@@ -96,16 +96,12 @@ const broken: Partial<Record<CheckerName, () => string[]>> = {
     ),
 }
 
-describe('a checker', () => {
-  it.each(checkerNames)(
-    '%s says so when its rule is broken, and no other does',
-    { tags: 'slow' },
-    (name) => {
-      expect(broken[name]?.()).toEqual([name])
-    },
-  )
+describe("the simulator's checkers", () => {
+  it.each(checkerNames)('report only %s when its invariant is broken', { tags: 'slow' }, (name) => {
+    expect(broken[name]?.()).toEqual([name])
+  })
 
-  it('has nothing to say of a run in which all goes well', () => {
+  it('report no violation for a correct run', () => {
     const steps = [
       { at: 1_000, do: 'crash', who: [4] },
       { at: 2_000, do: 'broadcast', who: [1] },
@@ -116,7 +112,7 @@ describe('a checker', () => {
   })
 })
 
-it('copies no more member tables in a long quiet run than in a short one', () => {
+it('the checkers copy no more member tables in a long quiet run than in a short one', () => {
   const members = vi.spyOn(Engine.prototype, 'members')
   onTestFinished(() => members.mockRestore())
   const copiesIn = (livenessMs: number) => {

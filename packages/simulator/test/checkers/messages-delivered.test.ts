@@ -27,13 +27,13 @@ function missedAt(
   return missed
 }
 
-describe('a user message', () => {
-  it('is missed at whoever stayed and did not get it, while another has it', () => {
+describe('the checker for user messages', () => {
+  it('reports a running member that lacks a message which another member received', () => {
     expect(missedAt({ a: true, b: false, c: true })).toEqual(['b'])
     expect(missedAt({ a: false, b: false, c: false })).toEqual([])
   })
 
-  it('is not missed at a member that nobody can know of', () => {
+  it('does not report a stranded member that no other member can know about', () => {
     expect(missedAt({ a: true, b: false, c: true }, { stranded: 'b' })).toEqual([])
   })
 })

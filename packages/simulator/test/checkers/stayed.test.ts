@@ -11,13 +11,13 @@ function hostsOf(...members: readonly ReturnType<typeof member>[]): string[] {
   return stayed({ members } as unknown as Checked).map(({ host }) => host)
 }
 
-describe('who is to be known to all in the end', () => {
-  it('is everybody that runs, also who has found nobody yet', () => {
+describe('the members that all others must know at the end of a run', () => {
+  it('include every running member, even one that has not found a peer yet', () => {
     const members = [member('a', 2, []), member('b', 2, ['a']), member('c', 1, ['a'])]
     expect(hostsOf(...members)).toEqual(['a', 'b', 'c'])
   })
 
-  it('is not who never met anybody, and has only the address of one that is gone', () => {
+  it('exclude a member that never met a peer, and whose only seed is gone', () => {
     const members = [member('a', 2, [], false), member('b', 2, ['a']), member('c', 1, ['a'])]
     expect(hostsOf(...members, member('d', 2, ['a']))).toEqual(['b', 'd'])
   })

@@ -26,21 +26,21 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-describe('a topic on top of gossip', () => {
-  it('brings every message to every other member, without a gap, while all is well', {
+describe('a simulated topic', () => {
+  it('delivers every message to every other member without a gap when there are no faults', {
     tags: 'slow',
   }, () => {
     expect(run([])).toMatchObject({ delivered: 4 * 102, gaps: 0, problem: undefined })
   })
 
-  it('tells no gap when its publisher leaves', { tags: 'slow' }, () => {
+  it('reports no gap when its publisher leaves', { tags: 'slow' }, () => {
     expect(run([{ at: 5_000, do: 'leave', who: [0] }])).toMatchObject({
       gaps: 0,
       problem: undefined,
     })
   })
 
-  it('loses nothing between two that meet late, with clocks of different speed', {
+  it('loses no message between members that meet late and whose clocks drift', {
     tags: 'slow',
   }, () => {
     const all = { at: 0, do: 'publish', who: 'all', everyMs: 5_000 } as const
@@ -48,21 +48,21 @@ describe('a topic on top of gossip', () => {
   })
 })
 
-describe('the checker of topics is green, and turns red when', () => {
+describe('the topic checker passes a correct run, and fails when', () => {
   function expectRed(faults: readonly Step[], problem: RegExp, spoil: () => void): void {
     expect(run(faults).problem).toBeUndefined()
     spoil()
     expect(run(faults).problem).toMatch(problem)
   }
 
-  it('nobody is told that a publisher was lost', { tags: 'slow' }, () => {
+  it('subscribers are not notified that a publisher was lost', { tags: 'slow' }, () => {
     const faults = [cutOff(2_000, 9_000), { at: 4_000, do: 'crash', who: [0] } as const]
     expectRed(faults, /missed the last message/, () => {
       vi.spyOn(Subscriber.prototype, 'lost').mockReturnValue()
     })
   })
 
-  it('nobody is told that the log has moved on', { tags: 'slow' }, () => {
+  it('subscribers are not notified of messages that the log has dropped', { tags: 'slow' }, () => {
     const { gap } = TopicMember.prototype
     expectRed([cutOff(1_000, 49_000)], /missed message \d+/, () => {
       vi.spyOn(TopicMember.prototype, 'gap').mockImplementation(function (
@@ -74,7 +74,7 @@ describe('the checker of topics is green, and turns red when', () => {
     })
   })
 
-  it('messages come once more after a reconnect', { tags: 'slow' }, () => {
+  it('messages are delivered again after a reconnect', { tags: 'slow' }, () => {
     const { subscribe } = Publisher.prototype
     expectRed([cutOff(8_000, 17_000)], /got message \d+ .* after/, () => {
       vi.spyOn(Publisher.prototype, 'subscribe').mockImplementation(function (
@@ -88,7 +88,7 @@ describe('the checker of topics is green, and turns red when', () => {
     })
   })
 
-  it('the links do not hear who is there', { tags: 'slow' }, () => {
+  it('the links are not told which members are present', { tags: 'slow' }, () => {
     expectRed([], /does not get the messages/, () => {
       vi.spyOn(Links.prototype, 'present').mockReturnValue()
     })

@@ -27,7 +27,7 @@ function run(figures: RunFigures, isComplete = true): RunSummary {
 }
 
 describe('The Pareto set', () => {
-  test('has who is best in something, and nobody who is beaten in all', () => {
+  test('contains exactly the candidates that no other candidate dominates', () => {
     expect(
       paretoSet([
         [1, 9],
@@ -39,7 +39,7 @@ describe('The Pareto set', () => {
     ).toEqual([true, true, true, false, true])
   })
 
-  test('takes a value that is missing for the worst', () => {
+  test('treats a missing value as the worst', () => {
     expect(
       paretoSet([
         [1, undefined],
@@ -50,8 +50,8 @@ describe('The Pareto set', () => {
   })
 })
 
-describe('A sweep', () => {
-  test('is every combination of the values', () => {
+describe('A sweep over settings', () => {
+  test('tries every combination of the values', () => {
     const made = sweepCandidates(crash, [
       { setting: 'gossipNodes', values: [2, 3] },
       { setting: 'indirectChecks', values: [0, 1] },
@@ -65,14 +65,14 @@ describe('A sweep', () => {
     expect(made[3]?.scenario.settings).toEqual({ gossipNodes: 3, indirectChecks: 1 })
   })
 
-  test('of the probe interval alone takes the time-out along, and says so in its flags', () => {
+  test('scales the probe timeout with the probe interval, and shows both in its flags', () => {
     const [half] = sweepCandidates(crash, [{ setting: 'probeIntervalMs', values: [500] }])
     expect(half?.scenario.settings).toEqual({ probeIntervalMs: 500, probeTimeoutMs: 250 })
     expect(half?.flags).toBe('--set probeIntervalMs=500 --set probeTimeoutMs=250')
   })
 })
 
-describe('Settings side by side', () => {
+describe('A comparison of settings', () => {
   const of = (label: string, detectionByAllMs: number, falsePositives: number, bytes: number) =>
     outcomeOf({ label, scenario: crash }, [
       run({ detectionByAllMs, falsePositivesAtHealthy: falsePositives, bytesOutMean: bytes }),
@@ -80,12 +80,12 @@ describe('Settings side by side', () => {
   const outcomes = [of('quick', 1_000, 9, 500), of('slow', 9_000, 0, 100), of('bad', 9_500, 1, 600)]
   const objectives = objectivesOf(outcomes)
 
-  test('are judged by latency, false positives and bytes', () => {
+  test('ranks candidates by latency, false positives and bytes', () => {
     expect(objectives.latency).toBe('detectionByAllMs')
     expect(objectives.rows.map(({ isPareto }) => isPareto)).toEqual([true, true, false])
   })
 
-  test('are a table whose columns are letters, the Pareto set marked', () => {
+  test('has a table with a lettered column for each candidate, and marks the Pareto set', () => {
     const { legend, headings, rows } = comparisonTable(outcomes, objectives)
     expect(legend).toEqual(['A  quick', 'B  slow', 'C  bad'])
     expect(headings).toEqual(['FIGURE', 'A ★', 'B ★', 'C'])
@@ -97,13 +97,13 @@ describe('Settings side by side', () => {
     ['healthyFailed', [100, 100, 100, 100, 150], '110 ±27.8'],
     ['healthyFailed', [0, 0, 0, 0, 50], '10 (0 … 37.8)'],
     ['spreadMissed', [1, 1, 1, 1, 0.5], '90 % (62.2 % … 100 %)'],
-  ])('show the whole interval of %s for %j', (figure, values, cell) => {
+  ])('shows the full confidence interval of %s for %j', (figure, values, cell) => {
     const runs = values.map((value) => run({ [figure]: value }))
     const one = [outcomeOf({ label: 'x', scenario: crash }, runs)]
     expect(comparisonTable(one, objectivesOf(one)).rows[0][1]).toBe(cell)
   })
 
-  test('are three plots, one for each pair', () => {
+  test('has three plots, one for each pair of objectives', () => {
     const titles = tradeOffCharts(outcomes, objectives).map(({ title }) => title)
     expect(titles).toEqual([
       'Detection by all against false positives',
@@ -112,7 +112,7 @@ describe('Settings side by side', () => {
     ])
   })
 
-  test('count runs that were cut short only where there is no other', () => {
+  test('uses incomplete runs only if there are no complete ones', () => {
     const value = (...runs: RunSummary[]) =>
       outcomeOf({ label: 'x', scenario: crash }, runs).results[0]?.estimate.value
     expect(value(run({ viewChanges: 5 }), run({ viewChanges: 1 }, false))).toBe(5)

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { chartSvg } from '../../src/report/chart/chart.ts'
 import { linearScale, logScale } from '../../src/report/chart/scale.ts'
 
-describe('A scale', () => {
+describe("A chart's scale", () => {
   test.each<[number, number, number[]]>([
     [0, 10, [0, 2, 4, 6, 8, 10]],
     [0.2, 9.7, [0, 2, 4, 6, 8, 10]],
@@ -13,7 +13,7 @@ describe('A scale', () => {
     expect(linearScale([from, to], [0, 100]).ticks).toEqual(ticks)
   })
 
-  test('of powers has them as ticks, and places a decade as any other', () => {
+  test('that is logarithmic has ticks at powers of ten, evenly spaced', () => {
     const scale = logScale([1, 1_000], [0, 300])
     expect(scale.ticks).toEqual([1, 10, 100, 1_000])
     expect([1, 10, 100, 1_000].map((value) => Math.round(scale.at(value)))).toEqual([
@@ -49,18 +49,18 @@ describe('A chart', () => {
     ],
   })
 
-  test('is text that cannot break out of the page, with a title and a description', () => {
+  test('has a title and a description, and escapes markup in its texts', () => {
     expect(svg).toContain('<title>a &lt; b &amp; &quot;c&quot;</title><desc>what there is</desc>')
     expect(svg).not.toContain('<p>')
   })
 
-  test('tells series apart by shape, and marks what is chosen', () => {
+  test('distinguishes its series, and marks the chosen point', () => {
     expect(svg).toMatch(/class="line s0"/)
     expect(svg).toMatch(/<g class="s1">.*class="chosen"/)
     expect(svg).toContain('goal')
   })
 
-  test('without marks is an empty field, not an error', () => {
+  test('renders without any data', () => {
     expect(chartSvg({ title: 't', description: 'd', x: axis, y: axis, marks: [] })).toContain(
       '</svg>',
     )

@@ -5,7 +5,7 @@ import { summarize } from '../../src/results/run-summary.ts'
 import { namedScenarios } from '../../src/scenarios/all.ts'
 import { simulate } from '../../src/simulate.ts'
 
-describe('A value', () => {
+describe('valueText', () => {
   test.each([
     [0, 'ms', '0 ms'],
     [0.1234, 'ms', '0.123 ms'],
@@ -18,12 +18,12 @@ describe('A value', () => {
     [12_345, 'count', '12,345'],
     [2.5, 'per-second', '2.50 /s'],
     [Number.POSITIVE_INFINITY, 'ms', '∞'],
-  ] as const)('%d in %s is written %s', (value, unit, text) => {
+  ] as const)('formats %d in %s as %s', (value, unit, text) => {
     expect(valueText(value, unit)).toBe(text)
   })
 })
 
-describe('The figures of a run', () => {
+describe('The results of a run', () => {
   const figuresOf = (name: string, nodes: number) => {
     const scenario = namedScenarios
       .find((each) => each.name === name)
@@ -32,7 +32,9 @@ describe('The figures of a run', () => {
     return summarize(simulate(scenario, 3), scenario)
   }
 
-  test('of a crash are when the first knew, and when all did', { tags: 'slow' }, () => {
+  test('with a crash give the times of the first detection and of detection by all', {
+    tags: 'slow',
+  }, () => {
     const { figures, firstDetectionsMs } = figuresOf('crash', 8)
     expect(firstDetectionsMs).toHaveLength(1)
     expect(figures.firstDetectionMs).toBe(firstDetectionsMs[0])
@@ -43,7 +45,9 @@ describe('The figures of a run', () => {
     expect(figures.convergenceMs).toBeUndefined()
   })
 
-  test('of broadcasts are when half, 99 % and all had them', { tags: 'slow' }, () => {
+  test('with broadcasts give the times until half, 99 % and all members had them', {
+    tags: 'slow',
+  }, () => {
     const { figures, spreadCurveMs } = figuresOf('spread', 8)
     expect(figures.spreadMissed).toBe(0)
     expect(figures.spreadP50Ms).toBe(spreadCurveMs[50])
@@ -51,14 +55,14 @@ describe('The figures of a run', () => {
     expect(figures.firstDetectionMs).toBeUndefined()
   })
 
-  test('of traffic count only as long as the faults last', () => {
+  test('count traffic only during the fault phase', () => {
     const { bytesBySecond, figures } = figuresOf('steady', 4)
     expect(bytesBySecond).toHaveLength(30)
     expect(figures.bytesOutMax).toBeGreaterThan(figures.bytesOutMean ?? Infinity)
     expect(figures.bytesInMean).toBeCloseTo(figures.bytesOutMean ?? 0, 0)
   })
 
-  test('that are shares have no interval above all of them', () => {
+  test('cap the confidence interval of a percentage at 100 %', () => {
     const one = figuresOf('steady', 4)
     const runs = [0, 1].map((crashesMissed) => ({ ...one, figures: { crashesMissed } }))
     expect(resultsOf(runs).map(resultCells)).toEqual([
@@ -66,7 +70,7 @@ describe('The figures of a run', () => {
     ])
   })
 
-  test('over runs have an interval, one run has none, and nothing is below nothing', () => {
+  test('have a confidence interval only over several runs, and it never goes below zero', () => {
     const one = figuresOf('steady', 4)
     const runs = [0, 0, 9].map((viewChanges) => ({ ...one, figures: { viewChanges } }))
     expect(resultsOf(runs).map(resultCells)).toEqual([

@@ -8,7 +8,7 @@ import { drawScenario } from '../../src/swarm/draw-scenario.ts'
 const least = { name: 'mine', nodes: 20, safetyMs: 60_000 }
 
 describe('A scenario file', () => {
-  test('needs a name, members and how long; all else has a default', () => {
+  test('needs only a name, a number of members and a duration', () => {
     const scenario = readScenario(JSON.stringify(least), 'a.json')
     expect(scenario).toMatchObject({
       ...least,
@@ -30,14 +30,14 @@ describe('A scenario file', () => {
     })
   })
 
-  test('takes back whatever a seed of the swarm draws, unchanged', () => {
+  test('can hold any randomly generated scenario, and reads back unchanged', () => {
     for (let seed = 0; seed < 100; seed++) {
       const drawn = JSON.parse(JSON.stringify(drawScenario(seed))) as object
       expect(scenarioFrom(drawn, 'drawn')).toEqual(drawn)
     }
   })
 
-  test('may be a scenario of the list with other settings; what is said over it counts', () => {
+  test('can extend a built-in scenario, and overrides take precedence', () => {
     const settings = { suspicionMultiplier: 5 }
     const file = { scenario: 'crash-many', nodes: 200, settings, rules: 'go' }
     const many = scenarioFrom(file, 'a')
@@ -51,7 +51,7 @@ describe('A scenario file', () => {
     expect(scenarioFrom({ settings }, 'a')).toMatchObject({ name: 'crash', nodes: 100, settings })
   })
 
-  test('of its own takes what is said over it', () => {
+  test('with a custom scenario accepts overrides too', () => {
     const over = { nodes: 30, profile: 'wan', settings: { gossipNodes: 4 }, forMs: 9_000 } as const
     const file = { ...least, settings: { gossipNodes: 2, indirectChecks: 1 } }
     expect(scenarioFrom(file, 'a', over)).toMatchObject({
@@ -151,13 +151,13 @@ describe('A scenario file', () => {
     expect(refuse).toThrow(`a.json: ${sentence}`)
   })
 
-  test('that is not JSON is refused with what the parser says', () => {
+  test("that is not JSON is refused with the parser's message", () => {
     expect(() => readScenario('{"name": }', 'a.json')).toThrow(/^a\.json is not JSON: /)
   })
 })
 
-describe('The schema for editors', () => {
-  test('in the package is the one that files are read by', () => {
+describe('The JSON schema of scenario files', () => {
+  test('in the package matches the one that the reader uses', () => {
     const path = new URL('../../scenario.schema.json', import.meta.url)
     expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual(JSON.parse(JSON.stringify(jsonSchema())))
   })

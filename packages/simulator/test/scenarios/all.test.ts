@@ -7,8 +7,8 @@ import { simulate } from '../../src/simulate.ts'
 
 const names = namedScenarios.map(({ name }) => name)
 
-describe('The scenarios by name', () => {
-  test('are those that the documents promise', () => {
+describe('The built-in scenarios', () => {
+  test('are the ones that the manual lists', () => {
     expect(names).toEqual([
       ...['crash', 'crash-many', 'bootstrap', 'restart-all', 'partition', 'flip-flop'],
       ...['one-way-loss', 'lifeguard-threshold', 'lifeguard-interval', 'spread', 'steady'],

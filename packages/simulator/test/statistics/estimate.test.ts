@@ -70,8 +70,8 @@ describe('The distributions agree with the printed tables', () => {
   })
 })
 
-describe('A mean', () => {
-  test("has Student's interval", () => {
+describe('The estimate of a mean', () => {
+  test("has Student's confidence interval", () => {
     // Table of a textbook's example: 10 values, s = 3.0277, t = 2.2622.
     const { value, low, high, count } = meanEstimate(upTo(10))
     expect(value).toBe(5.5)
@@ -80,7 +80,7 @@ describe('A mean', () => {
     expect(count).toBe(10)
   })
 
-  test('of a single value has no bound', () => {
+  test('has an unbounded interval for a single value', () => {
     expect(meanEstimate([4])).toEqual({
       value: 4,
       low: Number.NEGATIVE_INFINITY,
@@ -102,22 +102,22 @@ describe("A proportion has Wilson's interval, as in Newcombe's table of 1998", (
     expect(estimate.high).toBeCloseTo(high, 4)
   })
 
-  test('of nothing says nothing', () => {
+  test('no trials give the interval from 0 to 1', () => {
     expect(proportionEstimate(0, 0)).toMatchObject({ low: 0, high: 1 })
   })
 })
 
-describe('A percentile lies between two values of the sample', () => {
+describe('The estimate of a percentile', () => {
   // Ranks from the tables of distribution-free intervals for the median.
   test.each([
     [10, 2, 9],
     [20, 6, 15],
     [100, 40, 61],
-  ])('the median of %d: between those of rank %d and %d', (count, low, high) => {
+  ])('puts the median of %d values between ranks %d and %d', (count, low, high) => {
     expect(percentileEstimate(upTo(count), 0.5)).toMatchObject({ low, high })
   })
 
-  test('is unbounded above where the sample is too small', () => {
+  test('has no upper bound if the sample is too small', () => {
     // 0.99 ** 368 is the first power that is at most 0.025.
     expect(percentileEstimate(upTo(367), 0.99).high).toBe(Number.POSITIVE_INFINITY)
     expect(percentileEstimate(upTo(368), 0.99).high).toBe(368)
@@ -127,13 +127,13 @@ describe('A percentile lies between two values of the sample', () => {
     [0, 1],
     [0.5, 2.5],
     [1, 4],
-  ])('%d of 1, 2, 3, 4 is %d', (share, expected) => {
+  ])('gives the quantile %d of 1, 2, 3, 4 as %d', (share, expected) => {
     expect(percentile([1, 2, 3, 4], share)).toBe(expected)
   })
 })
 
-describe('The bootstrap', () => {
-  test('gives about what Student gives for a mean, and the same each time', () => {
+describe('The bootstrap estimate', () => {
+  test("is deterministic, and close to Student's interval for a mean", () => {
     const values = upTo(100).map((each) => (each * 37) % 101)
     const mean = (sample: readonly number[]) => sample.reduce((a, b) => a + b, 0) / sample.length
     const one = bootstrapEstimate(values, mean)

@@ -19,13 +19,13 @@ const mean = (values: readonly number[]): number =>
 const middle = (values: readonly number[]): number =>
   [...values].sort((one, other) => one - other)[values.length / 2]
 
-describe('random numbers', () => {
-  it('are the same on every machine: the first ones of a seed are these', () => {
+describe('the seeded random generator', () => {
+  it('gives fixed first values for a seed, on every machine', () => {
     const draws = new Generator(42, 'loss')
     expect(Array.from({ length: 4 }, () => draws.bits())).toEqual(FIRST)
   })
 
-  it('differ by seed, purpose and index, in the high bits of the seed too', () => {
+  it("gives different values for each seed, purpose and index, including the seed's high bits", () => {
     const generators = [
       new Generator(1, 'loss'),
       new Generator(2, 'loss'),
@@ -36,7 +36,7 @@ describe('random numbers', () => {
     expect(new Set(generators.map((each) => each.bits())).size).toBe(generators.length)
   })
 
-  it('are spread evenly over what is asked for', () => {
+  it('spreads its values evenly over the requested range', () => {
     const counts = [0, 0, 0, 0, 0, 0, 0]
     for (const value of many((draws) => draws.below(7))) counts[value]++
     for (const count of counts) expect(Math.abs(count - DRAWS / 7)).toBeLessThan(200)
@@ -46,7 +46,7 @@ describe('random numbers', () => {
     expect(Math.max(...shares)).toBeLessThan(1)
   })
 
-  it('draw so many different ones, each as likely as another', () => {
+  it('samples distinct items, each with equal probability', () => {
     const counts = [0, 0, 0, 0, 0]
     const draws = new Generator(1, 'test')
     for (let round = 0; round < 5_000; round++) {
@@ -58,14 +58,14 @@ describe('random numbers', () => {
   })
 })
 
-describe('logarithms and powers of our own', () => {
-  it.each([1e-9, 0.1, 0.75, 1, 1.5, 2, 10, 12_345.678, 1e12])('are right for %d', (value) => {
+describe("the simulator's own logarithm and exponential", () => {
+  it.each([1e-9, 0.1, 0.75, 1, 1.5, 2, 10, 12_345.678, 1e12])('are accurate for %d', (value) => {
     expect(logarithmOf(value)).toBeCloseTo(Math.log(value), 12)
     expect(exponentialOf(logarithmOf(value)) / value).toBeCloseTo(1, 12)
   })
 })
 
-describe('a delay', () => {
+describe('a random delay', () => {
   const cases: readonly [Delay, number, number][] = [
     [[2, 4], 2, 3],
     [{ kind: 'exponential', minMs: 1, meanMs: 10 }, 1, 1 + 10 * Math.LN2],
@@ -73,13 +73,13 @@ describe('a delay', () => {
     [{ kind: 'pareto', minMs: 1, shape: 1.5 }, 1, 2 ** (1 / 1.5)],
   ]
 
-  it.each(cases)('of %j is at least %d and has its middle at %d', (delay, least, median) => {
+  it.each(cases)('of %j is at least %d and has the median %d', (delay, least, median) => {
     const values = many((draws) => drawDelay(delay, draws))
     expect(Math.min(...values)).toBeGreaterThanOrEqual(least)
     expect(middle(values) / median).toBeCloseTo(1, 1)
   })
 
-  it('that is exponential has the mean of 1', () => {
+  it('with the standard exponential distribution has a mean of 1', () => {
     expect(mean(many(drawExponential))).toBeCloseTo(1, 1)
   })
 })
@@ -91,12 +91,12 @@ describe('the hash over all events', () => {
     return hash.hex
   }
 
-  it('changes with every bit and with the order', () => {
+  it('changes with any bit of a value, and with the order of the values', () => {
     const hashes = [hashOf(1, 2), hashOf(2, 1), hashOf(1, 2 + 2 ** -51), hashOf(1), hashOf(1, 2, 0)]
     expect(new Set(hashes).size).toBe(hashes.length)
   })
 
-  it('takes bytes in, the last odd ones too', () => {
+  it('depends on every byte, including trailing ones', () => {
     const hashes = [[], [0], [0, 0], [1, 2, 3, 4, 5], [1, 2, 3, 4, 6]].map((bytes) => {
       const hash = new EventHash()
       hash.bytes(Uint8Array.from(bytes))

@@ -29,15 +29,15 @@ function lost(world: VirtualNetwork, from = 0, to = 1, everyMs = 1): number {
 const of = (...members: number[]): Uint8Array => columnOf(members, 4)
 
 describe('the virtual network', () => {
-  it('loses nothing unless it is told to', () => {
+  it('loses no packets by default', () => {
     expect(lost(network())).toBe(0)
   })
 
-  it('loses the share that it is told to, each packet by itself', () => {
+  it('loses the configured fraction of packets', () => {
     expect(lost(network({ loss: 0.2 }))).toBeCloseTo(0.2, 1)
   })
 
-  it('loses in bursts: as much as of the time is bad, and mostly several in a row', () => {
+  it('loses packets in bursts, in proportion to the time spent in the bad state', () => {
     const burst = { meanGoodMs: 900, meanBadMs: 100, loss: 1 }
     const world = network({ burst })
     let count = 0
@@ -61,7 +61,7 @@ describe('the virtual network', () => {
     ['of a link', lossyLink(of(0), of(3), 1), ['0>3']],
     ['into a member', lossyMembers(of(0), 'in', 1, undefined), ['1>0', '2>0', '3>0']],
     ['out of a member', lossyMembers(of(0), 'out', 1, undefined), ['0>1', '0>2', '0>3']],
-  ])('cuts what a partition that is %s cuts, and nothing else', (_name, fault, cut) => {
+  ])('cuts exactly the expected paths for a fault that is %s', (_name, fault, cut) => {
     const world = network()
     world.faults.add(fault)
     const found: string[] = []
@@ -75,14 +75,14 @@ describe('the virtual network', () => {
     expect(world.fate(0, 1, 0)).toBeUndefined()
   })
 
-  it('takes turns where it is told to', () => {
+  it('switches an intermittent fault on and off on schedule', () => {
     const world = network()
     world.faults.add(lossyMembers(of(0), 'both', 1, { since: 100, onMs: 20, offMs: 30 }))
     const fates = [100, 119, 120, 149, 150].map((at) => world.fate(0, 1, at))
     expect(fates).toEqual(['cut', 'cut', undefined, undefined, 'cut'])
   })
 
-  it('delays by the distribution, more what is held back and what is slow', () => {
+  it('delays packets by the distribution, and longer if they are reordered or a member is slow', () => {
     expect(network({ delayMs: [5, 5] }).delayMs(0, 1)).toBe(5)
     const held = network({ delayMs: [5, 5], reordering: 1, reorderingMs: 100 })
     expect(held.delayMs(0, 1)).toBeGreaterThan(5)
@@ -91,7 +91,7 @@ describe('the virtual network', () => {
     expect([slow.delayMs(0, 1), slow.delayMs(1, 0), slow.delayMs(0, 2)]).toEqual([15, 15, 5])
   })
 
-  it('brings a stream through loss, later; and through a cut never', () => {
+  it('delays a stream under packet loss, and never delivers it across a partition', () => {
     const world = network({ loss: 0.5, delayMs: [1, 1] })
     const legs = Array.from({ length: 1_000 }, () => world.legMs(0, 1, 0, 10_000, false))
     expect(legs.filter((leg) => leg === 1).length / 1_000).toBeCloseTo(0.5, 1)

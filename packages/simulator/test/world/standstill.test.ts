@@ -28,8 +28,8 @@ function whileStuck(stops: 'process' | 'traffic') {
   return { violations, timers, sent: own.filter(({ type }) => type === 'sent'), after }
 }
 
-describe('A member whose process stands still', () => {
-  it('does nothing until it wakes, and then all that was due', () => {
+describe('A member whose process is paused', () => {
+  it('does nothing until it resumes, and then does the overdue work', () => {
     const { violations, timers, sent, after } = whileStuck('process')
     expect(violations).toEqual([])
     expect(timers).toEqual([])
@@ -38,8 +38,8 @@ describe('A member whose process stands still', () => {
   })
 })
 
-describe('A member whose traffic is stuck', () => {
-  it('sends nothing and begins nothing, but its time-outs run on; then it catches up', () => {
+describe('A member whose traffic is blocked', () => {
+  it('sends nothing and starts no new rounds while its timeouts keep firing, and then catches up', () => {
     const { violations, timers, sent, after } = whileStuck('traffic')
     expect(violations).toEqual([])
     expect(sent).toEqual([])

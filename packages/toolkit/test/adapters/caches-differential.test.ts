@@ -96,7 +96,7 @@ it.each([
   }
 })
 
-it('cacheable deletes at the others what would not arrive as it is', async () => {
+it('cacheable deletes a key in the other processes if its value cannot be sent unchanged', async () => {
   const { network, members } = await virtualCluster(2)
   const [one, other] = members.map((cluster) => inStep(new Cacheable(), { cluster }))
   const seen = []

@@ -48,7 +48,7 @@ describe('cacheable', () => {
   ]
 
   it.each(pairs)(
-    'keeps the later of %s and %s everywhere',
+    'keeps the later of the changes %s and %s in every process',
     { tags: 'slow' },
     async (first, second) => {
       const { all, overtake } = await start()
@@ -62,7 +62,7 @@ describe('cacheable', () => {
   )
 
   it.each(pairs)(
-    'never lets %s undo %s if one of them has no stamp',
+    'never lets the change %s undo the later %s if one comes from a release without timestamps',
     { tags: 'slow' },
     async (first, second) => {
       for (const old of [0, 1]) {
@@ -96,7 +96,7 @@ describe('cacheable', () => {
     expect(await read(caches)).toEqual([undefined, undefined, undefined])
   })
 
-  it('deletes a key for a change that is older than the stamps that it keeps', {
+  it('deletes a key when a change arrives that is older than the timestamps it remembers', {
     tags: 'slow',
   }, async () => {
     const { world, all, run } = await start()
@@ -118,7 +118,7 @@ describe('cacheable', () => {
   })
 })
 
-it('bentocache records a bounded number of namespaces, and still clears all at a gap', {
+it('bentocache records a bounded number of namespaces, and still clears all of them after a missed message', {
   tags: 'slow',
 }, async () => {
   const { world, all, run } = await start()

@@ -44,7 +44,7 @@ describe('bentocache', () => {
       ),
     )
 
-  it('forgets everywhere what one process deletes, clears or sets', async () => {
+  it('invalidates an entry in every process when one process deletes, clears or sets it', async () => {
     const [one, other] = [make(), make()]
     expect(await read(one, other)).toEqual([1, 1])
     price = 2
@@ -69,7 +69,7 @@ describe('bentocache', () => {
     expect(await read(cache, namespace)).toEqual([2, 2])
   })
 
-  describe('with a second layer, which it has only read', () => {
+  describe('with a second-level cache that it has only read from', () => {
     const key = 'price'
     const topic = 'bentocache.notifications:all'
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-caches-'))
@@ -93,7 +93,7 @@ describe('bentocache', () => {
       expect(await reader.get({ key })).toBe(2)
     })
 
-    it('clears its memory when it missed the first message of all', async () => {
+    it('clears its memory when it has missed the first message about a namespace', async () => {
       await change(1)
       const reader = open()
       expect(await reader.get({ key })).toBe(1)
@@ -108,7 +108,7 @@ describe('cacheable', () => {
   const make = (namespace: string) => inStep(new Cacheable({ namespace }))
   const values = (...caches: Cacheable[]) => Promise.all(caches.map((each) => each.get('price')))
 
-  it('takes everywhere what one process sets, and forgets what it deletes', async () => {
+  it('replicates sets and deletes to every process with the same namespace', async () => {
     const [one, other, stranger] = [make('shop'), make('shop'), make('other')]
     await stranger.set('price', 9)
     await one.set('price', 1)
@@ -124,7 +124,7 @@ describe('cacheable', () => {
     await expect.poll(() => values(cache)).toEqual([undefined])
   })
 
-  it('lets nobody keep an old value when the new one is too large', async () => {
+  it('deletes the old value in other processes when the new one is too large to send', async () => {
     const [one, other] = [make('shop'), make('shop')]
     await one.set('price', 1)
     await expect.poll(() => values(other)).toEqual([1])
@@ -132,7 +132,7 @@ describe('cacheable', () => {
     await expect.poll(() => values(other)).toEqual([undefined])
   })
 
-  it('says no more to a cache that disconnected', async () => {
+  it('stops updating a cache that has disconnected', async () => {
     const [one, other] = [make('shop'), make('shop')]
     await other.disconnect()
     await one.set('price', 1)
@@ -157,7 +157,7 @@ it.each([
      import { inStep } from './packages/toolkit/src/adapters/cacheable.ts'
      inStep(new Cacheable())`,
   ],
-])('a process whose %s cannot join ends and says why', async (_name, program) => {
+])('a process whose %s adapter cannot join exits with the reason', async (_name, program) => {
   const { error, told } = await run(program, { HEARSAY_JOIN: '192.0.2.1' })
   expect(error).toMatchObject({ code: 1 })
   expect(told).toContain('192.0.2.1 is not a loopback address, and there is no gossip key')
@@ -174,7 +174,7 @@ function run(program: string, environment: Record<string, string>) {
   })
 }
 
-it('has bentocache retry its messages for as long as the join fails', async () => {
+it('bentocache retries its messages for as long as the join fails', async () => {
   const bus = hearsayBusDriver({ cluster: Promise.reject(new Error('no join')) }).factory({})
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())

@@ -28,7 +28,7 @@ const value = fc.oneof(
   fc.constantFrom(...unsendable),
 )
 
-it('no name or value throws, breaks a link, or is lost without a warning', {
+it('a channel never throws, breaks a link or silently loses a message, whatever the name or value', {
   tags: 'slow',
 }, async () => {
   const { network, members, warnings } = await virtualCluster(2)
@@ -50,7 +50,7 @@ it('no name or value throws, breaks a link, or is lost without a warning', {
   )
 })
 
-it('puts together what releases up to 0.4 send in parts', async () => {
+it('a channel reassembles a message that releases up to 0.4 send in parts', async () => {
   const { network, members } = await virtualCluster(2)
   const heard: unknown[] = []
   new Channel(members[1], 'rows').hear((message) => heard.push(message))
@@ -63,7 +63,7 @@ it('puts together what releases up to 0.4 send in parts', async () => {
   expect(heard).toEqual([{ text: 'in two parts' }])
 })
 
-it('keeps the dates of a message that has to be converted like JSON', async () => {
+it('a channel keeps Date values when it converts a message like JSON', async () => {
   const { network, members } = await virtualCluster(2)
   const heard: unknown[] = []
   new Channel(members[1], 'rows').hear((message) => heard.push(message))

@@ -20,14 +20,14 @@ it.each([
   ['@fastify/rate-limit', '12.0.0-rc.1', '9 to 11.x'],
   ['cacheable', '1.10.4', '2.5 to 2.x'],
   ['crossws', '0.4.2', '0.4.17 to 0.4.x'],
-] as const)('refuses %s %s by name', (host, version, range) => {
+] as const)('checkHost refuses %s %s, and names the supported versions', (host, version, range) => {
   expect(() => checkHost(host, [project(host, version)])).toThrow(
     `hearsay supports ${host} ${range}, but ${version} is installed.`,
   )
 })
 
 it.each([[['2.5.0']], [['2.10.1']], [['1.0.0', '2.6.0']], [[]]])(
-  'accepts cacheable %j',
+  'checkHost accepts the installed cacheable versions %j',
   (versions) => {
     const importers = versions.map((version) => project('cacheable', version))
     expect(() => checkHost('cacheable', importers)).not.toThrow()

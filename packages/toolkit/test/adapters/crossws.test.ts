@@ -47,7 +47,7 @@ async function start() {
   return { client, heard }
 }
 
-it('what a WebSocket client says reaches the room at all servers once, text and bytes', async () => {
+it("crossws delivers a client's text and binary messages once to the room on all servers", async () => {
   needs('fetch')
   const cluster = await joinCluster({ app: 'ws', thread: false, logger: false, join: [] })
   ends.push(() => cluster.leave())

@@ -13,7 +13,7 @@ beforeEach(async () => {
 
 afterEach(() => cluster.leave())
 
-it('a topic is what a GraphQL subscription can return, and ends when the client does', async () => {
+it('a topic works as the source of a GraphQL subscription, and unsubscribes when the client does', async () => {
   const prices = cluster.topic<number>('prices')
   const schema = buildSchema('type Query { hello: String } type Subscription { price: Int }')
   const price = schema.getSubscriptionType()?.getFields()['price']
@@ -29,7 +29,7 @@ it('a topic is what a GraphQL subscription can return, and ends when the client 
   expect(await prices.publish(500)).toEqual({ receivers: 0 })
 })
 
-it('what one PubSub of graphql-subscriptions publishes, the subscribers of all get', async () => {
+it('HearsayPubSub delivers a publish to the subscribers of every instance', async () => {
   const pubsubs = [new HearsayPubSub(), new HearsayPubSub()]
   const next = pubsubs.map((each) => each.asyncIterableIterator(['PRICE', 'STOCK']).next())
   await pubsubs[0].publish('OTHER', { other: 1 })
@@ -41,7 +41,7 @@ it('what one PubSub of graphql-subscriptions publishes, the subscribers of all g
   ])
 })
 
-it('what one pubSub of GraphQL Yoga publishes, the subscribers of all get', async () => {
+it('HearsayEventTarget delivers a GraphQL Yoga publish to the subscribers of every instance', async () => {
   const open = () =>
     createPubSub<{ price: [shop: string, cents: number] }>({
       eventTarget: new HearsayEventTarget(),
@@ -56,7 +56,7 @@ it('what one pubSub of GraphQL Yoga publishes, the subscribers of all get', asyn
   ])
 })
 
-it('subscribers get a payload within the call, and other servers get it as it was then', async () => {
+it('local GraphQL subscribers get a payload synchronously, and other servers get a snapshot of it', async () => {
   const [one, other] = [new HearsayPubSub(), new HearsayPubSub()]
   const [target, otherTarget] = [new HearsayEventTarget(), new HearsayEventTarget()]
   const here: string[] = []

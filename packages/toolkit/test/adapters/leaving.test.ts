@@ -14,7 +14,7 @@ import { virtualCluster } from './virtual.ts'
 const alone = { app: 'leaving', thread: false, logger: false, join: [] } as const
 const KEY = 'report:2026-01-01T03:00:00.000Z'
 
-describe('node-cron', () => {
+describe('node-cron during a shutdown', () => {
   it('lets leave() wait for a running job, and records the run as done', {
     tags: 'slow',
   }, async () => {
@@ -34,7 +34,7 @@ describe('node-cron', () => {
     expect(warnings).toEqual([])
   })
 
-  it('names a job that outlasts drainTimeoutMs, and waits no longer', async () => {
+  it('warns about a job that outlasts drainTimeoutMs, and stops waiting for it', async () => {
     const { members, warnings } = await virtualCluster(2)
     const { clock } = internalsOf(members[1]).node
     await createCoordinator({ cluster: members[0] }).shouldRun(KEY, 30_000)
@@ -63,8 +63,8 @@ describe('node-cron', () => {
   })
 })
 
-describe('Socket.IO', () => {
-  it('sends an open acknowledgement before it closes the connection', {
+describe('the Socket.IO adapter', () => {
+  it('sends a pending acknowledgement before a shutdown closes the connection', {
     tags: 'slow',
   }, async () => {
     const cluster = await joinCluster(alone)

@@ -19,7 +19,7 @@ const operatorAt = (cluster) => ({
     internalsOf(cluster).limits.ask({ limiter, key, reset }, 1_000),
 })
 
-it('finds a store of express-rate-limit by its name, also if its limit is computed', async () => {
+it('hearsay limit finds an express-rate-limit store by its name, even if its limit is computed', async () => {
   const { members } = await virtualCluster(3)
   const { ask } = operatorAt(members[2])
   for (const [name, limit] of [
@@ -43,7 +43,7 @@ it('finds a store of express-rate-limit by its name, also if its limit is comput
   })
 })
 
-it('lifts a block of rate-limiter-flexible, for one keyPrefix only', async () => {
+it('hearsay limit lifts a block of rate-limiter-flexible for one keyPrefix only', async () => {
   const { members } = await virtualCluster(3)
   const { ask } = operatorAt(members[2])
   const limiters = ['logins', 'mails'].map(
@@ -74,7 +74,9 @@ it('lifts a block of rate-limiter-flexible, for one keyPrefix only', async () =>
   expect(await consume()).toEqual([true, false])
 })
 
-it("names Fastify's limits by their registration and route", { tags: 'slow' }, async () => {
+it("hearsay limit names Fastify's limits by their registration and route", {
+  tags: 'slow',
+}, async () => {
   const {
     members: [cluster],
   } = await virtualCluster(1)
@@ -100,7 +102,7 @@ it("names Fastify's limits by their registration and route", { tags: 'slow' }, a
   expect(await status('/login')).toBe(200)
 })
 
-it("finds a client of Nest's throttler by its address, at every route and after a deploy", {
+it("hearsay limit finds a client of Nest's throttler by its address, on every route and after a deploy", {
   tags: 'slow',
 }, async () => {
   class Base {
@@ -142,7 +144,7 @@ it("finds a client of Nest's throttler by its address, at every route and after 
   ])
 })
 
-it('learns the controllers of a real Nest application', async () => {
+it('HearsayModule records the controllers of a real Nest application for hearsay limit', async () => {
   class Orders {}
   class App {}
   const options = { app: 'shop', join: [], thread: false, logger: false }

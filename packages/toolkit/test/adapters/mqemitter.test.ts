@@ -29,7 +29,7 @@ interface Context {
   readonly assert: typeof assert
 }
 
-describe('as an mqemitter', () => {
+describe("hearsayEmitter in mqemitter's own test suite", () => {
   const abstractTests = createRequire(import.meta.url)('mqemitter/abstractTest.js') as (given: {
     readonly builder: typeof hearsayEmitter
     test(name: string, run: (context: Context) => Promise<void>): void
@@ -54,7 +54,7 @@ describe('as an mqemitter', () => {
   })
 })
 
-it('what an MQTT client says reaches the clients of all brokers once, as bytes', async () => {
+it("an MQTT client's message reaches the clients of all brokers once, as bytes", async () => {
   const start = async (member: string) => {
     vi.stubEnv('HEARSAY_NAME', member)
     const broker = await Aedes.createBroker({ mq: hearsayEmitter() })

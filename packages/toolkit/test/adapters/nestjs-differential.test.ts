@@ -34,7 +34,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ replace: fc.nat(2) }) },
 )
 
-it('throttles as the built-in storage of Nest does, while replicas are replaced', async () => {
+it("the throttler storage behaves like Nest's built-in storage while replicas are replaced", async () => {
   const rules = fc.record({
     limit: fc.integer({ min: 1, max: 4 }),
     blockMs: fc.constantFrom(0, 1_500, 4_500, 8_500),
@@ -72,7 +72,7 @@ it('throttles as the built-in storage of Nest does, while replicas are replaced'
   expect(blocked).toBeGreaterThan(5)
 }, 300_000)
 
-it('lets no blocked client in while owners come and go under load', async () => {
+it('the throttler keeps a blocked client blocked while its key moves between processes under load', async () => {
   await using network = createTestNetwork({ latencyMs: 5 })
   const [stays, ...others] = await replicas(network, 3)
   const keys = Array.from({ length: 20 }, (_, index) => `key ${index}`)
@@ -97,7 +97,7 @@ it('lets no blocked client in while owners come and go under load', async () => 
   expect(allowed).toBe(40)
 })
 
-it('allows its share while the owner does not answer', async () => {
+it("the throttler allows a process its share of the limit while a key's owner does not answer", async () => {
   await using network = createTestNetwork()
   const [a, b] = await replicas(network, 2)
   const keys = Array.from({ length: 20 }, (_, index) => `key ${index}`)
@@ -113,7 +113,7 @@ it('allows its share while the owner does not answer', async () => {
   expect(new Set(allowed)).toEqual(new Set([4, 8]))
 })
 
-it('takes a limit as text, and refuses one that is no number', async () => {
+it('the throttler accepts a numeric string as its limit, and rejects a limit that is not a number', async () => {
   await using network = createTestNetwork()
   const [{ storage }] = await replicas(network, 1)
   expect(await storage.increment('k', 1_000, '1', 1_000, 'default')).toMatchObject({ totalHits: 1 })

@@ -26,7 +26,7 @@ function cronJobAfter(tick: Date) {
   return { cronTime: { realDate: true, source: { toMillis: () => 1_000 } }, lastDate: () => tick }
 }
 
-describe('a tick', () => {
+describe('a scheduled NestJS job', () => {
   async function runsOf(fire) {
     const { members } = await virtualCluster(2)
     let runs = 0
@@ -40,27 +40,27 @@ describe('a tick', () => {
     return runs
   }
 
-  it('is claimed if it comes while Nest is still registering its job', async () => {
+  it('runs once if its timer fires while Nest is still registering it', async () => {
     expect(await runsOf((onTick, add) => Promise.all([onTick(), add()]))).toBe(1)
   })
 
-  it('is claimed if a late timer fires it twice in a row', async () => {
+  it('runs once if a late timer fires twice in a row', async () => {
     expect(await runsOf((onTick, add) => Promise.all([add(), onTick(), onTick()]))).toBe(1)
   })
 
-  it('that was skipped long ago does not swallow a call by hand', async () => {
+  it('runs in every process when it is called manually, long after a skipped tick', async () => {
     const skipped = new Date(Date.now() - 3_600_000)
     expect(await runsOf((onTick, add) => Promise.all([add(skipped), onTick()]))).toBe(2)
   })
 
-  it('of a job that is not in the registry says so', async () => {
+  it('rejects with an explanation if it is not in the SchedulerRegistry', async () => {
     await expect(runsOf((onTick) => onTick())).rejects.toThrow(
       'send is not in the SchedulerRegistry',
     )
   })
 })
 
-describe('the name of a job', () => {
+describe('the name of a NestJS job', () => {
   async function declare(className: string, options?) {
     const Class = {
       [className]: class {
@@ -82,7 +82,7 @@ describe('the name of a job', () => {
     return [...byInstance.values()].flatMap((names) => [...names.values()])
   }
 
-  it('is the class of the instance and the method, unless a subclass overrides that', async () => {
+  it("is the instance's class and the method, and an overridden method has none", async () => {
     const Reports = await declare('Reports')
     class Daily extends Reports {}
     class Manual extends Reports {
@@ -101,7 +101,7 @@ describe('the name of a job', () => {
     expect(namesOf(new Reports())).toEqual(['Reports.send'])
   })
 
-  it('is reported if two jobs have it, and both keep it', async () => {
+  it('is reported as a clash if two jobs share it, and both keep it', async () => {
     const [One, Other] = [await declare('Reports'), await declare('Reports')]
     expect(namesOf(new One(), new Other())).toEqual(['Reports.send', 'Reports.send'])
     expect(warnings.join()).toContain('(Reports.send in Module0 and Reports.send in Module1)')
@@ -111,13 +111,13 @@ describe('the name of a job', () => {
     expect(warnings.join()).toContain('(Cleaner.send in Module0 and Orders.send in Module1)')
   })
 
-  it('is refused if its function gives no text', async () => {
+  it('is rejected if the name function does not return a string', async () => {
     const Sync = await declare('Sync', { name: ({ tenant }) => tenant })
     expect(() => namesOf(new Sync())).toThrow('must be text')
   })
 
   it.each(['t', 'Xe', '_a1', 'Reports$1', ''])(
-    'warns of the class "%s", unless it is given',
+    'causes a warning for the generated class name "%s", unless a name is given',
     async (name) => {
       namesOf(new (await declare(name))())
       expect(warnings).toEqual([expect.stringContaining('@OncePerCluster({ name })')])

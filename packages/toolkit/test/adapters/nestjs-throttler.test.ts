@@ -24,7 +24,7 @@ async function start(size, throttlers = size) {
   return { ...started, hits }
 }
 
-it('warns of counts that it cannot hand over', async () => {
+it('the throttler warns about counts that it cannot hand over when it leaves', async () => {
   const { network, members, warnings, hits } = await start(2)
   await hits[0]()
   network.partition([members[0]])
@@ -32,7 +32,7 @@ it('warns of counts that it cannot hand over', async () => {
   expect(warnings).toContainEqual(expect.stringMatching(/counts of \d+ keys could not be handed/))
 })
 
-it('leaves quietly beside a process without a throttler', async () => {
+it('a process with the throttler leaves without a warning if its peer has no throttler', async () => {
   const { members, warnings, hits } = await start(2, 1)
   expect([await hits[0](), await hits[0]()]).toEqual([[1], [2]])
   expect(bytesAt(members[1])).toBe(0)
@@ -40,7 +40,7 @@ it('leaves quietly beside a process without a throttler', async () => {
   expect(warnings).toEqual([])
 })
 
-it('repeats a move that got no answer, and counts no hit twice', async () => {
+it('the throttler retries an unanswered handover, and counts no hit twice', async () => {
   const { network, members, hits } = await start(2, 1)
   await hits[0]()
   const hitLater = await throttlerAt(members[1])
@@ -54,7 +54,7 @@ it('repeats a move that got no answer, and counts no hit twice', async () => {
   expect(await hitLater()).toEqual([2])
 })
 
-it('counts long logs in the memory budget, moves them, and sweeps them', {
+it('the throttler counts long hit logs in the memory budget, hands them over, and expires them', {
   tags: 'slow',
 }, async () => {
   const { network, members, hits } = await start(2)
@@ -66,7 +66,7 @@ it('counts long logs in the memory budget, moves them, and sweeps them', {
   expect(bytesAt(members[1])).toBe(0)
 })
 
-it('reads the copies that it writes, and refuses those that are cut off', () => {
+it("the throttler's codec round-trips entries, and rejects truncated ones", () => {
   const number = fc.double({ noNaN: true, noDefaultInfinity: true })
   const numbers = { version: number, resetsMs: number, blockedMs: number }
   const copy = fc.record({ key: fc.string(), ...numbers, hitsMs: fc.array(number) })

@@ -28,7 +28,7 @@ async function start(count) {
   return { world, join, all }
 }
 
-it('tells a running process of ever new tags one by one, in bounded memory', {
+it('the Next.js tag log delivers a stream of new tags individually, in bounded memory', {
   tags: 'slow',
 }, async () => {
   const { all, join } = await start(2)
@@ -41,7 +41,7 @@ it('tells a running process of ever new tags one by one, in bounded memory', {
   expect(Array.from(other.map, ([, { tag }]) => tag)).toContain(EVERYTHING)
 })
 
-it('tells a new process of a few tags exactly, also of those that release 0.4 wrote', async () => {
+it('a new Next.js process applies exactly the revalidated tags, including those from release 0.4', async () => {
   const { all, join } = await start(1)
   await all[0].revalidate(['price', 'stock', 'price'])
   await all[0].map.set('hash', { tag: 'old', at: 0, by: 'other' })
@@ -52,7 +52,7 @@ it.each([
   [5, tags('order', 5)],
   [50, [EVERYTHING]],
 ])(
-  'makes up for %i tags that a process missed while it was cut off',
+  'a Next.js process catches up on %i tags that it missed during a partition',
   { tags: 'slow' },
   async (count, expected) => {
     const { world, all } = await start(2)
@@ -70,7 +70,7 @@ it.each([
   },
 )
 
-it('folds the records of processes that have gone, and revalidates everything then', {
+it('the Next.js tag log drops the records of exited processes, and then revalidates everything', {
   tags: 'slow',
 }, async () => {
   const { world, all, join } = await start(1)
@@ -84,7 +84,7 @@ it('folds the records of processes that have gone, and revalidates everything th
   expect((await join()).applied).toContain(EVERYTHING)
 })
 
-it('revalidates everything if its own record is deleted, which may have hidden a write', async () => {
+it('a Next.js process revalidates everything when another process deletes its tag record', async () => {
   const { world, all } = await start(2)
   const [one, other] = all
   await one.revalidate(['price'])

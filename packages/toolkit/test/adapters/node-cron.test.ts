@@ -31,7 +31,9 @@ it('with noOverlap, no replica starts a job while another still runs it', {
   expect(await starting(key(3), replicas.slice(0, 2))).toHaveLength(1)
 })
 
-it('each run of a job happens once, however many schedule it', { tags: 'slow' }, async () => {
+it('each run of a node-cron job happens once, however many tasks schedule it', {
+  tags: 'slow',
+}, async () => {
   const cluster = await joinCluster({ app: 'jobs', thread: false, logger: false, join: [] })
   onTestFinished(async () => {
     cron.setRunCoordinator(undefined)
@@ -56,7 +58,7 @@ it('each run of a job happens once, however many schedule it', { tags: 'slow' },
   expect(skipped.every((each) => each.endsWith('not-elected'))).toBe(true)
 })
 
-it('records how each of many overlapping runs ends, with one listener on their task', async () => {
+it('the node-cron coordinator records the outcomes of many overlapping runs with one listener on their task', async () => {
   const {
     members: [cluster],
   } = await virtualCluster(1)

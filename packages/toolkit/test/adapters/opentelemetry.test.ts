@@ -13,7 +13,7 @@ function usePropagator(inject) {
   onTestFinished(() => propagation.disable())
 }
 
-describe('templates', () => {
+describe('OpenTelemetry topic templates', () => {
   it('name the spans of a topic, which keep its real name as an attribute', async () => {
     await using network = createTestNetwork()
     const cluster = await network.join()
@@ -45,11 +45,11 @@ describe('templates', () => {
     ['ab7', undefined],
     [':inbox', undefined],
     ['7:inbox!', undefined],
-  ])('give %s the template %s', (topic, template) => {
+  ])('match the topic %s to the template %s', (topic, template) => {
     expect(readTemplates(['a.{x}.b.{y}', 'a.{x}', '{id}:inbox'])(topic)).toBe(template)
   })
 
-  it.each([['user:{id}'], [['user:*']], [[7]], [null]])('refuse %j', (given) => {
+  it.each([['user:{id}'], [['user:*']], [[7]], [null]])('reject the invalid option %j', (given) => {
     expect(() => readTemplates(given)).toThrow('`topicTemplates` must be a list')
   })
 })
@@ -111,7 +111,9 @@ describe('tracing changes no behaviour', () => {
   })
 })
 
-it('no counter falls when what it counted is forgotten', { tags: 'slow' }, async () => {
+it('no OpenTelemetry counter decreases when the things that it counted are removed', {
+  tags: 'slow',
+}, async () => {
   await using network = createTestNetwork()
   const [a, b] = [await network.join(), await network.join()]
   let observe: (result: object) => void

@@ -135,7 +135,7 @@ it.each([
   )
 })
 
-it('a replica that pauses gets no first-time client refused or blocked', async () => {
+it('a paused replica does not cause a first-time client to be refused or blocked', async () => {
   const { network, members } = await virtualCluster(6)
   const [cluster, paused] = members
   const logins = new RateLimiterHearsay({ cluster, points: 5, duration: 60, blockDuration: 600 })

@@ -44,7 +44,9 @@ const statuses = (responses: readonly { readonly status: number }[]) =>
   responses.map(({ status }) => status)
 
 describe('express-rate-limit', () => {
-  it('counts over all servers whose stores have one name', { tags: 'slow' }, async () => {
+  it('shares counts between all servers whose stores have the same name', {
+    tags: 'slow',
+  }, async () => {
     const one = await expressServer({ max: 3, store: new ExpressStore('api') })
     const two = await expressServer({ max: 3, store: new ExpressStore('api') })
     const other = await expressServer({ max: 3, store: new ExpressStore('other') })
@@ -54,13 +56,13 @@ describe('express-rate-limit', () => {
     expect(Number(responses[3].headers.get('retry-after'))).toBeGreaterThan(50)
   })
 
-  it('needs a name, since all without one would count together', () => {
+  it('requires a store name, since unnamed stores would all share their counts', () => {
     expect(() => new ExpressStore(undefined as unknown as string)).toThrow(
       "new ExpressStore('api')",
     )
   })
 
-  it('gives back what does not count, and forgets a client', async () => {
+  it('does not count skipped requests, and resets a client', async () => {
     const store = new ExpressStore('api')
     const get = await expressServer({ max: 2, store, skipFailedRequests: true })
     for (let index = 0; index < 5; index++) expect((await get('/missing')).status).toBe(404)
@@ -72,7 +74,7 @@ describe('express-rate-limit', () => {
 })
 
 describe('@fastify/rate-limit', () => {
-  it('counts over all servers, and apart where a route has a limit of its own', {
+  it('shares counts between servers, and counts a route with its own limit separately', {
     tags: 'slow',
   }, async () => {
     const start = async () => {
@@ -90,7 +92,7 @@ describe('@fastify/rate-limit', () => {
   })
 
   it.each(['tenant', 'request'])(
-    'counts in limiters that are created for each %s',
+    'enforces limiters that are created for each %s',
     { tags: 'slow' },
     async (each) => {
       const tenants = ['a', 'b', 'c']
@@ -130,7 +132,7 @@ describe('rate-limiter-flexible', () => {
   const make = (keyPrefix: string, points = 2) =>
     new RateLimiterHearsay({ keyPrefix, points, duration: 60, blockDuration: 600 })
 
-  it('counts over all limiters of one prefix, and blocks for longer than it counts', async () => {
+  it('shares counts between limiters with the same prefix, and can block for longer than the window', async () => {
     const [one, other, stranger] = [make('logins'), make('logins'), make('other')]
     expect(await one.consume('ann')).toMatchObject({ remainingPoints: 1, isFirstInDuration: true })
     await other.consume('ann')
@@ -141,7 +143,7 @@ describe('rate-limiter-flexible', () => {
     expect(await stranger.get('ann')).toBe(null)
   })
 
-  it('sets, gives back and deletes points', async () => {
+  it('sets, rewards and deletes points', async () => {
     const limiter = make('logins', 10)
     await limiter.set('ann', 7, 0)
     expect(await limiter.get('ann')).toMatchObject({ consumedPoints: 7, msBeforeNext: -1 })
@@ -150,7 +152,7 @@ describe('rate-limiter-flexible', () => {
   })
 })
 
-it('a key that is a number, and points that are text or a bigint, count as they do at Redis', async () => {
+it('the limiter adapters accept a numeric key, and points as a string or bigint, as Redis does', async () => {
   const store = new ExpressStore('by id')
   await store.increment('42')
   expect((await store.increment(42 as never)).totalHits).toBe(2)
@@ -160,7 +162,7 @@ it('a key that is a number, and points that are text or a bigint, count as they 
   expect((await limiter.get('key'))?.consumedPoints).toBe(6)
 })
 
-it('more points than can be counted are refused, and so is what follows', async () => {
+it('rate-limiter-flexible refuses a huge number of points, and the next request too', async () => {
   const limiter = new RateLimiterHearsay({ keyPrefix: 'huge', points: 5, duration: 60 })
   for (const points of [1e16, 1]) {
     await expect(limiter.consume('key', points)).rejects.toMatchObject({ remainingPoints: 0 })

@@ -4,7 +4,7 @@ import { createAdapter } from '../../src/adapters/socket.io.ts'
 import { deploy } from '../leases/support.ts'
 
 it.each([2, 3])(
-  'fetchSockets among %i follows a crash within a second',
+  'fetchSockets among %i servers stops waiting for a crashed one within a second',
   { tags: 'slow' },
   async (size) => {
     const { world, all } = await deploy(size)

@@ -103,7 +103,7 @@ async function observe(members: (Cluster | undefined)[], turns: Turn[], recovers
 }
 
 it.each([false, true])(
-  'clients see what they see with the built-in adapter (recovery: %s)',
+  'Socket.IO clients receive the same events as with the built-in adapter (recovery: %s)',
   async (recovers) => {
     await fc.assert(
       fc.asyncProperty(fc.array(turn, { minLength: 8, maxLength: 12 }), async (turns) => {
@@ -139,7 +139,7 @@ it('a client recovers at a new server after its own has shut down', async () => 
   expect(servers.socketOf(client)?.data).toEqual({ user: 'ann' })
 })
 
-it('fetchSockets leaves out only what cannot be sent', async () => {
+it('fetchSockets omits only the properties that cannot be sent', async () => {
   const [one, other] = [await servers.add(clusters[0]), await servers.add(clusters[1])]
   const deep = JSON.parse('['.repeat(1_200) + ']'.repeat(1_200))
   const socket = servers.socketOf(await servers.connect(one, one.name, { deep }))
@@ -150,7 +150,7 @@ it('fetchSockets leaves out only what cannot be sent', async () => {
   ])
 })
 
-it('long namespaces work, and stay apart', async () => {
+it('Socket.IO namespaces with very long names work, and stay separate', async () => {
   const [one, other] = [await servers.add(clusters[0]), await servers.add(clusters[1])]
   const names = ['a', 'b'].map((end) => `/${'x'.repeat(5_000)}${end}`)
   for (const name of names) await servers.meet(name)

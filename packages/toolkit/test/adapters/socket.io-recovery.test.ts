@@ -8,7 +8,7 @@ const newShare = () => nodeParts({ now: () => 0 }).memory.shares.adapters
 const state = { sid: 'sid', pid: 'pid', rooms: ['sid'], data: {} }
 const everyone = { rooms: new Set<string>() }
 
-it('a client gets each broadcast once, in whatever order two servers got them', () => {
+it('a recovering client gets each broadcast once, in whatever order two servers received them', () => {
   const senders = [...'xxxxyyyyzzzz']
   const order = fc.shuffledSubarray(senders, { minLength: 12 }).map((all) => {
     const counts: Record<string, number> = { x: 0, y: 0, z: 0 }
@@ -61,7 +61,7 @@ it.each<[string, (recovery: Recovery, clock: { now: number }) => unknown]>([
   expect(recovery.restore('pid', offset)).toBeUndefined()
 })
 
-it('a client that spoke last recovers at a newer server, unless it missed something', () => {
+it('a client that sent the last broadcast recovers on a newer server, unless it missed an earlier one', () => {
   let now = 1_000_000
   const old = new Recovery('a', 120_000, () => now, newShare())
   const room = { rooms: new Set(['room']) }
@@ -77,7 +77,7 @@ it('a client that spoke last recovers at a newer server, unless it missed someth
   expect(young.restore('pid', missed)).toBeUndefined()
 })
 
-it('a broadcast is replayed as it was sent', () => {
+it('a broadcast is replayed with its original data, even if the object has changed since', () => {
   const recovery = new Recovery('a', 120_000, () => 1_000_000, newShare())
   const { offset } = recovery.record(['first'], everyone, 'a', 1)
   const board = { moves: 1 }

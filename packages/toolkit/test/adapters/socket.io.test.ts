@@ -52,13 +52,13 @@ afterEach(async () => {
 })
 
 describe('Socket.IO servers of one cluster', () => {
-  it('say what they need when they are given something else', () => {
+  it('get a helpful error if createAdapter is not given a cluster', () => {
     for (const given of [joinCluster({ name: 'a' }), undefined, { name: '/' }]) {
       expect(() => createAdapter(given as unknown as Cluster)).toThrow('await joinCluster()')
     }
   })
 
-  it('reach the clients of all with what one emits, also bytes and what JSON cannot hold', async () => {
+  it('deliver an emit to the clients of all servers, including bytes and non-JSON values', async () => {
     const got = clients.map((each) => heard(each, 'news'))
     const bytes = randomBytes(10)
     servers[0].emit('news', { bytes, share: Number.NaN, by: new Map([['a', 1]]) })
@@ -68,14 +68,14 @@ describe('Socket.IO servers of one cluster', () => {
     }
   })
 
-  it('carry a message that is larger than a topic takes, in its place among others', async () => {
+  it('deliver a 3 MB message in order with the messages around it', async () => {
     const order: number[] = []
     clients[2].on('size', (text: string) => order.push(text.length))
     for (const length of [1, 3_000_000, 2]) servers[0].emit('size', 'x'.repeat(length))
     await until(() => order).toEqual([1, 3_000_000, 2])
   })
 
-  it('share rooms, and know the sockets of all', async () => {
+  it('share rooms, and fetch the sockets of all servers', async () => {
     const ids = clients.map(({ id }) => id)
     servers[0].in(ids[1] ?? '').socketsJoin('room')
     await until(async () => (await servers[2].in('room').fetchSockets()).length).toBe(1)
@@ -86,7 +86,7 @@ describe('Socket.IO servers of one cluster', () => {
     expect(all.map(({ id }) => id).sort()).toEqual(ids.sort())
   })
 
-  it('answer each other, and give what their clients acknowledge', async () => {
+  it('collect acknowledgements from each other and from all clients', async () => {
     for (const [index, server] of servers.entries()) {
       server.on('who', (bytes: Buffer, answer: (name: Buffer) => void) => {
         answer(Buffer.from(`server ${index} ${bytes.toString()}`))
@@ -128,7 +128,7 @@ describe('Socket.IO servers of one cluster', () => {
     expect(await first.fetchSockets()).toHaveLength(4)
   })
 
-  it('wait for no server that closed or left', async () => {
+  it('do not wait for a server that has closed or left', async () => {
     await servers[2].close()
     await until(() => servers[0].of('/').adapter.serverCount()).toBe(2)
     expect(await servers[0].fetchSockets()).toHaveLength(2)

@@ -37,7 +37,7 @@ function failing(error?: Error) {
   return { engine, warn, call, flood }
 }
 
-it('tries a refused login ever less often, also for renewals, and at least once a minute', async () => {
+it('the circuit breaker backs off from a refused login, even for renewals, but retries at least once a minute', async () => {
   const { engine, flood, call } = failing(refused)
   expect(await flood(40_000, 3, true)).toEqual([refused])
   expect(engine.calls).toBeLessThanOrEqual(10)
@@ -48,7 +48,7 @@ it('tries a refused login ever less often, also for renewals, and at least once 
   expect(await call()).toBe('answer')
 })
 
-it('tries an engine that is away with one call at a time, and finds it back soon', async () => {
+it('the circuit breaker tries an unreachable database one call at a time, and soon notices its recovery', async () => {
   const { engine, flood, call } = failing(away)
   expect(await flood(5_000, 20)).toEqual([away])
   expect(engine.calls).toBeLessThan(80)
@@ -58,14 +58,14 @@ it('tries an engine that is away with one call at a time, and finds it back soon
   expect(await calls).toEqual(['answer', 'answer', 'answer'])
 })
 
-it('does not hold up a renewal while the engine is away', async () => {
+it('the circuit breaker does not delay a renewal during an outage', async () => {
   const { engine, call } = failing(away)
   await call()
   engine.error = undefined
   expect(await call(true)).toBe('answer')
 })
 
-it('gives the cause to a caller that stops waiting, and sends nothing for it', async () => {
+it("the circuit breaker rejects an aborted call with the outage's error, without sending it", async () => {
   const [{ engine, call }, caller] = [failing(refused), new AbortController()]
   await call()
   const waiting = call(false, caller.signal)
@@ -73,14 +73,17 @@ it('gives the cause to a caller that stops waiting, and sends nothing for it', a
   expect([await waiting, engine.calls]).toEqual([refused, 1])
 })
 
-it.each([harmless, new NoAnswerError()])('does not pause after: %s', async (error) => {
-  const { engine, call } = failing(error)
-  await call()
-  engine.error = undefined
-  expect(await call()).toBe('answer')
-})
+it.each([harmless, new NoAnswerError()])(
+  'the circuit breaker does not pause after: %s',
+  async (error) => {
+    const { engine, call } = failing(error)
+    await call()
+    engine.error = undefined
+    expect(await call()).toBe('answer')
+  },
+)
 
-it('logs each lasting cause once, and starts with short pauses when the cause changes', async () => {
+it('the circuit breaker logs each lasting cause once, and resets its backoff when the cause changes', async () => {
   const { engine, flood, warn } = failing(away)
   await flood(500)
   expect(warn).not.toHaveBeenCalled()
@@ -92,7 +95,7 @@ it('logs each lasting cause once, and starts with short pauses when the cause ch
   )
 })
 
-it('takes messages that differ only in numbers for one cause', async () => {
+it('the circuit breaker logs errors that differ only in numbers as one cause', async () => {
   const { engine, call, warn } = failing()
   for (let number = 0; number < 30; number++) {
     engine.error = new HearsayError('ERR_COORDINATOR', `Connection ${number} was closed.`)
@@ -102,7 +105,7 @@ it('takes messages that differ only in numbers for one cause', async () => {
   expect(warn).toHaveBeenCalledOnce()
 })
 
-it('logs a call that keeps failing while others succeed', async () => {
+it('the circuit breaker logs a call that keeps failing while other calls succeed', async () => {
   const { engine, call, warn } = failing()
   for (const error of [harmless, undefined, harmless, undefined, harmless]) {
     engine.error = error

@@ -40,10 +40,13 @@ it.each([
   ['repeats tokens', /a larger token/],
   ['never extends', /renewals keep a lease/],
   ['releases for anybody', /neither renew nor release/],
-])('judges a store that %s', async (flaw, expected) => {
-  const failed: string[] = []
-  for (const { name, run } of leaseStoreChecks(async () => fixtureWith(flaw))) {
-    await run().catch(() => failed.push(name))
-  }
-  expect(failed.join()).toMatch(expected)
-})
+])(
+  'the conformance checks give the expected result for a store that %s',
+  async (flaw, expected) => {
+    const failed: string[] = []
+    for (const { name, run } of leaseStoreChecks(async () => fixtureWith(flaw))) {
+      await run().catch(() => failed.push(name))
+    }
+    expect(failed.join()).toMatch(expected)
+  },
+)

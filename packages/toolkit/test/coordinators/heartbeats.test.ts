@@ -41,7 +41,7 @@ function releasedTransaction(answerMs: number) {
 }
 
 describe('the heartbeats of a fenced PostgreSQL transaction whose lease was released', () => {
-  it('stop with a warning when the transaction has been unused for eight leases', async () => {
+  it('stop with a warning when the transaction has been unused for eight times leaseMs', async () => {
     const { warnOnce } = releasedTransaction(2)
     await vi.advanceTimersByTimeAsync(8 * LEASE_MS)
     expect(warnOnce).not.toHaveBeenCalled()
@@ -59,7 +59,7 @@ describe('the heartbeats of a fenced PostgreSQL transaction whose lease was rele
     expect(warnOnce).not.toHaveBeenCalled()
   })
 
-  it('go on while the process is so busy that they hide every statement', async () => {
+  it('go on if the process is too busy to tell whether the transaction is in use', async () => {
     const { warnOnce } = releasedTransaction(2_500)
     await vi.advanceTimersByTimeAsync(3_600_000)
     expect(warnOnce).not.toHaveBeenCalled()

@@ -25,7 +25,7 @@ it.each([
   ['mongodb+srv://shop:secret@db.example.com/?hearsay_database=shop', 'MongoDB'],
   ['kubernetes', 'Kubernetes'],
   ['kubernetes:web', 'Kubernetes'],
-])('reads the coordinator %s', async (text, name) => {
+])('coordinatorFrom recognizes %s', async (text, name) => {
   expect((await coordinatorFrom(text)).name).toBe(name)
 })
 
@@ -46,7 +46,7 @@ it.each([
   'postgres://shop:12/secret@db/shop',
   'postgres://shop:12?secret@db/shop',
   'postgres://shop:12#secret@db/shop',
-])('refuses %s without showing the password', async (text) => {
+])('coordinatorFrom rejects %s without showing the password', async (text) => {
   const error = await coordinatorFrom(text).catch((thrown: unknown) => thrown)
   expect(error).toMatchObject({ code: 'ERR_CONFIG' })
   expect(inspect(error)).not.toContain('secret')
@@ -60,7 +60,7 @@ it.each([
   ['postgres://shop:secret@127.0.0.1/shop?sslkey=missing.key', "missing.key'"],
   ['postgres://shop:secret@127.0.0.1/shop?hearsay_schema=', '1 to 63 bytes'],
   ['mysql://shop:secret@127.0.0.1/shop?ssl-ca=missing.pem', "missing.pem'"],
-])('refuses %s at the start', async (text, reason) => {
+])('connecting to %s fails at startup with the reason', async (text, reason) => {
   const context = { app: 'shop', warn: vi.fn() }
   const connect = async () => (await coordinatorFrom(text)).connect(context)
   const error = await connect().catch((thrown: unknown) => thrown)
@@ -68,7 +68,7 @@ it.each([
   expect(inspect(error)).not.toContain('cret')
 })
 
-it("takes the variable's text as the option `coordinator` too, but no empty text", () => {
+it('the option `coordinator` accepts the same text as HEARSAY_COORDINATOR, but not blank text', () => {
   const options = { app: 'shop', coordinator: 'postgres://db/shop\n' }
   checkOptions(options)
   expect(clusterSettings(options, { HEARSAY_COORDINATOR: 'kubernetes' })).toMatchObject({
@@ -80,13 +80,13 @@ it("takes the variable's text as the option `coordinator` too, but no empty text
   expect(() => checkOptions({ coordinator: ' ' })).toThrow("must be a database's URL or")
 })
 
-it('suggests `app` for the option `label`', () => {
+it('joinCluster suggests `app` for the unknown option `label`', () => {
   expect(() => checkOptions({ label: 'shop' })).toThrow(
     /^joinCluster has no option "label". Use `app`/,
   )
 })
 
-it('takes sslrootcert=system for a full check against the usual roots', () => {
+it('sslrootcert=system in a PostgreSQL URL becomes sslmode=verify-full', () => {
   expect(driverOptions('postgres://db/shop?sslmode=require&sslrootcert=system&a=%20')).toEqual({
     connectionString: 'postgres://db/shop?a=%20&sslmode=verify-full',
   })
@@ -101,12 +101,12 @@ it.each([
   ['?sslaccept=strict', { verifyIdentity: true }],
   ['?ssl=true', { verifyIdentity: true }],
   ['?ssl={"rejectUnauthorized":true}', { rejectUnauthorized: true }],
-])('reads the URL of MySQL with "%s"', (query, ssl) => {
+])('a MySQL URL with "%s" gives the expected login and TLS options', (query, ssl) => {
   const login = { host: '::1', port: 3306, user: 'shop', password: 'a/b', database: 'my shop' }
   expect(mysqlOptions(`mysql://shop:a%2Fb@[::1]/my%20shop${query}`)()).toEqual({ ...login, ssl })
 })
 
-it('uses an answer that arrives while the event loop is blocked past the deadline', async () => {
+it('withDeadline accepts an answer that arrives while the event loop is blocked past the deadline', async () => {
   const { port1, port2 } = new MessageChannel()
   onTestFinished(() => port1.close())
   const answer = new Promise((resolve) => port1.once('message', resolve))
@@ -118,7 +118,7 @@ it('uses an answer that arrives while the event loop is blocked past the deadlin
   expect(await calling).toBe('renewed')
 })
 
-it('refuses wrong arguments at the call', async () => {
+it('the coordinator functions throw at once for invalid arguments', async () => {
   const client = { query: vi.fn() }
   expect(() => postgres(undefined)).toThrow('but got undefined')
   expect(() => postgres(client)).toThrow('not a pool or client')
@@ -138,17 +138,20 @@ it('refuses wrong arguments at the call', async () => {
 it.each([
   [fence, 'postgres:{"schema":"public","app":"shop","name":"a","leaseMs":8000}'],
   [fenceMysql, `mysql:{"schema":"\`shop\`","id":"${'0'.repeat(64)}","name":"a","leaseMs":8000}`],
-])('names what fence takes if it is given something else: %#', async (fenceOn, resource) => {
-  const withOtherResults = { query: () => Promise.resolve({ count: 1 }) }
-  for (const given of [undefined, null, 'BEGIN', {}, { sequelize: null }, withOtherResults]) {
-    await expect(fenceOn(given, { token: 1n, resource })).rejects.toMatchObject({
-      code: 'ERR_CONFIG',
-      message: expect.stringContaining('needs the transaction of Prisma, Drizzle, Kysely'),
-    })
-  }
-})
+])(
+  'fence lists the supported transaction types when it is given something else: %#',
+  async (fenceOn, resource) => {
+    const withOtherResults = { query: () => Promise.resolve({ count: 1 }) }
+    for (const given of [undefined, null, 'BEGIN', {}, { sequelize: null }, withOtherResults]) {
+      await expect(fenceOn(given, { token: 1n, resource })).rejects.toMatchObject({
+        code: 'ERR_CONFIG',
+        message: expect.stringContaining('needs the transaction of Prisma, Drizzle, Kysely'),
+      })
+    }
+  },
+)
 
-it('says how to get a driver, also into a bundle', async () => {
+it('the error for a missing driver says how to install it, and how to bundle it', async () => {
   onTestFinished(() => void vi.restoreAllMocks())
   vi.spyOn(process, 'cwd').mockReturnValue(tmpdir())
   vi.spyOn(process, 'argv', 'get').mockReturnValue([])
@@ -169,7 +172,7 @@ it('says how to get a driver, also into a bundle', async () => {
   }
 })
 
-it("takes the API server's address from the variables of a pod", () => {
+it("the Kubernetes coordinator reads the API server's address from the pod's environment", () => {
   onTestFinished(() => void vi.unstubAllEnvs())
   vi.stubEnv('KUBERNETES_SERVICE_HOST', '')
   expect(() => findAccess({ namespace: 'shop' })).toThrow('not in a pod')
@@ -177,7 +180,7 @@ it("takes the API server's address from the variables of a pod", () => {
   expect(findAccess({ namespace: 'shop' }).url).toBe('https://[::1]:6443')
 })
 
-it("encloses the API server's time ever more closely, also after it was set", () => {
+it("ServerClock narrows its bounds on the API server's time, even after that clock jumps", () => {
   const clock = new ServerClock()
   let at = 0
   for (const offset of [1_000_123, 500_777]) {

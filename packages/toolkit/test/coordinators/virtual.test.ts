@@ -24,7 +24,7 @@ async function open() {
 describe('the test coordinator', () => {
   it.each(builtInStoreChecks(open))('$name', ({ run }) => run())
 
-  it('has as many connections as a real database gets, and keeps one for renewals', async () => {
+  it("has the same connection limit as a real database's pool, and reserves one for renewals", async () => {
     const { world, coordinator, stores } = await open()
     const sent: string[] = []
     coordinator.disturb(({ kind }) => {
@@ -41,7 +41,7 @@ describe('the test coordinator', () => {
   it.each([
     ['has given up', { delayMs: 5_000 }],
     ['has lost the connection', { delayMs: 5_000, breaksConnection: true }],
-  ])('runs a statement after its caller %s', async (_name, fault) => {
+  ])('still runs a statement after its caller %s', async (_name, fault) => {
     const { world, coordinator, stores, isFree } = await open()
     const caller = new AbortController()
     const end = coordinator.disturb(() => fault)
@@ -54,7 +54,7 @@ describe('the test coordinator', () => {
     expect(await isFree()).toBe(false)
   })
 
-  it('loses an answer, and gives up on it after ten seconds', async () => {
+  it('can lose an answer, and the call then times out after ten seconds', async () => {
     const { world, coordinator, stores, isFree } = await open()
     const end = coordinator.disturb(() => ({ answerDelayMs: Infinity }))
     const outcome = stores[0].acquire(lock('a'), never).catch(() => world.now)
