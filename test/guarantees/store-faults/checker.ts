@@ -12,7 +12,8 @@
 //              replaces. It also catches up with its peers, or says that it is full.
 //   start      A store opens on a disk that works, whatever is on it.
 //   unequal    Once the faults have ended, all members read the same. With `lost` and `returned`,
-//              this spreads what one member kept, or saw deleted, to all.
+//              this spreads what one member kept, or saw deleted, to all. Without memory limits, the
+//              members must agree within 150 s, and again two days later.
 //
 // The checker knows what clients wrote and what members hold. It never reads a replica's
 // history. Exceptions are in `EXCUSES`, and each is one that the manual states.

@@ -1,4 +1,9 @@
 // What happens in a seed. A plan is plain data, and any of its steps can be left out.
+//
+// The keys are days old when the faults begin. In some seeds the last release has stored them, or
+// they are in format 1. Clients write values of up to 8 kB, delete and set expiry times throughout,
+// and time skips up to 40 days at once. Most seeds lower the limits, so that a copy takes many
+// messages and ten processes fill a history.
 import { Generator } from '../../../packages/virtual/src/generator.ts'
 import type { Version } from './builds.ts'
 import { DAMAGES, type Damage } from './disk/damage.ts'
@@ -11,17 +16,31 @@ export const FEW_ORIGINS = 10
 
 /** Each seed has only some of these, so that one kind of fault does not hide another. */
 export const FAULTS = [
+  // A member stops, is killed or loses power, also at a chosen message or disk operation. It can
+  // die again while it opens its files. The other members may not notice the restart.
   'restart',
+  // A member is down or cut off while tombstones expire.
   'absence',
+  // The source of a newcomer's first copy restarts between two messages.
   'mid-copy',
+  // A member returns without its data.
   'empty-disk',
+  // A member returns with a backup, or with another member's data.
   'old-disk',
+  // A member returns with a damaged table, log, manifest or `confirmed` file, and often dies during
+  // the repair.
   'damage',
+  // A member's disk is full or fails to sync, from any operation on.
   'failing-disk',
+  // One member's clock is up to a year ahead or behind.
   'clock',
+  // Links are cut, or messages are lost.
   'network',
+  // A member runs out of memory, and forgets tombstones early.
   'eviction',
+  // Many processes start and write.
   'deploys',
+  // At the end, a member loses keys and keeps its history.
   'lost-entries',
 ] as const
 

@@ -1,5 +1,17 @@
 // A fault of the product can hide behind an excuse, so a run fails if it needs one far more often
 // than usual.
+//
+// Each excuse has two ceilings, which follow from the sample in usual-excuses.json.
+//
+// `seeds` counts the seeds that needed the excuse. Its ceiling is the number that one run in a
+// million would exceed at twice the sample's odds.
+//
+// `peak` is the most uses in one seed, divided by the processes that the seed began with. Its
+// ceiling is ten times the sample's peak, and at least 100. A single seed can exceed only this one.
+//
+// A longer run notices a smaller rise. An excuse that 5 % of the seeds usually need fails 60 seeds
+// at about 33 %, 300 at 19 %, and 2,000 at 13 %. A run with `--with` keeps the ceilings of its
+// whole range, so the narrower the pattern, the less such a run notices.
 import { EXCUSES, type Excuse } from './excuse-names.ts'
 
 /** By this factor, the odds that a seed needs an excuse may grow. */

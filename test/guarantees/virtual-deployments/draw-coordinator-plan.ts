@@ -1,3 +1,7 @@
+// Draws the plans of `npm run deployments -- --coordinator`. In addition to the usual faults, the
+// coordinator is slow, loses answers, and runs statements after their callers gave up. Every third
+// seed begins on the peers and switches the coordinator on in a deploy. Some seeds switch it off
+// again, also while links are cut for up to two minutes.
 import { Generator } from '@hearsay/virtual'
 import { changes } from './changes.ts'
 import { leaseCheckers } from './checkers/all.ts'

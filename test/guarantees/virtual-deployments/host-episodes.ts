@@ -5,6 +5,9 @@ import type { Episode, Plan } from './plan.ts'
  * Every tenth seed gets these episodes in place of its own: holders that exit with late listeners,
  * false verdicts with live links, and holders that are still joining. In a mix of faults the checkers
  * would not ask for what the manual promises here.
+ *
+ * This applies on both stores. The false verdicts come from a proxy, which counts as no fault, so
+ * every checker is as strict as in a calm cluster.
  */
 export function withHostEpisodes(seed: number, plan: Plan, hasCoordinator: boolean): Plan {
   if (seed % 10 !== 7) return plan

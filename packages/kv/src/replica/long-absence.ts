@@ -34,6 +34,28 @@ export interface Findings {
  * key. But a peer that has lost keys looks the same. Each deletion is itself a write, so we drop
  * the absent values only if we have missed at least as many of the peer's writes. Otherwise the
  * deletion is in doubt, and we write the values again. docs/internals/kv.md has the full argument.
+ *
+ * These predicates, here and in state.ts and retention.ts, decide by a write's age:
+ *
+ * - `isTooFarAhead`: over ten years ahead. The write is refused, so nobody can block a key.
+ * - `isAhead`: over an hour ahead, so of unknown age. The write is refused and dropped as if it
+ *   were old. A holder on 0.7, or with the fast clock, keeps it.
+ * - `isYoung`: under an hour old. The write does not count as missed, since its tombstone would
+ *   exist, unless expired keys are evicted.
+ * - `mayBeDeleted`: an hour old, or `isOld`. The write is refused if it was seen before and is
+ *   gone.
+ * - `isForgottenEarly`: one to two hours old in a full store, or expired by the horizon. Its
+ *   tombstone is evicted.
+ * - `isForgotten`: 24 hours old, or `isForgottenEarly`. Its tombstone is no longer taken.
+ * - `isBehindHorizon`: older than the last day's expiry horizon. Its successor may be forgotten.
+ * - `isOld`: `isForgotten` or `isBehindHorizon`. The value is dropped if the count above allows it.
+ * - `mayBeReturning`: `isOld`, and missing although we had caught up, with a full history. The
+ *   write is taken, with the warning `kv-kept`.
+ *
+ * Releases up to 0.6 do not list the writes that they lack. We collect their `deleted` messages
+ * instead, and make the count when those begin to repeat. We do the same with any peer while we
+ * have no room for all of its keys. We add an older release's history when each leaf that we
+ * fetched has the announced sum, or had no old value and has been written to since.
  */
 export class LongAbsence {
   private readonly core: ReplicaCore

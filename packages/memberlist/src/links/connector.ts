@@ -69,6 +69,11 @@ export interface ConnectorHooks {
  * If a link is overdue, which means that a probe on it went unanswered, we dial a second
  * connection. That replaces the link only if the peer answers on it while the old link stays
  * silent. A peer whose thread was merely blocked answers on both.
+ *
+ * A process that works in long steps reads one answer in each, so a link to it takes several steps
+ * to open. The peer's dial may time out first, after 5 s. The busy process's own dial gets more
+ * time: for six blocks its timeout starts again, and it keeps precedence if its name is smaller. A
+ * peer that has the preamble waits a minute for TLS, and another for the greeting.
  */
 export class Connector {
   readonly peers = new Map<string, Peer>()

@@ -26,6 +26,10 @@ interface Parts {
  * the coordinator queue at the peers' leader, so polling alone would never find a contended lock
  * free. This class waits in the same queue, and keeps the leader's grant for the next poll. It only
  * sets the order: that poll still has to win the lock at both stores.
+ *
+ * The waiter joins the queue with the time of its call. After a call to the store has failed, the
+ * process stays out of the queue for twice as long as that call took. This leaves the other
+ * processes time for their turns while a coordinator hangs.
  */
 export class LeaderTurn {
   /**

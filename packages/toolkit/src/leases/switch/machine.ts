@@ -119,7 +119,7 @@ export const TRANSITIONS: readonly Transition[] = [
   ['fresh', (facts) => !facts.isMarked, 'fresh'],
   // Processes without the coordinator on the other side of a network split could get our leases,
   // and only the cleared mark reveals them. Below `minimum` the peers renew nothing, so asking them
-  // ends our leases.
+  // ends our leases. A process on the smaller side of a split reads the record every second.
   ['any', (facts) => facts.isCutOff, 'following'],
   ['any', always, 'settled'],
 ]
