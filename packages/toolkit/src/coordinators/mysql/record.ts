@@ -3,7 +3,7 @@ import { bytes, type Database, idOf } from './database.ts'
 
 /**
  * Keeps the record that identifies the store in hearsay_stores. Its column `value` is 1 once the
- * store is established, which means that it is in use.
+ * store is established, which means that the coordinator alone grants leases.
  */
 export function recordOf(database: Database, app: string, server: string): RecordTable {
   const id = `x'${idOf(app, '')}'`

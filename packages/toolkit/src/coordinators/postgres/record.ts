@@ -20,8 +20,8 @@ const establishSql = (schema: string): string => `
 
 /**
  * Keeps the record that identifies the store as a row of the lease table, so that it needs no
- * schema change. The row's holder is a random id, and its token is 1 once the store is established,
- * which means that it is in use.
+ * schema change. The row's holder is a random id. Its token is 1 once the store is established,
+ * which means that the coordinator alone grants leases.
  */
 export class PostgresRecord implements RecordTable {
   private readonly database: Database
