@@ -1,5 +1,5 @@
 import { render } from 'preact'
-import { showWhatIsUnseen } from './parts/visible-text.ts'
+import { escapeInvisibleText } from './parts/visible-text.ts'
 import { connectWhileVisible } from './state/connection.ts'
 import { applyPreferences } from './state/preferences.ts'
 import { followAddress } from './state/route.ts'
@@ -8,7 +8,7 @@ import { listenToKeys } from './views/shell/shortcuts.ts'
 
 const root = document.getElementById('app')
 if (root === null) throw new Error('The page has no element #app.')
-showWhatIsUnseen()
+escapeInvisibleText()
 applyPreferences()
 followAddress()
 listenToKeys()

@@ -59,4 +59,4 @@ export type GossipKey = KeysJson['keys'][number]
  */
 export type Overview = OverviewJson
 export type JobRun = Overview['jobs'][number]['runs'][number]
-export type Held = Overview['locks' | 'singletons'][number]
+export type HeldLease = Overview['locks' | 'singletons'][number]

@@ -4,9 +4,9 @@ export type Language = (typeof languages)[number]
 /**
  * Picks the first of the reader's preferred languages that the page supports. `zh-TW` gets Chinese.
  */
-export function languageOf(wishes: readonly (string | undefined)[]): Language {
-  for (const wish of wishes) {
-    const primary = wish?.toLowerCase().split('-')[0]
+export function languageOf(preferences: readonly (string | undefined)[]): Language {
+  for (const preference of preferences) {
+    const primary = preference?.toLowerCase().split('-')[0]
     const found = languages.find((language) => language === primary)
     if (found !== undefined) return found
   }

@@ -78,9 +78,9 @@ export function boardOf(view: View, members: Members, countText: (count: number)
   const apart = found
     .slice(0, maxTroubles)
     .map((verdict) => troubleRow(verdict, members, countText))
-  const told = new Set(apart.flatMap((row) => row.members))
+  const inOwnRow = new Set(apart.flatMap((row) => row.members))
   return {
-    rows: [...apart, ...grouped(names.filter((name) => !told.has(name)))],
+    rows: [...apart, ...grouped(names.filter((name) => !inOwnRow.has(name)))],
     columns,
     hasLines: false,
   }

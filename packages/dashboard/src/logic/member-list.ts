@@ -88,7 +88,7 @@ export function countStates(members: Iterable<Member>): Record<MemberState, numb
  * Whether a member's data from an event is at least as new as the data that we have. After a
  * reconnect, the agent replays old events.
  */
-export function isNoOlder(told: Member, known: Member): boolean {
-  if (told.incarnation !== known.incarnation) return told.incarnation > known.incarnation
-  return told.since === undefined || known.since === undefined || told.since >= known.since
+export function isNoOlder(incoming: Member, known: Member): boolean {
+  if (incoming.incarnation !== known.incarnation) return incoming.incarnation > known.incarnation
+  return incoming.since === undefined || known.since === undefined || incoming.since >= known.since
 }

@@ -8,7 +8,7 @@ import type { Changes, View } from '../api/types.ts'
  * A member's state as one observer saw it. `unknown` means that the observer keeps no history for
  * that time.
  */
-export type Seen = 'alive' | 'suspect' | 'failed' | 'left' | 'never' | 'unknown'
+export type ObservedState = 'alive' | 'suspect' | 'failed' | 'left' | 'never' | 'unknown'
 
 /** A period in which a member had one state, according to the members that currently report. */
 export interface Band {
@@ -27,9 +27,9 @@ export interface Doubt {
   readonly until: number
 }
 
-interface Step {
+interface StateChange {
   readonly at: number
-  readonly state: Seen
+  readonly state: ObservedState
   readonly by: string | undefined
 }
 
@@ -38,7 +38,7 @@ export class Past {
   private readonly view: View
   private readonly now: number
   /** The recorded state changes, by member and then by observer, oldest first. */
-  private readonly steps = new Map<string, Map<string, Step[]>>()
+  private readonly steps = new Map<string, Map<string, StateChange[]>>()
   private readonly observers: readonly string[]
   /**
    * The observers that have recorded a change. Only agents keep a history; other processes report
@@ -53,23 +53,23 @@ export class Past {
    * @param now when the view was made, by the agent's clock
    * @param eyes the single observer whose view to use. If it is undefined, the majority decides
    */
-  constructor(view: View, { changes, startedAt }: Changes, now: number, eyes?: string) {
+  constructor(view: View, { changes, startedAt }: Changes, now: number, onlyObserver?: string) {
     this.view = view
     this.startedAt = Date.parse(startedAt) || 0
     this.now = now
-    this.observers = eyes === undefined ? Object.keys(view.sees) : [eyes]
+    this.observers = onlyObserver === undefined ? Object.keys(view.sees) : [onlyObserver]
     for (const { by, member, observer, state, time } of changes) {
       // Skip observers that no longer report, because their old changes would never be corrected.
       if (view.sees[observer] === undefined) continue
       this.recorders.add(observer)
-      const ofMember = this.steps.get(member) ?? new Map<string, Step[]>()
+      const ofMember = this.steps.get(member) ?? new Map<string, StateChange[]>()
       const steps = ofMember.get(observer) ?? []
       steps.push({ at: Date.parse(time), state, by })
       this.steps.set(member, ofMember.set(observer, steps))
     }
   }
 
-  seen(observer: string, member: string, at: number): Seen {
+  seen(observer: string, member: string, at: number): ObservedState {
     const steps = this.steps.get(member)?.get(observer)
     const last = steps?.findLast((step) => step.at <= at)
     if (last !== undefined) return last.state
@@ -169,9 +169,9 @@ export class Past {
  * Combines the observers' views of a member. It is lost if a majority of those that know it say
  * failed, and doubted if any says failed or suspect.
  */
-function kindOf(seen: readonly Seen[]): Band['kind'] {
+function kindOf(seen: readonly ObservedState[]): Band['kind'] {
   const knowing = seen.filter((each) => each !== 'never' && each !== 'unknown')
-  const count = (state: Seen) => knowing.filter((each) => each === state).length
+  const count = (state: ObservedState) => knowing.filter((each) => each === state).length
   if (seen.every((each) => each === 'unknown')) return 'heard'
   if (knowing.length === 0 || count('left') > 0) return 'absent'
   if (count('failed') * 2 > knowing.length) return 'lost'

@@ -123,15 +123,15 @@ function flush(): void {
   flushTimer = undefined
   const fresh = waitingEvents
   waitingEvents = []
-  const told: AgentEvent[] = fresh.map(({ event }) => event)
+  const received: AgentEvent[] = fresh.map(({ event }) => event)
   batch(() => {
     heardAt.value = Date.now()
     addEvents(fresh)
-    applyEvents(told, Date.now())
-    followSpread(told)
+    applyEvents(received, Date.now())
+    followSpread(received)
   })
   // Events from before the page was opened are in the list, but not announced.
-  if (!isCatchingUp) announceEvents(told)
+  if (!isCatchingUp) announceEvents(received)
 }
 
 /**

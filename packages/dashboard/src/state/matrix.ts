@@ -23,14 +23,14 @@ const changes = signal<Changes | undefined>(undefined)
  * The member whose view the reader chose for the board. If it is undefined, the board shows the
  * majority's view.
  */
-const chosenEyes = signal<string | undefined>(undefined)
+const chosenObserver = signal<string | undefined>(undefined)
 /** The chosen observer, or undefined if that member no longer reports its view. */
-export const eyes = computed(() => {
-  const name = chosenEyes.value
+export const activeObserver = computed(() => {
+  const name = chosenObserver.value
   return name !== undefined && matrix.value?.sees[name] !== undefined ? name : undefined
 })
-export function seeThrough(name: string | undefined): void {
-  chosenEyes.value = name
+export function chooseObserver(name: string | undefined): void {
+  chosenObserver.value = name
 }
 
 export const past = computed(() =>
@@ -40,7 +40,7 @@ export const past = computed(() =>
         matrix.value,
         changes.value ?? { startedAt: '', changes: [] },
         matrixAt.value,
-        eyes.value,
+        activeObserver.value,
       ),
 )
 /** When the agent started to record changes. */

@@ -13,7 +13,7 @@ checkHost('bentocache')
 type Bus = ReturnType<CreateBusDriverResult['factory']>
 type Message = Parameters<Bus['publish']>[1]
 
-interface Said {
+interface Envelope {
   /** The id of the sending bus, which ignores its own messages. */
   readonly by: string
   readonly message: Message
@@ -54,24 +54,24 @@ class HearsayBus implements Bus {
   }
 
   async publish(channel: string, message: Message): Promise<void> {
-    const said = { by: this.id, message: snapshot(message) ?? message }
+    const envelope = { by: this.id, message: snapshot(message) ?? message }
     const { all, namespaces } = await open(channel, this.options).catch((error: unknown) => {
       this.retryLater()
       throw error
     })
     await Promise.all([
-      all.waitFor(all.send(said, { self: true })),
+      all.waitFor(all.send(envelope, { self: true })),
       this.record(namespaces, message),
     ])
   }
 
-  async subscribe<Heard extends Message>(
+  async subscribe<Received extends Message>(
     channel: string,
-    hear: (message: Heard) => unknown,
+    listener: (message: Received) => unknown,
   ): Promise<void> {
     const { all, namespaces } = await open(channel, this.options)
     const clear = (namespace: string): void => {
-      hear({ type: 'clear', keys: [], namespace } as Message as Heard)
+      listener({ type: 'clear', keys: [], namespace } as Message as Received)
     }
     // Clearing a namespace also clears the namespaces nested in it, so clearing the outer ones
     // covers those that were never recorded.
@@ -80,9 +80,9 @@ class HearsayBus implements Bus {
       for (const name of new Set(names.flat())) clear(name)
     }
     const stops = [
-      all.hearWhenPossible(
+      all.subscribeWhenPossible(
         ({ by, message }) => {
-          if (by !== this.id) hear(message as Heard)
+          if (by !== this.id) listener(message as Received)
         },
         { missed },
       ),
@@ -143,7 +143,7 @@ function withOuterNames(namespace: string): string[] {
 async function open(channel: string, options: AdapterOptions) {
   const cluster = await clusterOf(options)
   return {
-    all: new Channel<Said>(cluster, channel),
+    all: new Channel<Envelope>(cluster, channel),
     /**
      * The namespaces that have appeared in messages. A cache that may have missed a message has to
      * clear them all, and bentocache does not tell us which namespaces a cache has.

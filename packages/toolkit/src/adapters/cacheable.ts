@@ -11,7 +11,7 @@ checkHost('cacheable')
 
 type Storage = Cacheable['primary']
 
-interface Said extends CacheableSyncItem {
+interface SyncMessage extends CacheableSyncItem {
   readonly event: string
   readonly namespace: string
   readonly stamp?: number
@@ -34,7 +34,7 @@ class CacheSync {
   namespace: unknown
   private storage: Storage | undefined
   private cacheId = ''
-  private readonly relay: Relay<Said>
+  private readonly relay: Relay<SyncMessage>
   /**
    * The latest pending write of each key. Writes are chained because a set takes the storage longer
    * than a delete, so they could otherwise finish out of order.
@@ -44,10 +44,10 @@ class CacheSync {
   constructor({ cluster }: AdapterOptions) {
     this.relay = new Relay('cacheable', {
       cluster,
-      receive: (said, joined) => this.receive(said, joined),
-      prepare: (said, joined) => this.stamp(said, joined),
+      receive: (message, joined) => this.receive(message, joined),
+      prepare: (message, joined) => this.stamp(message, joined),
       // If the new value cannot be sent, the other processes must at least delete the old value.
-      fallback: (said) => ({ ...said, event: DELETE, value: undefined }),
+      fallback: (message) => ({ ...message, event: DELETE, value: undefined }),
       missed: () => void this.clear(),
     })
   }
@@ -62,26 +62,28 @@ class CacheSync {
     this.cacheId = cacheId
   }
 
-  private stamp(given: Said, cluster: Cluster): Said {
+  private stamp(given: SyncMessage, cluster: Cluster): SyncMessage {
     const stamps = internalsOf(cluster).node.use(Stamps)
-    const said = { ...given, stamp: stamps.next() }
-    const key = this.cacheId + said.key
-    stamps.judge(key, said)
+    const message = { ...given, stamp: stamps.next() }
+    const key = this.cacheId + message.key
+    stamps.judge(key, message)
     // The cache stored the value before it called us, and a change from another process may have
     // overwritten it since. So write it again.
-    if (stamps.isShared(key)) this.write(said)
-    return said
+    if (stamps.isShared(key)) this.write(message)
+    return message
   }
 
-  private receive(said: Said, cluster: Cluster): void {
-    if (said.cacheId === this.cacheId || said.namespace !== (this.storage?.namespace ?? '')) return
+  private receive(message: SyncMessage, cluster: Cluster): void {
+    if (message.cacheId === this.cacheId || message.namespace !== (this.storage?.namespace ?? ''))
+      return
     const verdict = internalsOf(cluster)
       .node.use(Stamps)
-      .judge(this.cacheId + said.key, said)
-    if (verdict !== 'ignore') this.write(verdict === 'apply' ? said : { ...said, event: DELETE })
+      .judge(this.cacheId + message.key, message)
+    if (verdict !== 'ignore')
+      this.write(verdict === 'apply' ? message : { ...message, event: DELETE })
   }
 
-  private write({ event, key, value, ttl }: Said): void {
+  private write({ event, key, value, ttl }: SyncMessage): void {
     const { storage, writing } = this
     const run = async (): Promise<void> => {
       if (event === 'cache:set') await storage?.set(key, value, ttl)

@@ -4,7 +4,7 @@ import { checkHost } from './support/check-host.ts'
 
 checkHost('crossws')
 
-interface Said {
+interface Envelope {
   /** The id of the sending instance, which ignores its own messages. */
   readonly by: string
   readonly message: SyncMessage
@@ -19,7 +19,7 @@ interface Said {
  */
 export const hearsaySync: SyncAdapter = ({ id }) => {
   let deliver: ((message: SyncMessage) => void) | undefined
-  const relay = new Relay<Said>('crossws', {
+  const relay = new Relay<Envelope>('crossws', {
     receive: ({ by, message }) => {
       if (by !== id) deliver?.(message)
     },

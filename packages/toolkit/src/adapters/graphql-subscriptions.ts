@@ -5,7 +5,7 @@ import { checkHost } from './support/check-host.ts'
 
 checkHost('graphql-subscriptions')
 
-interface Said {
+interface Envelope {
   /** The id of the sending instance, which has already notified its own subscribers. */
   readonly by: string
   readonly trigger: string
@@ -22,7 +22,7 @@ interface Said {
  */
 export class HearsayPubSub extends PubSub {
   private readonly id = randomUUID()
-  private readonly relay = new Relay<Said>('graphql-subscriptions', {
+  private readonly relay = new Relay<Envelope>('graphql-subscriptions', {
     receive: ({ by, trigger, payload }) => {
       if (by !== this.id) void super.publish(trigger, payload)
     },
@@ -30,8 +30,8 @@ export class HearsayPubSub extends PubSub {
 
   override async publish(trigger: string, payload: unknown): Promise<void> {
     const sent = this.relay.publish({ by: this.id, trigger, payload })
-    const tellOwn = async (): Promise<void> => await super.publish(trigger, payload)
-    await Promise.all([sent, tellOwn()])
+    const publishLocally = async (): Promise<void> => await super.publish(trigger, payload)
+    await Promise.all([sent, publishLocally()])
   }
 
   /** Resolves once every later publish, on any server, will reach the listener. */

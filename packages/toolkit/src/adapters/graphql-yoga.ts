@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { Relay } from './channel/relay.ts'
 
-interface Said {
+interface Envelope {
   /** The id of the sending instance, which has already notified its own subscribers. */
   readonly by: string
   readonly type: string
@@ -17,7 +17,7 @@ interface Said {
  */
 export class HearsayEventTarget extends EventTarget {
   private readonly id = randomUUID()
-  private readonly relay = new Relay<Said>('graphql-yoga', {
+  private readonly relay = new Relay<Envelope>('graphql-yoga', {
     receive: ({ by, type, detail }) => {
       if (by !== this.id) super.dispatchEvent(new CustomEvent(type, { detail }))
     },

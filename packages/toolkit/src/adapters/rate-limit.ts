@@ -77,8 +77,8 @@ export class ExpressStore {
     const { name, windowMs } = this
     const rule = { name: this.prefix, limit: this.limit }
     const { cluster, exact } = this.options
-    const what = { cluster, exact, name, key, windowMs, rule }
-    const { count: totalHits, resetAfterMs } = await count(what, operation, cost)
+    const counter = { cluster, exact, name, key, windowMs, rule }
+    const { count: totalHits, resetAfterMs } = await count(counter, operation, cost)
     return { totalHits, resetTime: new Date(Date.now() + resetAfterMs) }
   }
 }

@@ -36,7 +36,9 @@ it('a channel never throws, breaks a link or silently loses a message, whatever 
     fc.asyncProperty(name, value, async (name, value) => {
       const [one, other] = members.map((cluster) => new Channel<{ topic: string }>(cluster, name))
       const heard: string[] = []
-      const stop = other.hear(({ topic }) => heard.push(topic), { missed: () => heard.push('gap') })
+      const stop = other.subscribe(({ topic }) => heard.push(topic), {
+        missed: () => heard.push('gap'),
+      })
       await network.advance(20)
       void one.send({ topic: 'first', left: value })
       void one.send({ topic: 'second' })
@@ -53,7 +55,7 @@ it('a channel never throws, breaks a link or silently loses a message, whatever 
 it('a channel reassembles a message that releases up to 0.4 send in parts', async () => {
   const { network, members } = await virtualCluster(2)
   const heard: unknown[] = []
-  new Channel(members[1], 'rows').hear((message) => heard.push(message))
+  new Channel(members[1], 'rows').subscribe((message) => heard.push(message))
   await network.advance(20)
   const { form, data } = encodeOne({ text: 'in two parts' })
   const topic = internalsOf(members[0]).topic('rows')
@@ -66,7 +68,7 @@ it('a channel reassembles a message that releases up to 0.4 send in parts', asyn
 it('a channel keeps Date values when it converts a message like JSON', async () => {
   const { network, members } = await virtualCluster(2)
   const heard: unknown[] = []
-  new Channel(members[1], 'rows').hear((message) => heard.push(message))
+  new Channel(members[1], 'rows').subscribe((message) => heard.push(message))
   await network.advance(20)
   await new Channel(members[0], 'rows').send({ at: new Date(5), seen: new Set() })
   await network.advance(20)

@@ -32,7 +32,7 @@ it.each([1, 2])(
     }
     expect([...'abcdefgh'].filter((key) => cluster.owns(key))).toEqual([])
     const channel = new Channel(cluster, 'c')
-    channel.hear(nothing)
+    channel.subscribe(nothing)
     void channel.send({})
     void channel.send({})
     expect(warnings).toEqual([expect.stringContaining('did not reach the other processes')])

@@ -151,7 +151,7 @@ it("an adapter's channel counts and drops malformed messages", async () => {
   const { world, all } = await deploy(2)
   const [from, to] = all.map(({ cluster }) => new Channel(cluster, 'cache'))
   const heard = []
-  to.hear((message) => heard.push(message))
+  to.subscribe((message) => heard.push(message))
   await world.advance(1_000)
   for (const message of [null, 7, { left: 0 }, { key: 'a' }]) void from.send(message)
   await world.advance(1_000)

@@ -27,7 +27,7 @@ it('no listener or handler runs in the async context of the request that trigger
     here.presence('p').on('change', note('presence'))
     here.on('leave', note('member'))
     here.on('rebalance', note('rebalance'))
-    new Channel(here, 'c').hear(note('adapter'))
+    new Channel(here, 'c').subscribe(note('adapter'))
     await network.advance(100)
     const work = (tenant: string) =>
       Promise.all(

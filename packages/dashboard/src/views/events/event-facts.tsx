@@ -34,6 +34,6 @@ export function EventFacts({ event }: { readonly event: AgentEvent }) {
 
 /** Returns the member that reported the event, which by default is this agent. */
 export function sourceOf({ event, from }: AgentEvent): string {
-  const isTold = event === 'suspect' || event === 'fail' || event === 'message'
-  return isTold && typeof from === 'string' ? from : (localMember.value?.name ?? '')
+  const hasSource = event === 'suspect' || event === 'fail' || event === 'message'
+  return hasSource && typeof from === 'string' ? from : (localMember.value?.name ?? '')
 }

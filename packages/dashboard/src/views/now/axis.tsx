@@ -2,7 +2,7 @@ import { t } from '../../i18n/index.ts'
 import type { BoardRow } from '../../logic/board.ts'
 import { formatTime } from '../../logic/format.ts'
 import { shortestName, shortName } from '../../parts/member-name.tsx'
-import { eyes, matrix, seeThrough } from '../../state/matrix.ts'
+import { activeObserver, chooseObserver, matrix } from '../../state/matrix.ts'
 import {
   begin,
   end,
@@ -14,7 +14,7 @@ import {
   ranges,
   showMinutes,
 } from '../../state/moment.ts'
-import { speaks } from './cells.ts'
+import { isReporting } from './cells.ts'
 
 /** The minutes between two labels on the time axis, for each time range. */
 const tickMinutes = { 2: 0.5, 10: 2, 60: 10 } as const
@@ -34,7 +34,7 @@ export function Axis({ columns, hasLines }: AxisProps) {
   return (
     <div class="axis">
       <div class="range">
-        <Eyes />
+        <ObserverMenu />
         <Range />
       </div>
       <Ticks />
@@ -43,7 +43,7 @@ export function Axis({ columns, hasLines }: AxisProps) {
         {columns.map((column) => (
           <b
             key={column.name}
-            class={column.members.some(speaks) ? '' : 'mute'}
+            class={column.members.some(isReporting) ? '' : 'mute'}
             title={column.name}
           >
             <bdi>{shortestName(column.name)}</bdi>
@@ -55,13 +55,13 @@ export function Axis({ columns, hasLines }: AxisProps) {
 }
 
 /** A menu for choosing which member's view the board shows. */
-function Eyes() {
+function ObserverMenu() {
   const names = Object.keys(matrix.value?.sees ?? {}).sort()
   return (
     <select
       aria-label={t('eyes')}
-      value={eyes.value ?? ''}
-      onChange={({ currentTarget: { value } }) => seeThrough(value === '' ? undefined : value)}
+      value={activeObserver.value ?? ''}
+      onChange={({ currentTarget: { value } }) => chooseObserver(value === '' ? undefined : value)}
     >
       <option value="">{t('eyesAll')}</option>
       {names.map((name) => (

@@ -1,7 +1,7 @@
 import { t } from '../../i18n/index.ts'
 import { type BoardRow, median } from '../../logic/board.ts'
 import { threeDigits } from '../../logic/format.ts'
-import type { Seen } from '../../logic/past.ts'
+import type { ObservedState } from '../../logic/past.ts'
 import { matrix, past } from '../../state/matrix.ts'
 import { end, moment } from '../../state/moment.ts'
 
@@ -19,14 +19,14 @@ export interface CellContent {
 const maxLooked = 60
 
 /** Whether we know what this member sees at the moment shown. */
-export function speaks(name: string): boolean {
+export function isReporting(name: string): boolean {
   const isPast = moment.value !== undefined
   return matrix.value?.sees[name] !== undefined && (!isPast || past.value?.remembers(name) === true)
 }
 
 export function cellOf(row: BoardRow, column: BoardRow, isLost: boolean): CellContent {
   const { name } = column
-  const witnesses = column.members.filter(speaks)
+  const witnesses = column.members.filter(isReporting)
   if (witnesses.length === 0) return { kind: 'silent', text: '', label: t('noWord') }
   if (row.isMember && row.name === name) return { kind: 'self', text: '', label: t('itself') }
   const count = counter(witnesses, row.members)
@@ -59,11 +59,11 @@ export function cellOf(row: BoardRow, column: BoardRow, isLost: boolean): CellCo
 function counter(witnesses: readonly string[], members: readonly string[]) {
   const { value: known } = past
   const at = moment.value ?? end.value
-  const isTold = (name: string) => witnesses.some((each) => matrix.value?.sees[each]?.[name])
-  const changed = members.filter((name) => known?.hasChanged(name) || isTold(name))
+  const isReported = (name: string) => witnesses.some((each) => matrix.value?.sees[each]?.[name])
+  const changed = members.filter((name) => known?.hasChanged(name) || isReported(name))
   const looked = changed.slice(0, maxLooked)
   const calm = members.length - changed.length
-  return (state: Seen): number =>
+  return (state: ObservedState): number =>
     (state === 'alive' ? calm : 0) +
     looked.filter((name) =>
       witnesses.some((witness) => witness !== name && known?.seen(witness, name, at) === state),

@@ -23,9 +23,11 @@ function bandsOf(row: BoardRow): Band[] {
   if (row.isMember && isCutOff.value && localMember.value?.name === only) return ownBands()
   if (row.isMember) return known.bands(only, begin.value, end.value)
   const whole: Band = { kind: 'heard', from: begin.value, to: end.value }
-  const told = new Set(Object.values(matrix.value?.sees ?? {}).flatMap((its) => Object.keys(its)))
+  const reported = new Set(
+    Object.values(matrix.value?.sees ?? {}).flatMap((its) => Object.keys(its)),
+  )
   const marked = row.members
-    .filter((name) => known.hasChanged(name) || told.has(name))
+    .filter((name) => known.hasChanged(name) || reported.has(name))
     .flatMap((name) => known.bands(name, begin.value, end.value))
   return [whole, ...marked.filter(({ kind }) => kind === 'doubted' || kind === 'lost')]
 }

@@ -8,7 +8,7 @@ import { shortName } from '../../parts/member-name.tsx'
 import { past } from '../../state/matrix.ts'
 import { begin, end, moment } from '../../state/moment.ts'
 import { go } from '../../state/route.ts'
-import { speaks } from './cells.ts'
+import { isReporting } from './cells.ts'
 import { troubleOf } from './lane.tsx'
 
 interface LinesProps {
@@ -136,17 +136,17 @@ interface PointsProps extends Omit<LinesProps, 'row'> {
  */
 function Points({ members, columns, at }: PointsProps) {
   const witnesses = columns.flatMap((column) => column.members)
-  const speaking = witnesses.map(speaks)
+  const reporting = witnesses.map(isReporting)
   const marks = members.flatMap((member, index) => {
     const seen = witnesses.map((witness, column) =>
-      speaking[column] && witness !== member ? past.value?.seen(witness, member, at) : undefined,
+      reporting[column] && witness !== member ? past.value?.seen(witness, member, at) : undefined,
     )
     const isLost = kindAt(member, at) === 'lost'
     return runs(seen.map((state) => (state === 'failed' && !isLost ? 'one' : state))).map(
       (run) => ({ ...run, index }),
     )
   })
-  const heard = runs(speaking.map((is) => (is ? 'heard' : undefined)))
+  const heard = runs(reporting.map((is) => (is ? 'heard' : undefined)))
   const id = useId()
   return (
     <svg

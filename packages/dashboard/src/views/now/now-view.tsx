@@ -41,7 +41,7 @@ export function NowView() {
         </table>
         <Charts />
         <div class="over" aria-hidden="true">
-          <Began />
+          <ProblemStart />
           {moment.value !== undefined && (
             <div class="cursor" style={{ left: placeOf(moment.value) }} />
           )}
@@ -67,7 +67,7 @@ function lineHeight({ members: { length } }: View): number {
 }
 
 /** Marks when the worst problem began, across all rows. */
-function Began() {
+function ProblemStart() {
   const since = Date.parse(matrix.value?.verdicts[0]?.since ?? '')
   if (moment.value !== undefined || !(since > begin.value)) return null
   return <div class="began" style={{ left: placeOf(since) }} />

@@ -17,7 +17,7 @@ export function ConnectionState() {
     <p class="connection">
       <span class={isLive.value && !isCutOff.value ? 'beat' : 'beat off'} />
       <span>{state}</span>
-      <Through />
+      <AgentMenu />
       {score > 0 && (
         <span class="badge state-suspect" title={t('healthMeaning')}>
           <Sign name="warning" />
@@ -32,7 +32,7 @@ export function ConnectionState() {
  * Shows which agent serves this page, with a menu to switch to another. Each agent's page shows
  * that agent's own view.
  */
-function Through() {
+function AgentMenu() {
   const name = localMember.value?.name
   if (name === undefined) return null
   const others = Object.entries(matrix.value?.http ?? {}).filter(([other]) => other !== name)

@@ -12,7 +12,7 @@ import { pollTopics, type TopicsRead, topicsRead } from '../../state/topics.ts'
  * Fewer waiting bytes than this are not shown, because our own request for this table uses the link
  * too.
  */
-const worthTelling = 1_000
+const minShownBytes = 1_000
 
 /**
  * The Topics view: topics with their publishers and subscribers, request handlers and singletons,
@@ -113,7 +113,7 @@ function LinkTable({ links }: Links) {
   // Sort the links that may need attention first: those with waiting data, and then the newest.
   const sorted = [...found.values()].sort(
     (a, b) =>
-      Math.floor(b.waitingBytes / worthTelling) - Math.floor(a.waitingBytes / worthTelling) ||
+      Math.floor(b.waitingBytes / minShownBytes) - Math.floor(a.waitingBytes / minShownBytes) ||
       a.openMs - b.openMs,
   )
   return (
@@ -124,7 +124,7 @@ function LinkTable({ links }: Links) {
       rows={sorted.map(({ member, openMs, peer, waitingBytes }) => [
         `${member} – ${peer}`,
         spanText(openMs),
-        waitingBytes < worthTelling ? '' : formatBytes(waitingBytes),
+        waitingBytes < minShownBytes ? '' : formatBytes(waitingBytes),
       ])}
     />
   )

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { ApiProblem } from '../../api/problem.ts'
-import type { Held, JobRun, Overview } from '../../api/types.ts'
+import type { HeldLease, JobRun, Overview } from '../../api/types.ts'
 import { namesText, t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
 import { spanText } from '../../i18n/span.ts'
@@ -62,7 +62,7 @@ function Lists({ locks, singletons, jobs, objects, silent, truncated }: Overview
   )
 }
 
-function heldRow({ name, holder, heldMs }: Held): Row {
+function heldRow({ name, holder, heldMs }: HeldLease): Row {
   if (holder === null)
     return [
       name,

@@ -11,11 +11,11 @@ export function asJson(value: unknown): unknown {
     return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
   }
   if (value instanceof Date && !Number.isNaN(value.getTime())) return value
-  if (saysItself(value)) return asJson(value.toJSON())
+  if (hasToJson(value)) return asJson(value.toJSON())
   if (Array.isArray(value)) return value.map((each) => asJson(each) ?? null)
   return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, asJson(each)]))
 }
 
-function saysItself(value: object): value is { toJSON(): unknown } {
+function hasToJson(value: object): value is { toJSON(): unknown } {
   return 'toJSON' in value && typeof value.toJSON === 'function'
 }

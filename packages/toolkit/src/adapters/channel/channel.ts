@@ -23,7 +23,7 @@ export interface SendOptions {
   readonly exact?: boolean
 }
 
-export interface HearOptions {
+export interface SubscribeOptions {
   /** Called when a message may have been missed. */
   readonly missed?: (() => void) | undefined
   /**
@@ -85,9 +85,9 @@ export class Channel<Message extends object> {
   }
 
   /** @throws HearsayError ERR_OVERLOAD, ERR_TOO_LARGE: the process has no room for a subscription */
-  hear(
+  subscribe(
     listener: (message: Message) => void,
-    { missed, isRepaired = true, isHarmless }: HearOptions = {},
+    { missed, isRepaired = true, isHarmless }: SubscribeOptions = {},
   ): Stop {
     const { topic } = this
     const { node } = internalsOf(this.cluster)
@@ -129,18 +129,21 @@ export class Channel<Message extends object> {
    * Subscribes to the channel. If there is no room for the subscription, it retries every second
    * instead of throwing, and calls `missed` each time.
    */
-  hearWhenPossible(listener: (message: Message) => void, options: HearOptions = {}): () => void {
+  subscribeWhenPossible(
+    listener: (message: Message) => void,
+    options: SubscribeOptions = {},
+  ): () => void {
     try {
-      return this.hear(listener, options)
+      return this.subscribe(listener, options)
     } catch (error) {
       const internals = internalsOf(this.cluster)
       internals.warn(`An adapter cannot hear the other processes yet. ${messageOf(error)}`)
       let stop: () => void = every(internals.node.clock, RETRY_MS, () => {
         options.missed?.()
-        const stopHearing = attempt(() => this.hear(listener, options))
-        if (stopHearing === undefined) return
+        const unsubscribe = attempt(() => this.subscribe(listener, options))
+        if (unsubscribe === undefined) return
         stop()
-        stop = stopHearing
+        stop = unsubscribe
       })
       return () => stop()
     }

@@ -1,12 +1,12 @@
 import type { Cluster } from '../../cluster.ts'
 import { type AdapterOptions, clusterOf } from '../support/options.ts'
-import { Channel, type HearOptions, type SendOptions } from './channel.ts'
+import { Channel, type SendOptions, type SubscribeOptions } from './channel.ts'
 import { snapshot } from './snapshot.ts'
 
 interface RelayOptions<Message>
   extends AdapterOptions,
     Pick<SendOptions, 'self'>,
-    Pick<HearOptions, 'missed'> {
+    Pick<SubscribeOptions, 'missed'> {
   readonly receive: (message: Message, cluster: Cluster) => void
   /** Called once the process has joined. */
   readonly joined?: (cluster: Cluster) => void
@@ -101,7 +101,7 @@ export class Relay<Message extends object> {
       this.joined = { cluster, channel }
       if (this.isClosed) return
       this.options.joined?.(cluster)
-      this.stop = channel.hearWhenPossible((message) => receive(message, cluster), { missed })
+      this.stop = channel.subscribeWhenPossible((message) => receive(message, cluster), { missed })
     } catch (error) {
       this.close()
       throw error

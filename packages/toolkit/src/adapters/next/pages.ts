@@ -42,7 +42,7 @@ export async function revalidations(): Promise<Revalidations | undefined> {
 
 /** Resolves when this process has applied the revalidations of the other processes. */
 export async function refreshTags(): Promise<void> {
-  await (await revalidations())?.known()
+  await (await revalidations())?.synced()
 }
 
 async function apply(tags: string[], durations: Durations | undefined): Promise<void> {
@@ -102,6 +102,6 @@ export class Pages extends FileSystemCache {
   override async revalidateTag(tags: string | string[], durations?: Durations): Promise<void> {
     for (const tag of [tags].flat()) forgetTime(tag)
     await super.revalidateTag(tags, durations)
-    await (await revalidations())?.tell(tags, durations)
+    await (await revalidations())?.publish(tags, durations)
   }
 }

@@ -28,7 +28,7 @@ export class Revalidations {
    * Resolves when this process has applied the revalidations of the other processes. Never rejects:
    * if joining fails, Next.js works as in a single process.
    */
-  async known(): Promise<void> {
+  async synced(): Promise<void> {
     if (process.env['NEXT_PHASE'] === 'phase-production-build') return
     await this.join().catch(() => undefined)
   }
@@ -37,7 +37,7 @@ export class Revalidations {
    * Sends a revalidation to the other processes.
    * @throws HearsayError if this process cannot join, or has left
    */
-  async tell(tags: string | string[], durations: Durations | undefined): Promise<void> {
+  async publish(tags: string | string[], durations: Durations | undefined): Promise<void> {
     const log = await this.join()
     await Promise.all([log.add([tags].flat(), durations), this.trimList()])
   }

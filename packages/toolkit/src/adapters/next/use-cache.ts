@@ -25,7 +25,7 @@ let memory: CacheHandler | undefined
 /**
  * Returns Next.js's own in-memory cache. It is loaded on first use, because only Next.js 16 has it.
  */
-function kept(): CacheHandler {
+function memoryCache(): CacheHandler {
   memory ??=
     process.env.NEXT_RUNTIME === 'edge'
       ? new NoCache()
@@ -39,14 +39,14 @@ function kept(): CacheHandler {
 
 /** The handler for `cacheHandlers`, which stores the results of `'use cache'`. */
 export const useCache: CacheHandler = {
-  get: async (...given): Promise<unknown> => await kept().get(...given),
+  get: async (...given): Promise<unknown> => await memoryCache().get(...given),
   set: async (...given) => {
-    await kept().set(...given)
+    await memoryCache().set(...given)
   },
   refreshTags,
-  getExpiration: async (...given) => await kept().getExpiration(...given),
+  getExpiration: async (...given) => await memoryCache().getExpiration(...given),
   async updateTags(tags, durations) {
-    await kept().updateTags(tags, durations)
-    await (await revalidations())?.tell(tags, durations)
+    await memoryCache().updateTags(tags, durations)
+    await (await revalidations())?.publish(tags, durations)
   },
 }

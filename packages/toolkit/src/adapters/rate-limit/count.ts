@@ -22,7 +22,7 @@ export interface RateLimitOptions extends AdapterOptions {
 }
 
 /** Identifies the counter to update, which all processes share. */
-export interface What extends RateLimitOptions {
+export interface Counter extends RateLimitOptions {
   readonly name: string
   readonly key: string
   readonly windowMs: number
@@ -45,23 +45,27 @@ export interface Rule {
  * Updates a counter. The library compares the count with its limit, so refused requests are counted
  * too.
  */
-export async function count(what: What, operation: Operation, cost: number): Promise<Counted> {
+export async function count(
+  counter: Counter,
+  operation: Operation,
+  cost: number,
+): Promise<Counted> {
   // Libraries pass on the application's values unchecked. Their Redis stores accept the key 42 and
   // the cost '2', so we accept them too.
-  const key = String(what.key)
+  const key = String(counter.key)
   const amount = Number(cost)
   if (!Number.isFinite(amount)) {
     const text = `A rate limit counts numbers, not: ${shown(cost)}. Nothing was counted.`
     throw new HearsayError('ERR_CONFIG', text)
   }
-  const name = `rate-limit:${fitName(what.name, MAX_NAME_BYTES)}`
-  const rules = { limit: Number.MAX_SAFE_INTEGER, windowMs: Math.max(1, what.windowMs) }
-  const internals = internalsOf(await clusterOf(what))
+  const name = `rate-limit:${fitName(counter.name, MAX_NAME_BYTES)}`
+  const rules = { limit: Number.MAX_SAFE_INTEGER, windowMs: Math.max(1, counter.windowMs) }
+  const internals = internalsOf(await clusterOf(counter))
   const limiter = internals.limiter(name, rules)
-  internals.limits.add(name + (what.rule.keyPrefix ?? ''), new HostLimit(limiter, what.rule))
-  const { limit = what.rule.limit } = what
+  internals.limits.add(name + (counter.rule.keyPrefix ?? ''), new HostLimit(limiter, counter.rule))
+  const { limit = counter.rule.limit } = counter
   const known = typeof limit === 'number' && limit > 0 ? limit : undefined
-  if (what.exact !== false) return await limiter.count(key, operation, amount, known)
+  if (counter.exact !== false) return await limiter.count(key, operation, amount, known)
   return await limiter.countInexactly(key, operation, amount, known)
 }
 

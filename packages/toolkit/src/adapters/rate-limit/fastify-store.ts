@@ -148,8 +148,8 @@ export class FastifyStore {
     const { cluster, exact, name } = this
     this.serving.counted()
     const rule = { name: this.label, limit: this.settings.max }
-    const what = { cluster, exact, name, key, windowMs, rule, limit }
-    const counted = await count(what, operation, cost)
+    const counter = { cluster, exact, name, key, windowMs, rule, limit }
+    const counted = await count(counter, operation, cost)
     return { current: counted.count, ttl: counted.existed || cost > 0 ? counted.resetAfterMs : 0 }
   }
 }

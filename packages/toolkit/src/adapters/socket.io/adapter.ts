@@ -16,7 +16,7 @@ import { calls } from '../../common/calls.generated.ts'
 import { HearsayError, messageOf } from '../../common/errors.ts'
 import { every } from '../../common/timing.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
-import { Channel, type HearOptions } from '../channel/channel.ts'
+import { Channel, type SubscribeOptions } from '../channel/channel.ts'
 import { withBuffers } from '../channel/with-buffers.ts'
 import { attempt } from '../support/attempt.ts'
 import { checkHost } from '../support/check-host.ts'
@@ -268,7 +268,7 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     const stops: (() => void)[] = []
     // Log a warning for lost broadcasts even with recovery, because connected clients cannot be
     // told about them.
-    const gaps: HearOptions = {
+    const gaps: SubscribeOptions = {
       missed: () => recovery?.log.markGap(),
       isRepaired: false,
       // A new server cannot always tell whether a broadcast came just before or after it subscribed.
@@ -277,16 +277,16 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     }
     try {
       const servers = internalsOf(cluster).presence(name, { graceMs: 0 })
-      stops.push(this.all.hear((message) => this.heard(message), gaps))
-      stops.push(this.answers.hear((answer) => this.onResponse(withBuffers(answer))))
+      stops.push(this.all.subscribe((message) => this.receive(message), gaps))
+      stops.push(this.answers.subscribe((answer) => this.onResponse(withBuffers(answer))))
       stops.push(servers.track(this.uid, null))
       stops.push(
         servers.on('change', ({ joined, left }) => {
-          for (const uid of joined) this.came(uid)
-          for (const uid of left) this.went(uid)
+          for (const uid of joined) this.addServer(uid)
+          for (const uid of left) this.removeServer(uid)
         }),
       )
-      for (const { key } of servers.list()) this.came(key)
+      for (const { key } of servers.list()) this.addServer(key)
       this.stops.push(...stops)
       this.isConnected = true
     } catch (error) {
@@ -321,7 +321,7 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     local.broadcast.call(this, { ...packet, data }, { ...options, except })
   }
 
-  private heard(message: Message): void {
+  private receive(message: Message): void {
     if (message.uid === this.uid) return
     if (message.type === SESSION) this.recovery?.adopt(withBuffers(message.data))
     else if (message.type === MessageType.BROADCAST && message.data.requestId === undefined) {
@@ -340,17 +340,17 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
       this.onMessage(withBuffers(message))
       // Socket.IO treats the sender of any message as a live server, but this sender may have just
       // exited.
-      if (!this.others.has(message.uid)) this.went(message.uid)
+      if (!this.others.has(message.uid)) this.removeServer(message.uid)
     }
   }
 
-  private came(uid: string): void {
+  private addServer(uid: string): void {
     if (uid === this.uid) return
     this.others.add(uid)
     this.onMessage({ type: MessageType.HEARTBEAT, uid, nsp: this.namespace.name })
   }
 
-  private went(uid: string): void {
+  private removeServer(uid: string): void {
     this.others.delete(uid)
     this.onMessage({ type: MessageType.ADAPTER_CLOSE, uid, nsp: this.namespace.name })
   }

@@ -12,13 +12,13 @@ export interface SavedSession extends SocketState {
   readonly endOffset: string
 }
 
-interface Kept {
+interface StoredSession {
   readonly session: SavedSession
   /** Whether the client was connected to this server. */
   readonly isOwn: boolean
 }
 
-type Entry = Kept & { readonly endsAt: number; readonly bytes: number }
+type Entry = StoredSession & { readonly endsAt: number; readonly bytes: number }
 
 export const MAX_SESSIONS = 100_000
 /** The memory of an entry, excluding its session. */
@@ -40,12 +40,12 @@ export class Sessions {
     this.share = share
   }
 
-  get(now: number, pid: string): Kept | undefined {
+  get(now: number, pid: string): StoredSession | undefined {
     const entry = this.byPid.get(pid)?.item
     return entry !== undefined && entry.endsAt > now ? entry : undefined
   }
 
-  add(now: number, { session, isOwn }: Kept, sessionBytes: number): void {
+  add(now: number, { session, isOwn }: StoredSession, sessionBytes: number): void {
     const bytes = ENTRY_BYTES + sessionBytes
     this.delete(session.pid)
     const place = this.queue.push({ session, isOwn, endsAt: now + this.durationMs, bytes })

@@ -11,7 +11,7 @@ export const LISTED_MS = 20_000
 export const MAX_EXPIRED = 32
 const WITHDRAW_TIMEOUT_MS = 1_000
 
-export interface Listed {
+export interface MemberRow {
   readonly address: string
   /** When the row expires, as a number that grows with the database's clock. */
   readonly expiry: number
@@ -23,7 +23,7 @@ export interface MemberTable {
    * Writes this instance's row, and returns the live rows of the other instances. They must be read
    * after this instance's first row was committed, or two new processes could each seem alone.
    */
-  register(instance: string, address: string, signal: AbortSignal): Promise<Listed[]>
+  register(instance: string, address: string, signal: AbortSignal): Promise<MemberRow[]>
   /**
    * Ends the fenced transactions of expired leases. It runs after a lookup, which must not wait for
    * it.

@@ -26,12 +26,12 @@ const TIME_LIMIT_EXCEEDED = '50'
 /** Tokens are read as text, whatever the application has told the driver about numbers. */
 const TOKEN = { projection: { token: { $toString: '$token' }, holder: 1, attempt: 1 } }
 
-interface Wanted {
+interface RequestedLease {
   readonly _id: string
   readonly holder: string
 }
 
-type Won = Wanted & Grant
+type GrantedLease = RequestedLease & Grant
 
 /**
  * Builds an update that changes the document only if the condition holds. In comparisons, a missing
@@ -147,9 +147,9 @@ export class MongodbLeases implements LeaseStore {
   /** Returns the leases that this call has taken or extended. No token is below `least`. */
   private async take(
     { leases }: Collections,
-    wanted: readonly Wanted[],
+    wanted: readonly RequestedLease[],
     least: bigint,
-  ): Promise<Won[]> {
+  ): Promise<GrantedLease[]> {
     const attempt = randomUUID()
     // Tokens follow the clock, so that they also grow after a restore from a backup.
     const newToken = {
@@ -177,7 +177,7 @@ export class MongodbLeases implements LeaseStore {
       const options = { ...LIMITED, ...TOKEN, batchSize: ids.length }
       return await leases.find({ _id: { $in: ids }, attempt }, options).toArray()
     }
-    const found = (await read()) as (Record<keyof Won | 'attempt', string> | null)[]
+    const found = (await read()) as (Record<keyof GrantedLease | 'attempt', string> | null)[]
     return found.flatMap((each) =>
       each?.attempt === attempt
         ? { _id: each._id, holder: each.holder, token: BigInt(each.token) }
@@ -192,7 +192,10 @@ export class MongodbLeases implements LeaseStore {
  * fail if it calls `fence` later. A failover aborts both kinds, so the write need not be
  * replicated. If a guard stays locked, its lease is released.
  */
-async function passGuards(collections: Collections, leases: readonly Won[]): Promise<Won[]> {
+async function passGuards(
+  collections: Collections,
+  leases: readonly GrantedLease[],
+): Promise<GrantedLease[]> {
   const { guards } = collections
   const ids = leases.map(({ _id }) => _id)
   if (ids.length === 0) return []

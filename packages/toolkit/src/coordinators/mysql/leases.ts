@@ -20,7 +20,7 @@ import { TOKEN_FLOOR } from './sweep.ts'
  * Builds a derived table of one call's requests. They are sorted by id, so that rows are always
  * locked in the same order.
  */
-function wantedSql(rows: readonly Wanted[]): string {
+function wantedSql(rows: readonly RequestedLease[]): string {
   const json = JSON.stringify(rows.toSorted((one, other) => (one.id < other.id ? -1 : 1)))
   // MySQL refuses a locking clause directly on a JSON_TABLE.
   return `(SELECT * FROM JSON_TABLE(CONVERT(${bytes(json)} USING utf8mb4), '$[*]' COLUMNS (
@@ -28,7 +28,7 @@ function wantedSql(rows: readonly Wanted[]): string {
     holder VARBINARY(2000) PATH '$.holder', token BIGINT PATH '$.token')) AS json) AS wanted`
 }
 
-interface Wanted extends Partial<LeaseRequest> {
+interface RequestedLease extends Partial<LeaseRequest> {
   readonly id: string
   readonly token?: string
 }
@@ -161,7 +161,7 @@ export class MysqlLeases implements LeaseStore {
     await this.database.query(() => statement, signal)
   }
 
-  private batchOf(leases: readonly HeldLease[]): Required<Omit<Wanted, 'name'>>[] {
+  private batchOf(leases: readonly HeldLease[]): Required<Omit<RequestedLease, 'name'>>[] {
     return leases.map(({ name, holder, token }) => {
       return { id: idOf(this.app, name), holder, token: String(token) }
     })

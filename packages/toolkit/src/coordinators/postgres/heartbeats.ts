@@ -32,7 +32,7 @@ const openSql = (schema: string, leaseMs: number): string => `
 type Column = 'id' | 'is_expired' | 'is_released' | 'needs_timeout' | 'idle_ms'
 type Activity = Record<Column, string> & Partial<Record<'state' | 'query', string | null>>
 
-interface Fenced {
+interface FencedSession {
   readonly session: Session
   /** The application's own idle timeout, or 0. Heartbeats stop in time for it to take effect. */
   readonly ownMs: number
@@ -40,7 +40,7 @@ interface Fenced {
   readonly canQueue: boolean
 }
 
-interface Watched extends Fenced {
+interface WatchedTransaction extends FencedSession {
   /** The token of each fenced lease, by its name. */
   readonly tokens: Map<string, bigint>
   /** When a poll last found the transaction open. */
@@ -62,7 +62,7 @@ export class Heartbeats {
   private readonly app: string
   private readonly leaseMs: number
   /** The open fenced transactions, by transaction id. */
-  private readonly watched = new Map<string, Watched>()
+  private readonly watched = new Map<string, WatchedTransaction>()
   private cancelPoll: (() => void) | undefined
 
   constructor(database: Database, app: string, leaseMs: number) {
@@ -72,7 +72,7 @@ export class Heartbeats {
     watchers.set(this.id, this)
   }
 
-  add(id: string, name: string, token: bigint, fenced: Fenced): void {
+  add(id: string, name: string, token: bigint, fenced: FencedSession): void {
     const now = systemClock.now()
     // An application's own wrapper may find its transaction through an AsyncLocalStorage.
     const session = { send: AsyncResource.bind((text: string) => fenced.session.send(text)) }
@@ -134,7 +134,10 @@ export class Heartbeats {
     }
   }
 
-  private isHeartbeatDue(watched: Watched, { is_expired, state, idle_ms }: Activity): boolean {
+  private isHeartbeatDue(
+    watched: WatchedTransaction,
+    { is_expired, state, idle_ms }: Activity,
+  ): boolean {
     if (is_expired === 't' || watched.isSending) return false
     const timesOutAt = watched.ownMs === 0 ? Infinity : watched.usedAt + watched.ownMs
     if (systemClock.now() + this.leaseMs >= timesOutAt) return false
@@ -143,7 +146,7 @@ export class Heartbeats {
     return state.startsWith('idle in') && Number(idle_ms) >= this.leaseMs / 8
   }
 
-  private beat(watched: Watched, { id, is_released, needs_timeout }: Activity): void {
+  private beat(watched: WatchedTransaction, { id, is_released, needs_timeout }: Activity): void {
     if (needs_timeout === 't') {
       this.giveUp(id, watched)
       return
@@ -155,7 +158,7 @@ export class Heartbeats {
     void send(watched, isUnused ? FORGOTTEN : HEARTBEAT)
   }
 
-  private giveUp(id: string, { tokens }: Watched): void {
+  private giveUp(id: string, { tokens }: WatchedTransaction): void {
     this.forget(id)
     const [name] = tokens.keys()
     this.warn(
@@ -165,7 +168,11 @@ export class Heartbeats {
 }
 
 /** Updates the times of a transaction from the result of the poll that began at `startedAt`. */
-function recordUse(watched: Watched, { state, idle_ms, query }: Activity, startedAt: number): void {
+function recordUse(
+  watched: WatchedTransaction,
+  { state, idle_ms, query }: Activity,
+  startedAt: number,
+): void {
   const now = systemClock.now()
   // Polls can overlap, and their common time counts once.
   const pollMs = now - Math.max(startedAt, watched.seenAt)
@@ -175,7 +182,7 @@ function recordUse(watched: Watched, { state, idle_ms, query }: Activity, starte
   watched.blindMs = showsApplication ? 0 : watched.blindMs + pollMs
 }
 
-async function send(watched: Watched, heartbeat: string): Promise<void> {
+async function send(watched: WatchedTransaction, heartbeat: string): Promise<void> {
   watched.isSending = true
   try {
     await watched.session.send(heartbeat)

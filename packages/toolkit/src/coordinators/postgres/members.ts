@@ -1,4 +1,4 @@
-import { LISTED_MS, type Listed, MAX_EXPIRED, type MemberTable } from '../database/discovery.ts'
+import { LISTED_MS, MAX_EXPIRED, type MemberRow, type MemberTable } from '../database/discovery.ts'
 import type { Database, Statement } from './database.ts'
 import { HAS_FENCES, MAY_SEE_LOCKS } from './idle-fences.ts'
 import { ENDS_FENCES, noteOlderSql } from './older-releases.ts'
@@ -30,7 +30,7 @@ export class PostgresMembers implements MemberTable {
     this.endAllFences = endAllFences
   }
 
-  async register(instance: string, own: string, signal: AbortSignal): Promise<Listed[]> {
+  async register(instance: string, own: string, signal: AbortSignal): Promise<MemberRow[]> {
     const values = [this.app, instance + ENDS_FENCES, own]
     const statement: Statement = (schema) => ({ text: lookupSql(schema), values })
     // Run the statement twice the first time. It reads before it commits, so two new processes

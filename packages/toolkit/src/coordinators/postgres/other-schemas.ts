@@ -7,7 +7,7 @@ import type { Row, Send, SqlDatabase } from '../database/sql-database.ts'
 
 const MAX_SCHEMAS = 100
 
-export interface Use {
+export interface SchemaUsage {
   /** Whether the application has any rows in the schema. */
   readonly isUsed: boolean
   /**
@@ -30,7 +30,7 @@ export async function usesOf(
   send: Send<QueryConfig<unknown[]>>,
   schemas: readonly string[],
   app: string,
-): Promise<Use[]> {
+): Promise<SchemaUsage[]> {
   if (schemas.length === 0) return []
   const text = `${schemas.map(useSql).join(' UNION ALL ')} ORDER BY index`
   const rows = await send<Row<'used' | 'live'>>({ text, values: [app] })

@@ -3,7 +3,7 @@
 import type { QueryConfig } from 'pg'
 import type { Send } from '../database/sql-database.ts'
 import { failureOf } from '../engine.ts'
-import { type Use, usesOf } from './other-schemas.ts'
+import { type SchemaUsage, usesOf } from './other-schemas.ts'
 
 /** The schema in which a search path finds hearsay's tables, or would create them. */
 interface Place {
@@ -53,7 +53,11 @@ export async function candidateSchemas(
   if (current.name === initial.name || asked?.includes(current.name ?? '\0')) {
     return { names: namesOf(current) }
   }
-  const lookAt = async ({ schema, complete, readable }: Place): Promise<Use | undefined> => {
+  const lookAt = async ({
+    schema,
+    complete,
+    readable,
+  }: Place): Promise<SchemaUsage | undefined> => {
     if (complete !== 't' || readable !== 't') return undefined
     // Behind a pooler, this statement may run in a session with another role, and be denied.
     return (await usesOf(send, [schema], app).catch(unlessDenied)).at(0)
@@ -67,7 +71,7 @@ export async function candidateSchemas(
   }
 }
 
-function unlessDenied(error: unknown): Use[] {
+function unlessDenied(error: unknown): SchemaUsage[] {
   if (failureOf(error).code === '42501') return []
   throw error
 }
