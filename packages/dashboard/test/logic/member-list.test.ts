@@ -87,14 +87,22 @@ describe('member updates from events', () => {
   const known = member('a', { incarnation: 5, since: '2026-01-01T00:00:10.000Z' })
 
   it.each([
-    ['a newer incarnation counts', { incarnation: 6, since: '2026-01-01T00:00:01.000Z' }, true],
-    ['an older one does not', { incarnation: 4, since: '2026-01-01T00:00:20.000Z' }, false],
+    ['a newer incarnation is applied', { incarnation: 6, since: '2026-01-01T00:00:01.000Z' }, true],
+    [
+      'an older incarnation is ignored',
+      { incarnation: 4, since: '2026-01-01T00:00:20.000Z' },
+      false,
+    ],
     [
       'in the same, a later state counts',
       { incarnation: 5, since: '2026-01-01T00:00:11.000Z' },
       true,
     ],
-    ['an earlier one does not', { incarnation: 5, since: '2026-01-01T00:00:09.000Z' }, false],
+    [
+      'an earlier state of the same incarnation is ignored',
+      { incarnation: 5, since: '2026-01-01T00:00:09.000Z' },
+      false,
+    ],
   ])('%s', (_title, told, expected) => {
     expect(isNoOlder(member('a', told), known)).toBe(expected)
   })

@@ -12,8 +12,8 @@ checkHost('mqemitter')
 type Message = mqemitter.Message
 
 /**
- * An emitter of mqemitter that reaches all processes. With it the clients of several aedes brokers hear
- * each other.
+ * Creates an mqemitter that reaches all processes, so that the clients of several aedes brokers
+ * receive each other's messages.
  *
  * ```ts
  * const broker = await Aedes.createBroker({ mq: hearsayEmitter() })

@@ -32,7 +32,7 @@ export class ExpressStore {
     checkHost('express-rate-limit')
     if (typeof name !== 'string') {
       const text =
-        "A store needs a name, such as new ExpressStore('api'): those with one name count together."
+        "A store needs a name, such as new ExpressStore('api'). Stores with the same name share their counts."
       throw new HearsayError('ERR_CONFIG', text)
     }
     this.prefix = name

@@ -137,7 +137,9 @@ export class Channel<Message extends object> {
       return this.subscribe(listener, options)
     } catch (error) {
       const internals = internalsOf(this.cluster)
-      internals.warn(`An adapter cannot hear the other processes yet. ${messageOf(error)}`)
+      internals.warn(
+        `An adapter cannot receive messages from the other processes yet. ${messageOf(error)}`,
+      )
       let stop: () => void = every(internals.node.clock, RETRY_MS, () => {
         options.missed?.()
         const unsubscribe = attempt(() => this.subscribe(listener, options))

@@ -55,7 +55,7 @@ export async function count(
   const key = String(counter.key)
   const amount = Number(cost)
   if (!Number.isFinite(amount)) {
-    const text = `A rate limit counts numbers, not: ${shown(cost)}. Nothing was counted.`
+    const text = `The points for a rate limit must be a finite number, not: ${shown(cost)}. Nothing was counted.`
     throw new HearsayError('ERR_CONFIG', text)
   }
   const name = `rate-limit:${fitName(counter.name, MAX_NAME_BYTES)}`

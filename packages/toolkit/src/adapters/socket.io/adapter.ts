@@ -375,7 +375,7 @@ function warnOfNoRoom(cluster: Cluster, name: string, error: unknown): void {
   warnings.set(cluster, interval)
   if (!interval.admit(clock.now())) return
   logger.warn(
-    `The Socket.IO namespace ${JSON.stringify(name.slice(0, 100))} does not hear the other servers yet. ${messageOf(error)}`,
+    `The Socket.IO namespace ${JSON.stringify(name.slice(0, 100))} cannot receive messages from the other servers yet. ${messageOf(error)}`,
   )
 }
 

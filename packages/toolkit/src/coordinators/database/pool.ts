@@ -228,7 +228,7 @@ export class Pool<Connection extends PooledConnection> {
     await this.answers.until(() => !isOther() || !isInDoubt(), STILL_THERE_MS)
     if (!isOther() || ![...all].some(hasAnswered)) return this.follow(connection)
     this.warn(TWO_SERVERS)
-    throw new Error('it would lead to another server')
+    throw new Error('a new connection reaches a different database server')
   }
 
   private follow({ server, isClosed }: Connection): void {

@@ -86,7 +86,7 @@ function warningsOf({ Variable_name: name, Value: value }: Inspection): string[]
   }
   const hasSeveralWriters = value === (name === 'wsrep_on' ? 'ON' : 'OFF')
   const text =
-    'This MySQL cluster accepts writes at several servers, and locks do not reach from one to another. Lead every process to the same server.'
+    'This MySQL cluster accepts writes at several servers, and a lock on one server does not block the others. Connect every process to the same server.'
   return hasSeveralWriters ? [text] : []
 }
 
