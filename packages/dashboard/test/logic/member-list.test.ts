@@ -94,7 +94,7 @@ describe('member updates from events', () => {
       false,
     ],
     [
-      'in the same, a later state counts',
+      'a later state of the same incarnation is applied',
       { incarnation: 5, since: '2026-01-01T00:00:11.000Z' },
       true,
     ],
