@@ -44,12 +44,12 @@ async function main(): Promise<ExitCode> {
     if (error instanceof CommanderError)
       return error.exitCode === 0 ? exitCodes.done : exitCodes.usage
     if (signalCode !== undefined && !(error instanceof CommandFailure)) return signalCode
-    tell(failureOf(error))
+    printFailure(failureOf(error))
     return failureOf(error).exitCode
   }
 }
 
-function tell({ message, code, hint }: CommandFailure): void {
+function printFailure({ message, code, hint }: CommandFailure): void {
   // Escape control characters, because the message may contain names from files or from the
   // network.
   const hints = hint?.split('\n').map((line) => `  ${line}`) ?? []
@@ -64,13 +64,13 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (process.stdout.listenerCount('error') > 1) return
   if (error.code === 'EPIPE') process.exit(exitCodes.done)
   const message = `The output could not be written: ${error.message}.`
-  tell(new CommandFailure(exitCodes.failed, 'ERR_FILE', message))
+  printFailure(new CommandFailure(exitCodes.failed, 'ERR_FILE', message))
   process.exit(exitCodes.failed)
 })
 process.stderr.on('error', () => {})
 const exitCode = await main()
 // After an interrupt, wait at most a second for the output to be flushed, because its reader may
 // have stopped reading.
-const patienceMs = signalCode === undefined ? undefined : 1_000
-await Promise.all([process.stdout, process.stderr].map((sink) => flushed(sink, patienceMs)))
+const flushTimeoutMs = signalCode === undefined ? undefined : 1_000
+await Promise.all([process.stdout, process.stderr].map((sink) => flushed(sink, flushTimeoutMs)))
 process.exit(exitCode)

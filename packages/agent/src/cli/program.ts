@@ -3,7 +3,7 @@ import { Command, CommanderError, Option } from 'commander'
 import type { commonFlags } from '../configuration/common-flags.ts'
 import { readConfigurationFile } from '../configuration/file.ts'
 import { type Flag, flagName, type Values } from '../configuration/flag.ts'
-import { type Given, resolveFlags, strangeVariables } from '../configuration/resolve.ts'
+import { type Given, resolveFlags, unknownVariableWarnings } from '../configuration/resolve.ts'
 import { type ExitCode, exitCodes } from '../failure.ts'
 import { Output } from '../output/output.ts'
 import { type Surroundings, sizeOf } from '../output/streams.ts'
@@ -186,13 +186,16 @@ async function runCommand(
   // all commands is slow, so we do it only to validate a configuration file, or when `agent` has to
   // warn about unknown variables.
   const own = flagNames([specification])
-  const hasStrangeVariables = strangeVariables(environment, own.keys()).length > 0
+  const hasUnknownVariables = unknownVariableWarnings(environment, own.keys()).length > 0
   const isAgent = specification.name === 'agent'
-  const needsAll = path !== '' || (isAgent && hasStrangeVariables)
+  const needsAll = path !== '' || (isAgent && hasUnknownVariables)
   const known = needsAll ? flagNames(await loadCommands()) : own
   const file = path === '' ? undefined : { path, given: readConfigurationFile(path, known) }
   const given = resolveFlags(flags, { commandLine, environment, file })
-  const notes = [...given.notes, ...(isAgent ? strangeVariables(environment, known.keys()) : [])]
+  const notes = [
+    ...given.notes,
+    ...(isAgent ? unknownVariableWarnings(environment, known.keys()) : []),
+  ]
   const resolved = { ...given, notes }
   const { values } = resolved
   const kind = streams?.(values) === true ? 'stream' : 'answer'

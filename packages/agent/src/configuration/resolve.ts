@@ -115,7 +115,7 @@ const serviceLink = /_SERVICE_(HOST|PORT)(_|$)|_PORT(_|$)/
  * typo. It is not an error, because another program may use that name.
  * @param known the flag names, in the form that `flagName` returns
  */
-export function strangeVariables(
+export function unknownVariableWarnings(
   environment: Readonly<Record<string, string | undefined>>,
   known: Iterable<string>,
 ): string[] {

@@ -145,7 +145,7 @@ export class Agent implements AgentServices, Disposable {
       this.afterReady(() => {
         if (event.type === 'joined') this.joined(event.result)
         this.events.append(eventJson(event))
-        this.narrator.tell(event)
+        this.narrator.logEvent(event)
         const isLast =
           (event.type === 'leave' || event.type === 'fail') && this.list.members.length === 1
         if (event.type === 'join' || event.type === 'forget' || isLast) this.saved.save()
@@ -194,8 +194,8 @@ export class Agent implements AgentServices, Disposable {
     const answers = await askAll(this.parts.peers, dismissal, name, dismissalMs)
     if (!wasShownHere && !answers.some(([, wasShown]) => wasShown === true)) return undefined
     this.diagnosis.outdate()
-    const names = (isTold: boolean) =>
-      answers.flatMap(([peer, answer]) => ((answer !== undefined) === isTold ? peer : []))
+    const names = (hasAnswered: boolean) =>
+      answers.flatMap(([peer, answer]) => ((answer !== undefined) === hasAnswered ? peer : []))
     return { name, told: names(true), notTold: names(false) }
   }
 
@@ -215,9 +215,9 @@ export class Agent implements AgentServices, Disposable {
     this.afterReady(() => this.events.append({ event: 'forget', member }))
   }
 
-  private afterReady(tell: () => void): void {
-    if (this.delayedEvents === undefined) tell()
-    else this.delayedEvents.push(tell)
+  private afterReady(emit: () => void): void {
+    if (this.delayedEvents === undefined) emit()
+    else this.delayedEvents.push(emit)
   }
 
   /**
@@ -250,13 +250,13 @@ export class Agent implements AgentServices, Disposable {
   }
 
   private followStore(): void {
-    const tellFull = ({ full, bytes, maxBytes }: KvEventMap['full']): void =>
+    const reportFull = ({ full, bytes, maxBytes }: KvEventMap['full']): void =>
       this.afterReady(() => {
         if (full) this.events.append({ event: 'kv-full', bytes, maxBytes })
         this.narrator.storeFull(full, maxBytes)
       })
-    this.store.on('full', tellFull)
-    if (this.store.stats().full) tellFull(this.store.stats())
+    this.store.on('full', reportFull)
+    if (this.store.stats().full) reportFull(this.store.stats())
     onSourceLost(this.store, (name) => {
       this.completeness.sourceLost()
       if (this.readiness.firstCopy.isSettled) return

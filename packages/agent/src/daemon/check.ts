@@ -4,7 +4,7 @@ import { checkTlsFiles } from '@hearsay/memberlist/transport'
 import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
 import { checkDataDirectory, keyringPathIn, storePathIn } from './disk/data-directory.ts'
 import { openGossip } from './network/gossip.ts'
-import { Keys, readKeptKeys } from './network/keys.ts'
+import { Keys, readSavedKeys } from './network/keys.ts'
 
 /**
  * Validates the files and options as a starting agent would, for `agent --check`. It opens no port
@@ -20,7 +20,7 @@ export async function checkAgent(
   if (dataDir !== undefined) checkDataDirectory(dataDir)
   if (dataDir !== undefined && kv !== 'none') checkFormat(storePathIn(dataDir, kv))
   const dataPath = dataDir && keyringPathIn(dataDir)
-  const keys = readKeptKeys(keyringFile, dataPath) ?? key
+  const keys = readSavedKeys(keyringFile, dataPath) ?? key
   await checkMember(configuration, keys)
   return { keys, keyringPath: keyringFile ?? dataPath }
 }
@@ -31,9 +31,12 @@ export async function checkAgent(
  */
 async function checkMember(
   configuration: AgentConfiguration,
-  kept: readonly Uint8Array[],
+  initialKeys: readonly Uint8Array[],
 ): Promise<void> {
-  const keys = new Keys(kept.length > 0 ? new Keyring(kept) : undefined, () => undefined)
+  const keys = new Keys(
+    initialKeys.length > 0 ? new Keyring(initialKeys) : undefined,
+    () => undefined,
+  )
   const transport = await new MemoryNetwork().transport({ host: '127.0.0.1', port: 0 })
   const { list, serf } = await openGossip(configuration, keys, {}, transport)
   await (serf ?? list).shutdown()

@@ -32,12 +32,12 @@ export interface Surroundings {
 }
 
 /**
- * Waits until all earlier writes have been flushed or have failed. If `patienceMs` is set, it waits
+ * Waits until all earlier writes have been flushed or have failed. If `timeoutMs` is set, it waits
  * at most that long.
  */
-export function flushed(sink: Sink, patienceMs: number | undefined): Promise<void> {
+export function flushed(sink: Sink, timeoutMs: number | undefined): Promise<void> {
   return new Promise((resolve) => {
-    const timer = patienceMs === undefined ? undefined : setTimeout(resolve, patienceMs)
+    const timer = timeoutMs === undefined ? undefined : setTimeout(resolve, timeoutMs)
     sink.write('', () => {
       clearTimeout(timer)
       resolve()

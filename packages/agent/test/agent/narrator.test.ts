@@ -4,11 +4,11 @@ import { createLog } from '../../src/daemon/logging/log.ts'
 import { plain } from '../../src/output/color.ts'
 import { FakeSink } from '../fakes/fake-surroundings.ts'
 
-function narrated(tellsEvents: boolean, reached: number): string {
+function narrated(logsEvents: boolean, reached: number): string {
   const sink = new FakeSink()
   const log = createLog(sink, { logLevel: 'info', logFormat: 'text' }, plain)
   const errors = reached > 0 ? [] : [{ address: 'a', code: 'ERR_X', detail: 'Nobody is there.' }]
-  new Narrator(log, tellsEvents).joined({ addresses: ['a'], reached, errors }, true)
+  new Narrator(log, logsEvents).joined({ addresses: ['a'], reached, errors }, true)
   return sink.text
 }
 
@@ -19,9 +19,9 @@ describe('The log message about a join', () => {
   })
 
   test('gives the reason for a failed join, whether or not events are logged', () => {
-    for (const tellsEvents of [true, false]) {
-      expect(narrated(tellsEvents, 0)).toContain('Joining a failed: Nobody is there.')
-      expect(narrated(tellsEvents, 0)).toContain('They are tried again in the background.')
+    for (const logsEvents of [true, false]) {
+      expect(narrated(logsEvents, 0)).toContain('Joining a failed: Nobody is there.')
+      expect(narrated(logsEvents, 0)).toContain('They are tried again in the background.')
     }
   })
 })

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { type Desk, opensPage } from '../../src/cli/demo/browser.ts'
+import { type DesktopContext, opensPage } from '../../src/cli/demo/browser.ts'
 
-const desk = (more: Partial<Desk> = {}): Desk => ({
+const desk = (more: Partial<DesktopContext> = {}): DesktopContext => ({
   environment: { DISPLAY: ':0' },
   isTerminal: true,
   platform: 'linux',
@@ -9,7 +9,7 @@ const desk = (more: Partial<Desk> = {}): Desk => ({
 })
 
 describe('Opening the dashboard in a browser', () => {
-  test.each<Desk>([
+  test.each<DesktopContext>([
     desk(),
     desk({ environment: { WAYLAND_DISPLAY: 'wayland-0' } }),
     desk({ environment: {}, platform: 'darwin' }),
@@ -19,7 +19,7 @@ describe('Opening the dashboard in a browser', () => {
     expect(opensPage('never', each)).toBe(false)
   })
 
-  test.each<Desk>([
+  test.each<DesktopContext>([
     desk({ environment: {} }),
     desk({ environment: { DISPLAY: '' } }),
     desk({ isTerminal: false }),

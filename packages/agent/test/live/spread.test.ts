@@ -62,8 +62,8 @@ describe('The report on a traced write', () => {
     store.emit('spread', spreadOf('v2', 'b'))
     store.emit('spread', spreadOf('v1', 'b', 'c'))
     expect(told()).toEqual([])
-    spreads.tell()
-    spreads.tell()
+    spreads.flush()
+    spreads.flush()
     expect(told()).toMatchObject([
       { event: 'spread', version: 'v1', members: [{ name: 'b' }, { name: 'c' }], missing: [] },
       { event: 'spread', version: 'v2', members: [{ name: 'b' }], missing: ['c'] },
@@ -73,10 +73,10 @@ describe('The report on a traced write', () => {
   test('is emitted for a limited number of writes at a time', () => {
     const { spreads, store, told } = spreadEvents()
     for (let number = 0; number < 100; number++) store.emit('spread', spreadOf(`v${number}`, 'b'))
-    spreads.tell()
+    spreads.flush()
     expect(told()).toHaveLength(16)
     store.emit('spread', spreadOf('later', 'b'))
-    spreads.tell()
+    spreads.flush()
     expect(told()).toHaveLength(17)
   })
 
@@ -85,7 +85,7 @@ describe('The report on a traced write', () => {
     store.emit('spread', spreadOf('v1', 'b'))
     spreads[Symbol.dispose]()
     store.emit('spread', spreadOf('v2', 'b'))
-    spreads.tell()
+    spreads.flush()
     expect(told()).toEqual([])
   })
 })

@@ -64,7 +64,7 @@ export const kvPut = clientCommand({
         kvWrittenSchema.loose(),
       ),
     )
-    tell(output, answer, `${byteSizeText(value.length)} written as version`)
+    printWritten(output, answer, `${byteSizeText(value.length)} written as version`)
     // Consul and curl treat `@name` as a file to read, so warn users who may expect that.
     if (/^@./.test(operand ?? '')) {
       output.narrate(
@@ -90,7 +90,7 @@ export const kvDel = clientCommand({
     const answer = await withProgress(surroundings, 'Deleting', () =>
       client.call(call, kvWrittenSchema.loose()),
     )
-    tell(output, answer, 'Deleted by version')
+    printWritten(output, answer, 'Deleted by version')
   },
 })
 
@@ -125,7 +125,7 @@ function acksQuery({ acks, acksTimeout }: Values<typeof deleteFlags>) {
   return { acks, timeout: acksTimeout && durationText(acksTimeout) }
 }
 
-function tell(output: Output, answer: KvWrittenJson, what: string): void {
+function printWritten(output: Output, answer: KvWrittenJson, what: string): void {
   const { holders, version } = answer
   const others = holders.length === 0 ? '' : `; held by ${holders.join(', ')}, too`
   output.answer(answer, [printable(`${what} ${version}${others}.`)])

@@ -31,7 +31,7 @@ export const top = clientCommand({
     const { interrupted, stdin, stdout } = invocation.surroundings
     // The first request is outside the retry loop, so `top` fails like any other command if no
     // agent answers at the start.
-    let latest = await look(invocation)
+    let latest = await fetchInput(invocation)
     const screen = output.format === 'table' && output.isTerminal ? new Screen(stdout) : undefined
     const quit = new AbortController()
     const ended = AbortSignal.any([interrupted, quit.signal])
@@ -53,7 +53,7 @@ export const top = clientCommand({
         else output.lines(topLines(latest, { columns: 120, rows: 1_000 }, output.paint))
         await sleep(values.interval, undefined, { signal: ended })
         try {
-          latest = await look({ ...invocation, client })
+          latest = await fetchInput({ ...invocation, client })
           trouble = undefined
         } catch (error) {
           // Only the live screen can mark its data as outdated. Other outputs fail instead, because
@@ -71,7 +71,7 @@ export const top = clientCommand({
   },
 })
 
-async function look(invocation: ClientInvocation<typeof clientFlags>): Promise<TopInput> {
+async function fetchInput(invocation: ClientInvocation<typeof clientFlags>): Promise<TopInput> {
   const { client } = invocation
   const [members, view] = await Promise.all([
     client.call({ path: '/v1/members' }, z.array(memberSchema.loose())),

@@ -1,7 +1,7 @@
 export const openChoices = ['auto', 'always', 'never'] as const
 export type OpenChoice = (typeof openChoices)[number]
 
-export interface Desk {
+export interface DesktopContext {
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly isTerminal: boolean
   readonly platform: NodeJS.Platform
@@ -13,7 +13,7 @@ export interface Desk {
  */
 export function opensPage(
   choice: OpenChoice,
-  { environment, isTerminal, platform }: Desk,
+  { environment, isTerminal, platform }: DesktopContext,
 ): boolean {
   if (choice !== 'auto') return choice === 'always'
   const has = (name: string) => (environment[name] ?? '') !== ''
@@ -28,7 +28,7 @@ export async function openPage(url: string): Promise<void> {
   program.on('error', () => {})
 }
 
-const lookEveryMs = 500
+const parentCheckMs = 500
 
 /**
  * Returns a signal that aborts when the parent process has exited. npm runs this program through a
@@ -38,6 +38,6 @@ const lookEveryMs = 500
 export function launcherGone(): AbortSignal {
   const gone = new AbortController()
   const launcher = process.ppid
-  setInterval(() => process.ppid !== launcher && gone.abort(), lookEveryMs).unref()
+  setInterval(() => process.ppid !== launcher && gone.abort(), parentCheckMs).unref()
   return gone.signal
 }

@@ -59,7 +59,7 @@ export class ChildAgent {
         this.exit = { code, signal } as Exit
         return this.exit
       })
-    this.readLines('stdout', (line) => onEvent(this, this.take(line)))
+    this.readLines('stdout', (line) => onEvent(this, this.applyEvent(line)))
     this.readLines('stderr', (line) => this.narrate(line))
   }
 
@@ -81,7 +81,7 @@ export class ChildAgent {
     if (this.narration.length > keptLines) this.narration.shift()
   }
 
-  private take(line: string): AgentEvent {
+  private applyEvent(line: string): AgentEvent {
     const event = JSON.parse(line) as AgentEvent
     if (event.event === 'ready') this.ready = event
     if (event.event === 'forget') this.view.delete(event.member.name)

@@ -7,7 +7,7 @@ import { clientOf } from './shared-keys.ts'
 export const demoPath = '/v1/topics/demo'
 
 /** A message on the demo topic, and the agent that received it. */
-export interface Heard {
+export interface ReceivedMessage {
   readonly agent: string
   readonly from: string
   readonly data: unknown
@@ -20,14 +20,14 @@ export interface Heard {
 export async function showTopic(
   agents: readonly ChildAgent[],
   signal: AbortSignal,
-  heard: (message: Heard) => void,
+  onMessage: (message: ReceivedMessage) => void,
 ): Promise<void> {
   const listen = async (agent: ChildAgent, opened: () => void): Promise<void> => {
     const followed = { path: demoPath, lastId: undefined, opened }
     for await (const { data } of follow(clientOf(agent, signal), followed, 0, signal)) {
       const event = JSON.parse(data) as TopicEventJson
       if (event.event === 'message')
-        heard({ agent: agent.name, from: event.from, data: event.data })
+        onMessage({ agent: agent.name, from: event.from, data: event.data })
     }
   }
   // Errors after the stream has opened are ignored, because the demo invites users to kill agents.
@@ -38,7 +38,7 @@ export async function showTopic(
   await first.read(await first.open({ method: 'POST', path: demoPath, json: 'hello, everyone' }))
 }
 
-export function heardLine({ agent, from, data }: Heard): string {
+export function messageLine({ agent, from, data }: ReceivedMessage): string {
   const clock = new Date().toISOString().slice(11, 23)
   return `${clock}  topic     ${agent} got ${jsonText(data)} from ${printable(from)}`
 }

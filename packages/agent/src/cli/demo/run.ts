@@ -7,7 +7,7 @@ import { Screen } from '../../output/screen.ts'
 import { aborted, type Surroundings } from '../../output/streams.ts'
 import { openPage } from './browser.ts'
 import type { ChildAgent } from './child-agent.ts'
-import { type Heard, heardLine, showTopic } from './demo-topic.ts'
+import { messageLine, type ReceivedMessage, showTopic } from './demo-topic.ts'
 import { type FrameSize, frameLines } from './frame.ts'
 import { type SharedKey, sharedLine, shareKeys } from './shared-keys.ts'
 import { Supervisor } from './supervisor.ts'
@@ -36,40 +36,40 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
   const { environment, stdout } = options.surroundings
   const isLive = output.format === 'table' && stdout.isTTY === true
   const screen = isLive ? new Screen(stdout) : undefined
-  const nobodyLeft = new AbortController()
+  const allExited = new AbortController()
   const latest: string[] = []
   let shared: readonly SharedKey[] = []
   let isStopping = false
 
-  const tell = (event: object, line: string) => {
+  const print = (event: object, line: string) => {
     if (output.format !== 'table') output.json({ time: new Date().toISOString(), ...event })
     else if (screen === undefined && line !== '') output.line(line)
   }
   const keep = (line: string) => {
     if (isLive && latest.push(line) > keptEvents) latest.shift()
   }
-  const onHeard = (heard: Heard) => {
-    const line = heardLine(heard)
-    tell({ event: 'heard', ...heard }, line)
+  const onMessage = (message: ReceivedMessage) => {
+    const line = messageLine(message)
+    print({ event: 'heard', ...message }, line)
     keep(line)
   }
   const onEvent = (child: ChildAgent, event: AgentEvent) => {
     if (isStopping || child !== supervisor.reporter || event.event === 'ready') return
-    tell({ ...event, agent: child.name }, eventLine(event, output.paint))
+    print({ ...event, agent: child.name }, eventLine(event, output.paint))
     const isOtherWire = event.event === 'warning' && event.code === 'kv-wire'
     if (drawn.has(event.event) || isOtherWire) keep(eventLine(event, plain))
   }
   const onExit = ({ exit, name, pid }: ChildAgent) => {
     const how = exit?.signal ?? `exit code ${exit?.code ?? '?'}`
-    tell({ event: 'exited', name, pid, ...exit }, `Process ${pid} of ${name} ended: ${how}`)
-    if (supervisor.children.every((each) => !each.isRunning)) nobodyLeft.abort()
+    print({ event: 'exited', name, pid, ...exit }, `Process ${pid} of ${name} ended: ${how}`)
+    if (supervisor.children.every((each) => !each.isRunning)) allExited.abort()
   }
   const flags = ['--log-level', 'error', ...options.flags]
   const supervisor = new Supervisor({ environment, nodes, flags, onEvent, onExit })
   const frame = (size: FrameSize, paint: Paint) => {
     const { children, reporter } = supervisor
-    const told = { latest, shared, isStopping, now: Date.now(), platform: process.platform }
-    return frameLines({ children, reporter, ...told, ...hints }, size, paint)
+    const state = { latest, shared, isStopping, now: Date.now(), platform: process.platform }
+    return frameLines({ children, reporter, ...state, ...hints }, size, paint)
   }
   const draw = () => screen?.draw(frame(screen.size, output.paint))
   const clock = setInterval(draw, frameMs)
@@ -85,7 +85,7 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
     const agents = children.map(({ name, pid, ready }) => {
       return { name, pid, gossip: ready?.gossip, http: ready?.http }
     })
-    tell({ event: 'ready', name: first.name, gossip: first.gossip, http: first.http, agents }, '')
+    print({ event: 'ready', name: first.name, gossip: first.gossip, http: first.http, agents }, '')
     if (!isLive) {
       // Without a live view the table is printed only once, so wait until all agents see each
       // other.
@@ -95,15 +95,15 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
     }
     const share = async () => {
       shared = await shareKeys(children, interrupted)
-      for (const key of shared) tell({ event: 'shared', ...key }, sharedLine(key))
+      for (const key of shared) print({ event: 'shared', ...key }, sharedLine(key))
     }
     await attempt('Keys could not be tried out', share())
-    await attempt('A topic could not be tried out', showTopic(children, interrupted, onHeard))
+    await attempt('A topic could not be tried out', showTopic(children, interrupted, onMessage))
     if (options.opensDashboard) {
       const page = openPage(`http://${first.http}/`)
       await attempt('The dashboard could not be opened in a browser', page)
     }
-    await aborted(AbortSignal.any([interrupted, nobodyLeft.signal]))
+    await aborted(AbortSignal.any([interrupted, allExited.signal]))
   } catch (error) {
     if (!interrupted.aborted) throw error
   } finally {

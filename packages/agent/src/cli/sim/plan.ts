@@ -135,7 +135,7 @@ function swept(
     sweep.map(({ setting, values }) => ({ setting: setting as keyof Settings, values })),
   )
   for (const each of candidates)
-    told(() => simulator.checkScenario(each.scenario, `--sweep ${each.label}`))
+    withUsageErrors(() => simulator.checkScenario(each.scenario, `--sweep ${each.label}`))
   return candidates
 }
 
@@ -164,7 +164,9 @@ export function scenarioOf(values: ScenarioValues): simulator.Scenario {
   }
   const isNamed = simulator.namedScenarios.some(({ name }) => name === given)
   const scenario = isNamed
-    ? told(() => simulator.scenarioFrom({ scenario: given }, `--scenario ${given}`, over))
+    ? withUsageErrors(() =>
+        simulator.scenarioFrom({ scenario: given }, `--scenario ${given}`, over),
+      )
     : scenarioFromFile(given, over)
   return { ...scenario, ...checkedBy(checkers) }
 }
@@ -185,11 +187,13 @@ function scenarioFromFile(path: string, over: simulator.Over): simulator.Scenari
     const names = simulator.namedScenarios.map(({ name }) => name).join(', ')
     throw usageFailure(`"${path}" is neither a scenario nor a file; there are ${names}, ${SWARM}.`)
   }
-  return told(() => simulator.scenarioFrom(readSettingsFile(path, largestFileBytes), path, over))
+  return withUsageErrors(() =>
+    simulator.scenarioFrom(readSettingsFile(path, largestFileBytes), path, over),
+  )
 }
 
 /** Runs `make`, and turns a `ScenarioError` into a usage error with the same message. */
-function told<Value>(make: () => Value): Value {
+function withUsageErrors<Value>(make: () => Value): Value {
   try {
     return make()
   } catch (error) {

@@ -19,9 +19,9 @@ export class EventLog {
   private readonly maxEvents: number
   private readonly maxBytes: number
   private readonly now: () => Date
-  private readonly life: string
-  private readonly kept: LoggedEvent[] = []
-  private readonly watching = new Set<(event: LoggedEvent) => void>()
+  private readonly runId: string
+  private readonly events: LoggedEvent[] = []
+  private readonly subscribers = new Set<(event: LoggedEvent) => void>()
   private bytes = 0
   private last = 0
 
@@ -29,32 +29,32 @@ export class EventLog {
     this.maxEvents = maxEvents
     this.maxBytes = maxBytes
     this.now = now
-    this.life = this.now().getTime().toString(36)
+    this.runId = this.now().getTime().toString(36)
   }
 
   append(untimed: Untimed<AgentEvent>): LoggedEvent {
     const { event } = untimed
     const json = jsonText({ time: this.now().toISOString(), ...untimed })
-    const logged: LoggedEvent = { id: `${this.life}-${++this.last}`, event, json }
-    this.kept.push(logged)
+    const logged: LoggedEvent = { id: `${this.runId}-${++this.last}`, event, json }
+    this.events.push(logged)
     this.bytes += json.length
     while (
-      this.kept.length > 1 &&
-      (this.kept.length > this.maxEvents || this.bytes > this.maxBytes)
+      this.events.length > 1 &&
+      (this.events.length > this.maxEvents || this.bytes > this.maxBytes)
     ) {
-      this.bytes -= this.kept.shift()?.json.length ?? 0
+      this.bytes -= this.events.shift()?.json.length ?? 0
     }
-    for (const listener of this.watching) listener(logged)
+    for (const listener of this.subscribers) listener(logged)
     return logged
   }
 
   listen(listener: (event: LoggedEvent) => void): () => void {
-    this.watching.add(listener)
-    return () => this.watching.delete(listener)
+    this.subscribers.add(listener)
+    return () => this.subscribers.delete(listener)
   }
 
   get listeners(): number {
-    return this.watching.size
+    return this.subscribers.size
   }
 
   /**
@@ -69,13 +69,13 @@ export class EventLog {
     readonly events: readonly LoggedEvent[]
   } {
     const seen = id === undefined ? this.last : this.numberOf(id)
-    const dropped = this.last - this.kept.length
-    const events = this.kept.slice(Math.max(0, seen - dropped))
-    return { position: `${this.life}-${seen}`, missed: seen < dropped, events }
+    const dropped = this.last - this.events.length
+    const events = this.events.slice(Math.max(0, seen - dropped))
+    return { position: `${this.runId}-${seen}`, missed: seen < dropped, events }
   }
 
   private numberOf(id: string): number {
-    const [life, text = ''] = id.split('-')
-    return life === this.life && /^\d{1,15}$/.test(text) ? Number(text) : 0
+    const [runId, text = ''] = id.split('-')
+    return runId === this.runId && /^\d{1,15}$/.test(text) ? Number(text) : 0
   }
 }

@@ -15,20 +15,20 @@ export class Narrator {
    */
   isCopy = false
   private readonly log: Log
-  private readonly tellsEvents: boolean
+  private readonly logsEvents: boolean
 
   /**
-   * @param tellsEvents whether to log membership events. It is false if they are already printed on
+   * @param logsEvents whether to log membership events. It is false if they are already printed on
    * the same terminal.
    */
-  constructor(log: Log, tellsEvents: boolean) {
+  constructor(log: Log, logsEvents: boolean) {
     this.log = log
-    this.tellsEvents = tellsEvents
+    this.logsEvents = logsEvents
   }
 
-  tell(event: MemberlistEvent): void {
+  logEvent(event: MemberlistEvent): void {
     if (event.type === 'joined') this.joined(joinedJson(event.result), true)
-    if (!this.tellsEvents) return
+    if (!this.logsEvents) return
     if (event.type === 'warning') this.log.warn({ code: event.code }, event.text)
     const [level, text] = sentenceOf(event) ?? []
     const isOfVisitor = 'member' in event && isVisitor(event.member.name)
@@ -46,7 +46,7 @@ export class Narrator {
     const text = `${reached} of ${reached + errors.length} addresses could be joined.`
     if (reached === 0) {
       this.log.warn(isTriedAgain ? `${text} They are tried again in the background.` : text)
-    } else if (this.tellsEvents) this.log.info(text)
+    } else if (this.logsEvents) this.log.info(text)
   }
 
   storeFull(full: boolean, maxBytes: number): void {

@@ -50,7 +50,7 @@ export class SpreadEvents implements Disposable {
    * The latest replication state of each write that has not been reported yet, by version. It has
    * at most `maxFollowed` entries.
    */
-  private readonly untold = new Map<string, Spread>()
+  private readonly pending = new Map<string, Spread>()
   private timer: NodeJS.Timeout | undefined
 
   constructor(options: SpreadEventsOptions) {
@@ -61,23 +61,23 @@ export class SpreadEvents implements Disposable {
   [Symbol.dispose](): void {
     this.options.store.off('spread', this.follow)
     clearTimeout(this.timer)
-    this.untold.clear()
+    this.pending.clear()
   }
 
   private readonly follow = (spread: Spread): void => {
-    if (!this.untold.has(spread.version) && this.untold.size >= maxFollowed) return
-    this.untold.set(spread.version, spread)
-    this.timer ??= setTimeout(() => this.tell(), spreadIntervalMs).unref()
+    if (!this.pending.has(spread.version) && this.pending.size >= maxFollowed) return
+    this.pending.set(spread.version, spread)
+    this.timer ??= setTimeout(() => this.flush(), spreadIntervalMs).unref()
   }
 
-  tell(): void {
+  flush(): void {
     clearTimeout(this.timer)
     this.timer = undefined
     const { events } = this.options
-    for (const spread of this.untold.values()) {
+    for (const spread of this.pending.values()) {
       events.append({ event: 'spread', ...spreadJson(spread, this.options) })
     }
-    this.untold.clear()
+    this.pending.clear()
   }
 }
 

@@ -22,7 +22,7 @@ const answerSchema = z.object({
 })
 type Answer = z.infer<typeof answerSchema>
 
-interface Taken {
+interface CensusResult {
   readonly answers: ReadonlyMap<string, Answer>
   readonly incomplete: string[]
 }
@@ -38,7 +38,7 @@ export class Census {
   private readonly cluster: AgentCluster | undefined
   private readonly node: AgentNode | undefined
   private readonly peers: Peers
-  private latest: { readonly at: number; readonly taken: Promise<Taken> } | undefined
+  private latest: { readonly at: number; readonly result: Promise<CensusResult> } | undefined
 
   constructor(cluster: AgentCluster | undefined, node: AgentNode | undefined, peers: Peers) {
     this.cluster = cluster
@@ -47,7 +47,7 @@ export class Census {
   }
 
   async topics(): Promise<TopicsJson> {
-    const { answers, incomplete } = await this.take()
+    const { answers, incomplete } = await this.collect()
     const byName = new Map<string, TopicsJson['topics'][number]>()
     for (const [member, { topics }] of answers) {
       for (const { name, gaps, listeners, published } of topics) {
@@ -62,7 +62,7 @@ export class Census {
   }
 
   async links(): Promise<LinksJson> {
-    const { answers, incomplete } = await this.take()
+    const { answers, incomplete } = await this.collect()
     const links = [...answers].flatMap(([member, answer]) =>
       answer.links.map(({ member: peer, ...state }) => ({ member, peer, ...state })),
     )
@@ -97,22 +97,25 @@ export class Census {
    * Returns the statistics of all members. Calls within one second share a single round of
    * requests.
    */
-  private take(): Promise<Taken> {
+  private collect(): Promise<CensusResult> {
     const now = performance.now()
-    if (this.latest !== undefined && now - this.latest.at < freshMs) return this.latest.taken
-    const taken = this.askAll()
-    this.latest = { at: now, taken }
-    return taken
+    if (this.latest !== undefined && now - this.latest.at < freshMs) return this.latest.result
+    const result = this.askAll()
+    this.latest = { at: now, result }
+    return result
   }
 
-  private async askAll(): Promise<Taken> {
+  private async askAll(): Promise<CensusResult> {
     const { cluster, peers } = this
     if (cluster === undefined) return { answers: new Map(), incomplete: [] }
     const own = [cluster.self.name, cluster.stats()] as const
     const answers = new Map<string, Answer>()
     const incomplete: string[] = []
-    for (const [member, told] of [own, ...(await askAll(peers, STATISTICS, undefined, answerMs))]) {
-      const { data } = answerSchema.safeParse(told)
+    for (const [member, reply] of [
+      own,
+      ...(await askAll(peers, STATISTICS, undefined, answerMs)),
+    ]) {
+      const { data } = answerSchema.safeParse(reply)
       if (data !== undefined) answers.set(member, data)
       if ((data?.topics.length ?? TOPICS_TOLD) >= TOPICS_TOLD) incomplete.push(member)
     }

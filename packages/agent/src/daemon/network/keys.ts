@@ -21,23 +21,23 @@ export function openKeys(
   log: Log,
 ): Keys {
   const path = keyringFile ?? dataPath
-  const kept = readKeptKeys(keyringFile, dataPath)
-  const ignored = key.map(keyId).filter((id) => kept?.every((each) => keyId(each) !== id))
+  const saved = readSavedKeys(keyringFile, dataPath)
+  const ignored = key.map(keyId).filter((id) => saved?.every((each) => keyId(each) !== id))
   if (ignored.length > 0) {
     log.warn(
       `The given key ${ignored.join(', ')} is not used, because the keys saved in ${path} override --key and HEARSAY_KEY. That is expected after a rotation. To change the keys, use \`hearsay keys\`, or start without that file.`,
     )
-  } else if (kept !== undefined && key.length > 0) {
+  } else if (saved !== undefined && key.length > 0) {
     log.info(`The keys are those of ${path}; --key counts only where there are none yet.`)
   }
-  const initial = kept ?? key
+  const initial = saved ?? key
   if (initial.length === 0) return new Keys(undefined, () => {})
   const logChange = changeLogger(initial, log)
   const save = (keys: readonly Uint8Array[]) => {
     logChange(keys)
     if (path !== undefined) writeKeyringFile(path, keys)
   }
-  if (kept === undefined) {
+  if (saved === undefined) {
     try {
       save(initial)
     } catch (error) {
@@ -66,18 +66,18 @@ function changeLogger(initial: readonly Uint8Array[], log: Log): Keys['save'] {
  * Reads the saved gossip keys, if there are any. It changes nothing on disk, so `agent --check` can
  * use it too.
  */
-export function readKeptKeys(
+export function readSavedKeys(
   keyringFile: string | undefined,
   dataPath: string | undefined,
 ): readonly Uint8Array[] | undefined {
   const path = keyringFile ?? dataPath
-  const kept = path === undefined ? undefined : readKeyringFile(path)
-  if (keyringFile !== undefined && kept === undefined) {
+  const saved = path === undefined ? undefined : readKeyringFile(path)
+  if (keyringFile !== undefined && saved === undefined) {
     throw usageFailure(
       `The file of --keyring-file, ${keyringFile}, does not exist; expected a JSON list of keys, ["base64…", …].`,
     )
   }
-  return kept
+  return saved
 }
 
 /**
@@ -110,7 +110,7 @@ export class Keys {
     const key = this.find(keyring, text) ?? read(text)
     keyring.add(key)
     if (primary) keyring.use(key)
-    this.keep(keyring.keys)
+    this.saveOrThrow(keyring.keys)
   }
 
   remove(text: string): void {
@@ -124,14 +124,14 @@ export class Keys {
       })
     }
     keyring.remove(key)
-    this.keep(keyring.keys)
+    this.saveOrThrow(keyring.keys)
   }
 
   /**
    * Saves the keys. If that fails, it throws an error to tell the client that the change is active
    * but will be lost at the next restart.
    */
-  private keep(keys: readonly Uint8Array[]): void {
+  private saveOrThrow(keys: readonly Uint8Array[]): void {
     try {
       this.save(keys)
     } catch (error) {

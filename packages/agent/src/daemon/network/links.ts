@@ -29,9 +29,9 @@ export interface Peers {
    * Sends a request to a member. It never rejects: if the request fails or times out, it resolves
    * with undefined.
    */
-  ask(member: string, question: string, data: unknown, timeoutMs: number): Promise<unknown>
+  ask(member: string, requestName: string, data: unknown, timeoutMs: number): Promise<unknown>
   answer<Data>(
-    question: string,
+    requestName: string,
     accepts: Check<Data>,
     answer: (data: Data, from: string) => unknown,
   ): void
@@ -43,12 +43,12 @@ export interface Peers {
  */
 export function askAll(
   peers: Peers,
-  question: string,
+  requestName: string,
   data: unknown,
   timeoutMs: number,
 ): Promise<(readonly [member: string, answer: unknown])[]> {
   const ask = async (name: string) =>
-    [name, await peers.ask(name, question, data, timeoutMs)] as const
+    [name, await peers.ask(name, requestName, data, timeoutMs)] as const
   return Promise.all(peers.names.map(ask))
 }
 
@@ -79,8 +79,8 @@ export function peersOf(list: Memberlist, { requests }: Pick<ClusterNode, 'reque
     },
     ask: (member, name, data, timeoutMs) =>
       requests.request(member, name, data ?? null, { timeoutMs }).catch(() => undefined),
-    answer: (question, accepts, answer) => {
-      requests.handle(question, accepts, (data, { from }) => answer(data, from) ?? null)
+    answer: (requestName, accepts, answer) => {
+      requests.handle(requestName, accepts, (data, { from }) => answer(data, from) ?? null)
     },
   }
 }
