@@ -70,7 +70,7 @@ export function failureOf(error: unknown): CommandFailure {
     exitCodes.failed,
     'ERR_INTERNAL',
     text,
-    'This is a fault of hearsay itself; please report it with the text above.',
+    'This is a bug in hearsay; please report it with the text above.',
   )
 }
 

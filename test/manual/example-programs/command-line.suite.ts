@@ -77,5 +77,5 @@ it('the key/value example shares keys with the demo when it is started as the de
   await until('the agent has the key', async () => (await read(agent, 'foo')) === 'bar')
   await until('the example has the key', async () => (await read(http, 'city')) === 'Oslo')
   await demo.stop()
-  expect(demo.output).not.toMatch(/could not be tried out|kv-wire/)
+  expect(demo.output).not.toMatch(/demo failed|kv-wire/)
 })

@@ -230,7 +230,7 @@ export function readMetadata(texts: readonly string[]): Uint8Array | undefined {
   const pairs = texts.map((text) => pair.exec(text))
   const plain = pairs.filter((each) => each === null).length
   if (plain > 0 && texts.length > 1) {
-    throw new Refusal(takes, 'a plain value together with others')
+    throw new Refusal(takes, 'a plain value combined with other values')
   }
   const text =
     plain === 1

@@ -15,7 +15,7 @@ export function readConfigurationFile(path: string, known: ReadonlyMap<string, s
     const key = known.get(flagName(name))
     if (key === undefined) {
       const names = [...known.keys()].sort().join(', ')
-      throw usageFailure(`${path}: "${name}" is no setting; there are ${names}.`)
+      throw usageFailure(`${path}: "${name}" is not a setting; expected one of ${names}.`)
     }
     given[key] = [...(given[key] ?? []), ...texts(path, name, value)]
   }

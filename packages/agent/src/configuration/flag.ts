@@ -126,7 +126,7 @@ export function someOf(words: readonly string[]): (text: string) => readonly str
     const given = splitList(text)
     const strange = given.find((word) => !words.includes(word))
     if (given.length > 0 && strange === undefined) return given
-    const takes = `one or more of ${words.join(', ')}, parted by commas`
+    const takes = `one or more of ${words.join(', ')}, separated by commas`
     throw new Refusal(takes, `"${strange ?? text}"`)
   }
 }

@@ -35,24 +35,26 @@ export const verdictCodes = [
 ] as const
 
 export const verdictSchema = z.strictObject({
-  code: z.enum(verdictCodes).describe('For programs'),
+  code: z.enum(verdictCodes).describe('A stable code for the kind of problem, for use in programs'),
   text: text.describe('What is wrong, in a sentence'),
-  members: z.array(text).describe('Whom it is about'),
+  members: z.array(text).describe('The names of the affected members'),
   subject: text
     .optional()
-    .describe('The lock, singleton, object or job that it is about, or the cause'),
+    .describe('The affected lock, singleton, object or job, or the cause of the problem'),
   since: instant.optional(),
-  why: text.describe('How it is known, and what it means'),
-  agree: count.describe('Members that see it so'),
-  of: count.describe('Members that were asked about it'),
+  why: text.describe('The evidence for the verdict, and its consequences'),
+  agree: count.describe('The number of members that report the problem'),
+  of: count.describe('The number of members that were asked'),
   steps: z
     .array(z.strictObject({ text, command: text.optional() }))
-    .describe('What to do, one after the other'),
+    .describe('The steps to take, in order'),
 })
 export type VerdictJson = z.infer<typeof verdictSchema>
 
 export const viewSchema = object('View', {
-  members: z.array(text).describe('All that anybody knows and that did not leave, by name'),
+  members: z
+    .array(text)
+    .describe('The names of all members that any observer knows, except members that have left'),
   sees: z
     .record(
       text,
@@ -60,24 +62,31 @@ export const viewSchema = object('View', {
         text,
         z.strictObject({
           state: seenState,
-          sinceMs: count.describe('For how long'),
-          by: z.array(text).optional().describe('Who suspects it, as far as is known there'),
-          heardMs: count.optional().describe('How long ago it last answered there'),
+          sinceMs: count.describe('How long the member has been in this state'),
+          by: z
+            .array(text)
+            .optional()
+            .describe('The members that suspect it, as far as the observer knows'),
+          heardMs: count
+            .optional()
+            .describe('The time since the member last answered the observer'),
         }),
       ),
     )
     .describe(
-      'By observer, what it does not see as alive. Members that did not answer are not among the observers',
+      'For each observer, the members that it does not see as alive. Members that did not answer are not listed as observers',
     ),
   roundTrips: z
     .record(text, z.record(text, z.number()))
-    .describe('By observer, in ms; left out in clusters of more than 64 members'),
-  http: z.record(text, text).describe('Where the HTTP API of each agent is, HOST:PORT'),
-  verdicts: z.array(verdictSchema).describe('What is wrong, the worst first'),
+    .describe(
+      'The round-trip times in ms from each observer to each member. They are left out in clusters of more than 64 members',
+    ),
+  http: z.record(text, text).describe('The address of the HTTP API of each agent, as HOST:PORT'),
+  verdicts: z.array(verdictSchema).describe('The problems that were found, the most serious first'),
   notices: z
     .array(verdictSchema)
     .optional()
-    .describe('Findings that may be intended or may pass. Releases up to 0.9 send none'),
+    .describe('Findings that may be intended or temporary. Releases up to 0.9 send none'),
 })
 export type ViewJson = z.infer<typeof viewSchema>
 
@@ -85,14 +94,16 @@ export const changesSchema = named(
   'Changes',
   z
     .strictObject({
-      startedAt: instant.describe('When the agent that answers began to look'),
+      startedAt: instant.describe('When this agent began to record changes'),
       changes: z.array(
         z.strictObject({
           time: instant,
           observer: text,
           member: text,
           state: z.enum(['alive', 'suspect', 'failed', 'left']),
-          by: text.optional().describe('Who suspected it, or said that it failed'),
+          by: text
+            .optional()
+            .describe('The member that raised the suspicion or declared the failure'),
         }),
       ),
     })

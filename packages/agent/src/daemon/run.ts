@@ -103,7 +103,7 @@ function writeEvents(events: EventLog, log: Log, output: Output, stdout: Sink): 
   let dropped = 0
   let isGone = false
   const onError = () => {
-    if (!isGone) log.warn('Nobody reads the events on stdout any more; the agent goes on.')
+    if (!isGone) log.warn('Events can no longer be written to stdout. The agent keeps running.')
     isGone = true
   }
   stdout.on('error', onError)

@@ -168,7 +168,7 @@ async function join(
   closes: (() => unknown)[],
 ): Promise<true> {
   const { app, coordinator, discovery, port } = settings
-  if (discovery.by === 'nobody') throw new Error(`It looks for nobody, since ${discovery.why}.`)
+  if (discovery.by === 'nobody') throw new Error(`Discovery is off, because ${discovery.why}.`)
   const sources = sourcesOf(settings)
   if (typeof coordinator === 'string') {
     const engine = await coordinatorFrom(coordinator)

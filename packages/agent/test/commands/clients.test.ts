@@ -77,7 +77,7 @@ describe('hearsay members', () => {
     const { failure, exitCode } = await run(['members', '--state', 'dead'])
     expect(exitCode).toBe(2)
     expect(failure?.message).toBe(
-      '--state is "dead"; expected one or more of alive, suspect, failed, left, parted by commas.',
+      '--state is "dead"; expected one or more of alive, suspect, failed, left, separated by commas.',
     )
   })
 })

@@ -20,7 +20,7 @@ const text = (value: string) => new TextEncoder().encode(value)
 describe('hearsay kv put', () => {
   test('shows the upload progress, and then the wait for acknowledgements or the reply', () => {
     expect(sentText(1_024, 4_096, 2)).toBe('Sent 1 KiB of 4 KiB')
-    expect(sentText(4_096, 4_096, 2)).toBe('Sent 4 KiB, waiting until 2 more hold it')
+    expect(sentText(4_096, 4_096, 2)).toBe('Sent 4 KiB, waiting for 2 more to store it')
     expect(sentText(4_096, 4_096, undefined)).toBe('Sent 4 KiB, waiting for the answer')
   })
 

@@ -44,7 +44,7 @@ describe('A configuration file', () => {
   })
 
   test.each([
-    ['{"jion": "a"}', '"jion" is no setting; there are insecure, join'],
+    ['{"jion": "a"}', '"jion" is not a setting; expected one of insecure, join'],
     ['{"join": null}', '"join" is null; it must be a string'],
     ['[1]', 'is not a JSON object'],
     ['{', 'is not JSON'],

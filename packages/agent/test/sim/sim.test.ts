@@ -145,7 +145,7 @@ describe('hearsay sim', () => {
   test.each<[string[], string]>([
     [
       ['--scenario', 'crsh'],
-      '"crsh" is neither a scenario nor a file; there are crash, crash-many,',
+      '"crsh" is neither a scenario nor a file; the scenarios are crash, crash-many,',
     ],
     [
       ['--set', 'probeMs=3'],

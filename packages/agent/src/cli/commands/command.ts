@@ -135,6 +135,6 @@ function otherCluster(http: string, mismatch: string): CommandFailure {
     exitCodes.unreachable,
     'ERR_UNREACHABLE',
     `The agent at ${http} belongs to another cluster: ${mismatch}. Nothing was changed.`,
-    'Name the agent that you mean with --http. A named agent is asked whatever the variables say.',
+    'Name the agent that you mean with --http. With --http, the agent is not checked against the HEARSAY_ variables.',
   )
 }

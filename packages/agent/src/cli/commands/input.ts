@@ -69,7 +69,7 @@ export function readJson(text: string, isText: boolean, where = ''): unknown {
     return parseJsonInput(text, where || 'The data')
   } catch (error) {
     if (!/^\s*["{[]/.test(text)) return text
-    throw usageFailure(reasonOf(error), 'Correct it, or give --text if it is meant as a text.')
+    throw usageFailure(reasonOf(error), 'Correct it, or give --text to send it as plain text.')
   }
 }
 
@@ -87,7 +87,7 @@ export async function* readLines(stdin: Readable, signal: AbortSignal): AsyncGen
     const lines = (rest + reader.read(Buffer.from(chunk as Uint8Array))).split(/\r?\n/)
     rest = lines.pop() ?? ''
     if (rest.length > maxLineBytes) {
-      const text = `A line of stdin has more than ${maxLineBytes} bytes, the most that a line may have.`
+      const text = `A line of stdin has more than ${maxLineBytes} bytes, which is the limit.`
       throw new CommandFailure(exitCodes.failed, 'ERR_TOO_LARGE', text, 'Send it in parts.')
     }
     if (lines.length > 0) yield lines

@@ -11,12 +11,14 @@ const rotation =
 
 const keyOperand = {
   form: '<key>',
-  meaning: 'the key in base64 or hex, the id of one that is there, or - for stdin',
+  meaning: 'the key in base64 or hex, the id of an existing key, or - for stdin',
 }
 
 export const keysList = clientCommand({
   changes: 'HEARSAY_KEY',
-  flags: { reveal: toggle('show the keys themselves; the API must be asking for a token') },
+  flags: {
+    reveal: toggle('show the keys themselves; this works only if the agent requires a token'),
+  },
   examples: [
     ['hearsay keys list', 'ids, and which key encrypts'],
     ['hearsay keys list --http 127.0.0.1:4002 -o json', "another agent's, for a script"],
@@ -56,7 +58,7 @@ export const keysAdd = changing('add', { method: 'POST' }, [
 
 export const keysUse = changing('use', { method: 'POST', primary: true }, [
   'hearsay keys use 46b8d8fae57da201',
-  'one that is there, by its id',
+  'an existing key, by its id',
 ])
 
 export const keysRemove = changing('remove', { method: 'DELETE' }, [

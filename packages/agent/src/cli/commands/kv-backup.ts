@@ -152,7 +152,8 @@ export const kvImport = clientCommand({
       throw explained(error, file, outcome)
     })
     const skipped = totals.expired > 0 ? `, and skipped ${totals.expired} that had expired` : ''
-    if (others > 0) output.narrate(`Keys left out for not beginning with "${prefix}": ${others}.`)
+    if (others > 0)
+      output.narrate(`Keys skipped because they do not begin with "${prefix}": ${others}.`)
     output.answer(totals, [`Imported ${totalsText(totals)}${skipped}.`])
   },
 })

@@ -58,7 +58,7 @@ function cells({ key, bytes, version, origin, modifiedAt, expiresAt }: KvEntryJs
 
 const watchFlags = {
   prefix: single('TEXT', 'all keys that begin with it', (text) => text),
-  replay: toggle('start with what is there'),
+  replay: toggle('start with the current keys and values'),
   since: single('ID', 'begin after this change, by its id in an earlier watch', (text) => text),
   count: single('N', 'exit after this many', wholeNumber(1, 1_000_000_000)),
   reconnect: reconnectFlag,
@@ -71,7 +71,10 @@ export const kvWatch = clientCommand({
   flags: watchFlags,
   examples: [
     ['hearsay kv watch', 'everything that is written from now on'],
-    ['hearsay kv watch --prefix config/ --replay -o ndjson', 'what is there, then its changes'],
+    [
+      'hearsay kv watch --prefix config/ --replay -o ndjson',
+      'the current keys, then their changes',
+    ],
   ],
   streams: () => true,
   run: async ({ client, operands: [key], output, surroundings: { interrupted }, values }) => {
@@ -105,7 +108,7 @@ function changeLine(change: KvChangeJson, now: Date, paint: Paint): string {
   const clock = paint('dim', now.toISOString().slice(11, 23))
   const head = `${clock}  ${paint(hues[change.type], change.type.padEnd(6))}`
   if (change.type === 'reset') {
-    return `${head}  ${change.last ? 'nothing is there' : 'what is there follows'}`
+    return `${head}  ${change.last ? 'there are no keys' : 'the current keys follow'}`
   }
   const { key, origin } = change
   const value = change.type === 'put' ? `: ${valueText(change)}` : ''

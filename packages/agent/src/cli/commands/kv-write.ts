@@ -101,7 +101,8 @@ export const kvDel = clientCommand({
 export function sentText(bytes: number, total: number, acks: number | undefined): string {
   const size = byteSizeText(total)
   if (bytes < total) return `Sent ${byteSizeText(bytes)} of ${size}`
-  const forWhat = acks === undefined || acks === 0 ? 'for the answer' : `until ${acks} more hold it`
+  const forWhat =
+    acks === undefined || acks === 0 ? 'for the answer' : `for ${acks} more to store it`
   return `Sent ${size}, waiting ${forWhat}`
 }
 

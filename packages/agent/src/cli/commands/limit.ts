@@ -45,7 +45,7 @@ export const limitGet = clusterCommand({
 })
 
 export const limitReset = clusterCommand({
-  description: 'It also lifts a block, and prints how the key stood before.',
+  description: 'It also lifts a block, and prints how much the client had used.',
   operands,
   examples: [
     ['hearsay limit reset logins 203.0.113.7', 'let this client in again'],

@@ -14,7 +14,7 @@ export const join = clientCommand({
   changes: 'HEARSAY_JOIN',
   operands: [{ form: '<address...>', meaning: 'HOST, HOST:PORT or NAME/HOST:PORT' }],
   flags: {
-    joinTimeout: defaulted('TIME', 'when the attempt is over', readDuration(1, 3_600_000), '10s'),
+    joinTimeout: defaulted('TIME', 'how long to try to join', readDuration(1, 3_600_000), '10s'),
   },
   examples: [
     ['hearsay join 127.0.0.1:7947', 'join the member there'],
@@ -50,7 +50,7 @@ export const leave = clientCommand({
     // The timeout is long, because the agent may have to hand its keys over to another member
     // before it leaves.
     const call = { method: 'POST', path: '/v1/leave', takesMs: 30_000 } as const
-    const answer = await withProgress(surroundings, 'Telling the others', () =>
+    const answer = await withProgress(surroundings, 'Leaving the cluster', () =>
       client.call(call, leftSchema.loose()),
     )
     output.answer(answer, [`${printable(answer.name)} left.`])

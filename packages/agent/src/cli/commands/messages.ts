@@ -33,7 +33,7 @@ export const send = clientCommand({
     { form: '<member>', meaning: "the member's name" },
     { form: '[message]', meaning: 'the message; - or none: stdin, byte for byte' },
   ],
-  flags: { reliable: toggle('by stream; a packet may get lost') },
+  flags: { reliable: toggle('send over a stream instead of in a packet, which may get lost') },
   examples: [
     ['hearsay send node-2 hello', 'one packet'],
     ['hearsay send node-2 --reliable - < snapshot.bin', 'a file by stream'],

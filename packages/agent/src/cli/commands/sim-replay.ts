@@ -59,7 +59,7 @@ export const simReplay = command({
     if (values.shrink !== undefined) {
       output.narrate(
         first === undefined
-          ? 'No checker failed: there is nothing to make smaller.'
+          ? 'No checker failed, so there is nothing to shrink.'
           : writeShrunk(values.shrink, scenarioFor(first.seed), first.seed, surroundings),
       )
     }
@@ -96,7 +96,7 @@ function writeShrunk(
   line.clear()
   writeFileSync(path, `${simulator.scenarioText(shrunk)}\n`)
   const { nodes, steps, safetyMs } = shrunk
-  return `${path} still fails: ${nodes} members, ${steps.length} steps, ${safetyMs / 1_000} s. Run it by: hearsay sim replay ${seed} --scenario ${path}`
+  return `${path} still fails: ${nodes} members, ${steps.length} steps, ${safetyMs / 1_000} s. Run it with: hearsay sim replay ${seed} --scenario ${path}`
 }
 
 function readSeed(text: string): number {
@@ -108,7 +108,7 @@ function readSeed(text: string): number {
 function checkersText(violations: simulator.RunResult['violations']): string {
   const counts = new Map<string, number>()
   for (const { checker } of violations) counts.set(checker, (counts.get(checker) ?? 0) + 1)
-  if (counts.size === 0) return 'content'
+  if (counts.size === 0) return 'all passed'
   return [...counts]
     .map(([checker, count]) => (count === 1 ? checker : `${checker} (${count} times)`))
     .join(', ')

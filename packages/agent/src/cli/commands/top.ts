@@ -19,7 +19,7 @@ export const top = clientCommand({
     'Like `hearsay doctor`, but live. Press q to quit. If stdout is not a terminal, it prints the answer of GET /v1/view again and again, until no agent answers.',
   flags: {
     timeout: timeoutFlag('8s'),
-    interval: defaulted('TIME', 'time between two looks', readDuration(500, 3_600_000), '1s'),
+    interval: defaulted('TIME', 'time between two updates', readDuration(500, 3_600_000), '1s'),
   },
   examples: [
     ['hearsay top', 'as the agent at 127.0.0.1:4001 sees it'],

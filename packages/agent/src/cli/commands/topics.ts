@@ -56,7 +56,9 @@ async function publishAll({
   }
   if (isBytes) {
     if (operand !== undefined && operand !== '-') {
-      throw usageFailure('--bytes takes the message from stdin; give no data, or - for it.')
+      throw usageFailure(
+        '--bytes reads the message from stdin; leave out the data argument, or give -.',
+      )
     }
     return publish(await readAll(stdin, linkLimits.publicationBytes), 'application/octet-stream')
   }
@@ -170,8 +172,8 @@ export const ask = clientCommand({
       : invocation.operands
     if (name === undefined) {
       throw usageFailure(
-        'Give a member and the name that it handles.',
-        'Or --owner KEY or --any, and the name alone.',
+        'Give a member and the name of its handler.',
+        'With --owner KEY or --any, give only the name of the handler.',
       )
     }
     if (surplus !== undefined) {
@@ -201,7 +203,9 @@ async function contentOf(
 ): Promise<{ readonly bytes?: Uint8Array; readonly headers?: Readonly<Record<string, string>> }> {
   if (values.bytes) {
     if (operand !== undefined && operand !== '-') {
-      throw usageFailure('--bytes takes the data from stdin; give none, or - for it.')
+      throw usageFailure(
+        '--bytes reads the data from stdin; leave out the data argument, or give -.',
+      )
     }
     return { bytes: await readAll(surroundings.stdin, linkLimits.requestBytes) }
   }

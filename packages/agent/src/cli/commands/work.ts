@@ -25,10 +25,10 @@ async function readOverview(
     askPath(invocation, '/v1/overview', query),
     overviewSchema.loose(),
   )
-  noteSilent(output, overview.silent, 'what is held there is missing.')
+  noteSilent(output, overview.silent, 'their entries are missing from this list.')
   for (const list of overview.truncated) {
     output.narrate(
-      `There are more ${list} than these ${values.limit}. Name some, or raise --limit.`,
+      `There are more ${list} than these ${values.limit}. Filter by name, or raise --limit.`,
     )
   }
   return overview
@@ -55,7 +55,7 @@ function absence(sentence: string, silent: readonly string[]): string {
 }
 
 export const locks = clusterCommand({
-  description: 'The longest held come first.',
+  description: 'Locks that have been held the longest come first.',
   operands: [{ form: '[prefix]', meaning: 'only locks whose name begins with this' }],
   flags: limitFlags,
   examples: [
@@ -76,7 +76,7 @@ export const locks = clusterCommand({
 })
 
 export const objects = clusterCommand({
-  description: 'Those with the longest running call come first.',
+  description: 'Objects with the longest running call come first.',
   operands: [
     { form: '[type]', meaning: 'only objects of this type, or TYPE/ID as doctor prints it' },
     { form: '[id]', meaning: 'only those whose id begins with this' },
@@ -201,7 +201,7 @@ export const topics = clusterCommand({
       askPath(invocation, '/v1/topic-rates'),
       topicRatesSchema.loose(),
     )
-    noteSilent(output, rates.silent, 'what is published there is missing.')
+    noteSilent(output, rates.silent, 'their messages are not counted.')
     if (rates.truncated) output.narrate(`There are more topics than these ${rates.topics.length}.`)
     const headings = ['TOPIC', 'PER SECOND', 'PUBLISHED', 'SUBSCRIBERS']
     listOr(

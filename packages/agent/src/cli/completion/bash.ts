@@ -8,7 +8,7 @@ export function bashScript({ next, flags }: Vocabulary): string {
   return `_hearsay() {
   local current="\${COMP_WORDS[COMP_CWORD]}" previous="\${COMP_WORDS[COMP_CWORD-1]}"
   local path='' word words='' flags='' flagged=''
-  # bash takes --flag=value for three words.
+  # bash splits --flag=value into three words.
   if [[ "$current" == = ]]; then current=''
   elif [[ "$previous" == = ]]; then previous="\${COMP_WORDS[COMP_CWORD-2]}"; fi
   for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do

@@ -97,8 +97,8 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
       shared = await shareKeys(children, interrupted)
       for (const key of shared) print({ event: 'shared', ...key }, sharedLine(key))
     }
-    await attempt('Keys could not be tried out', share())
-    await attempt('A topic could not be tried out', showTopic(children, interrupted, onMessage))
+    await attempt('The key/value demo failed', share())
+    await attempt('The topic demo failed', showTopic(children, interrupted, onMessage))
     if (options.opensDashboard) {
       const page = openPage(`http://${first.http}/`)
       await attempt('The dashboard could not be opened in a browser', page)

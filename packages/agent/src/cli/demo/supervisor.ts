@@ -95,7 +95,7 @@ export class Supervisor implements AsyncDisposable {
           exitCodes.failed,
           'ERR_TIMEOUT',
           `The agents did not find each other within ${startTimeoutMs} ms.`,
-          'See whether a firewall keeps processes of this machine apart.',
+          'Check whether a firewall blocks connections between processes on this machine.',
         )
       }
       await sleep(20, undefined, { signal })

@@ -47,7 +47,7 @@ export async function execute(
     })
   } catch (error) {
     if (systemCode(error) !== 'ERR_WORKER_OUT_OF_MEMORY') throw error
-    const text = 'A run needed more memory than there is.'
+    const text = 'A run ran out of memory.'
     const hint = 'Give fewer --nodes or fewer --workers.'
     throw new CommandFailure(exitCodes.failed, 'ERR_MEMORY', text, hint)
   } finally {
@@ -78,7 +78,7 @@ export function fittingWorkers(plan: Plan, wanted: number | undefined, isForced:
   if (fit < 1 && !isForced && largest !== undefined) {
     throw usageFailure(
       `--nodes got ${largest.nodes}: that takes about ${gigabytes(each)} of memory, and ${gigabytes(usable)} are free; at most ${mostNodes(largest, usable)} fit.`,
-      'Give fewer nodes or --checkers none, or --force to start all the same.',
+      'Give fewer nodes or --checkers none, or --force to start anyway.',
       'ERR_MEMORY',
     )
   }

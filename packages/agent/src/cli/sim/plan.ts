@@ -96,7 +96,7 @@ function candidatesOf(
     if (word !== undefined) {
       throw usageFailure(
         `"${word}" is not a command of sim; expected list, replay, or only flags.`,
-        'A scenario goes after --scenario, files to hold against each other after --compare.',
+        'Use --scenario to choose a scenario, or --compare to compare files.',
       )
     }
     const scenario = scenarioOf(values)
@@ -141,7 +141,7 @@ function swept(
 
 function tooMany(count: number): CommandFailure {
   return usageFailure(
-    `That is ${count} sets of settings side by side; expected at most ${simulator.MAX_CANDIDATES}.`,
+    `This would compare ${count} sets of settings; expected at most ${simulator.MAX_CANDIDATES}.`,
   )
 }
 
@@ -185,7 +185,9 @@ const largestFileBytes = 8 << 20
 function scenarioFromFile(path: string, over: simulator.Over): simulator.Scenario {
   if (!existsSync(path)) {
     const names = simulator.namedScenarios.map(({ name }) => name).join(', ')
-    throw usageFailure(`"${path}" is neither a scenario nor a file; there are ${names}, ${SWARM}.`)
+    throw usageFailure(
+      `"${path}" is neither a scenario nor a file; the scenarios are ${names}, ${SWARM}.`,
+    )
   }
   return withUsageErrors(() =>
     simulator.scenarioFrom(readSettingsFile(path, largestFileBytes), path, over),

@@ -34,7 +34,7 @@ function presentTable(
     output.lines([...legend.map(printable), ''])
     output.table(headings, rows)
     output.line(
-      '\n★ of the Pareto set: no other is as good in latency, false positives and bytes, and better in one.',
+      '\n★ marks the Pareto set: no other candidate is at least as good in latency, false positives and bytes, and better in one of them.',
     )
   } else if (first !== undefined)
     output.table(simulator.resultHeadings, first.results.map(simulator.resultCells))

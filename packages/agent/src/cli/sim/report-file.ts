@@ -37,7 +37,7 @@ export function writeReport(
     picture: finished < planned ? undefined : pictureOf(plan, outcomes),
     note:
       finished < planned
-        ? `It was interrupted: ${finished} of ${planned} runs came to their end, and the figures are of those.`
+        ? `It was interrupted: ${finished} of ${planned} runs finished, and the figures cover only these runs.`
         : undefined,
   })
   writeFileSync(path, html)

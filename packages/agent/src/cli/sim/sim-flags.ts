@@ -50,7 +50,7 @@ export const scenarioFlags = {
   }),
   checkers: single(
     'WHICH',
-    'whether to check that the protocol works; none ends a run with its faults, and takes less memory',
+    'whether to check that the protocol works; with none, a run ends when its faults end, and needs less memory',
     oneOf(['all', 'none']),
     { choices: ['all', 'none'], defaultText: 'all, or what the file says' },
   ),
@@ -62,7 +62,7 @@ export const scenarioFlags = {
 export const simFlags = {
   ...scenarioFlags,
   seed: single('S', 'the first seed; each run has the next one', wholeNumber(0, MAX_SEED), {
-    defaultText: 'drawn, and told first',
+    defaultText: 'random, and printed first',
   }),
   runs: defaulted('R', 'runs, each with a seed of its own', wholeNumber(1, 100_000), '5'),
   sweep: repeated(

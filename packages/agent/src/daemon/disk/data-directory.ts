@@ -238,10 +238,10 @@ function inUse(path: string, owner: number | undefined): CommandFailure {
       ? ['another agent', 'that agent. It may run in another container with the same volume']
       : [
           `the running process ${owner}`,
-          `process ${owner}. If that is no agent, remove ${pidPathIn(path)}`,
+          `process ${owner}. If that process is not an agent, remove ${pidPathIn(path)}`,
         ]
   return usageFailure(
-    `--data-dir got ${path}, which ${who} uses; each agent takes one of its own.`,
+    `--data-dir got ${path}, which ${who} uses; each agent needs its own directory.`,
     `Give another directory, or stop ${advice}.`,
     'ERR_DATA_DIR_IN_USE',
   )
@@ -322,6 +322,6 @@ export function checkDataDirectory(path: string): void {
 
 function unusable(path: string, error: unknown): CommandFailure {
   return usageFailure(
-    `--data-dir got ${path}, which cannot be used: ${reasonOf(error)}. It takes a directory that this user may write to.`,
+    `--data-dir got ${path}, which cannot be used: ${reasonOf(error)}. It must be a directory that this user can write to.`,
   )
 }

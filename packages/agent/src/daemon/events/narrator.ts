@@ -40,7 +40,7 @@ export class Narrator {
       this.log.warn({ code }, `Joining ${address} failed: ${detail}`)
     }
     if (reached === 0 && errors.length === 0) {
-      if (!this.isCopy) this.log.info(`Nobody but this member is at ${addresses.join(', ')} yet.`)
+      if (!this.isCopy) this.log.info(`No other member was found at ${addresses.join(', ')} yet.`)
       return
     }
     const text = `${reached} of ${reached + errors.length} addresses could be joined.`
@@ -51,15 +51,15 @@ export class Narrator {
 
   storeFull(full: boolean, maxBytes: number): void {
     const bound = byteSizeText(maxBytes)
-    if (!full) this.log.info(`The key/value store has room again, of ${bound}.`)
+    if (!full) this.log.info(`The key/value store has room again. Its limit is ${bound}.`)
     else
       this.log.warn(
-        `The key/value store is full: writes are refused, those of other members too. Delete large keys, or start all agents with more than --kv-max-bytes ${bound}.`,
+        `The key/value store is full: writes are refused, including writes from other members. Delete large keys, or start all agents with a --kv-max-bytes above ${bound}.`,
       )
   }
 
   leaveFailed(error: unknown): void {
-    this.log.warn(`The others may not all know that this member left: ${reasonOf(error)}`)
+    this.log.warn(`Some members may not know that this member left: ${reasonOf(error)}`)
   }
 }
 

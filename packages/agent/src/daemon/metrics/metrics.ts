@@ -31,8 +31,11 @@ const ofMember: Rows<Stats> = {
   ],
   hearsay_refutations_total: ['Accusations refuted', ({ protocol }) => protocol.refutations],
   hearsay_pauses_total: ['Times that this process stood still', ({ protocol }) => protocol.pauses],
-  hearsay_queue_user: ['Own broadcasts that wait', ({ queue }) => queue.user],
-  hearsay_queue_user_bytes: ['Bytes of them', ({ queue }) => queue.userBytes],
+  hearsay_queue_user: ['Own broadcasts in the queue', ({ queue }) => queue.user],
+  hearsay_queue_user_bytes: [
+    'Bytes of own broadcasts in the queue',
+    ({ queue }) => queue.userBytes,
+  ],
   hearsay_streams_open: ['Streams open now', ({ transport }) => transport.streamsOpen],
 }
 
@@ -54,7 +57,10 @@ const ofStore: Rows<KvStats> = {
     "How far this machine's clock is ahead of the other members', 0 while they agree",
     (stats) => stats.clockErrorMs / 1_000,
   ],
-  hearsay_kv_origins: ['Processes whose writes are told apart', (stats) => stats.origins],
+  hearsay_kv_origins: [
+    'Processes whose writes the store tracks separately',
+    (stats) => stats.origins,
+  ],
   hearsay_kv_writes_total: ['Writes and deletes of this member', (stats) => stats.writes],
   hearsay_kv_replicated_total: ['Entries from other members', (stats) => stats.replicated],
   hearsay_kv_superseded_total: ['Entries that were known or older', (stats) => stats.superseded],
@@ -78,9 +84,12 @@ const ofStore: Rows<KvStats> = {
     (stats) => stats.missed,
   ],
   hearsay_kv_messages_sent_total: ['Messages sent', (stats) => stats.messagesSent],
-  hearsay_kv_sent_bytes_total: ['Bytes of these messages', (stats) => stats.bytesSent],
+  hearsay_kv_sent_bytes_total: ['Bytes of the messages sent', (stats) => stats.bytesSent],
   hearsay_kv_messages_received_total: ['Messages received', (stats) => stats.messagesReceived],
-  hearsay_kv_received_bytes_total: ['Bytes of these messages', (stats) => stats.bytesReceived],
+  hearsay_kv_received_bytes_total: [
+    'Bytes of the messages received',
+    (stats) => stats.bytesReceived,
+  ],
   hearsay_kv_watcher_resets_total: [
     'Watchers that were too slow and started again',
     (stats) => stats.watcherResets,
@@ -120,7 +129,7 @@ export class Metrics {
     this.add('hearsay_kv_writes_refused_total', writesRefused, ['code'], () =>
       Object.entries(store.stats().writesRefused).map(([code, count]) => [{ code }, count]),
     )
-    const kvRefused = 'What other members sent and was not taken, by reason'
+    const kvRefused = 'Data from other members that the store refused, by reason'
     this.add('hearsay_kv_refused_total', kvRefused, ['reason'], () =>
       Object.entries(store.stats().refused).map(([reason, count]) => [{ reason }, count]),
     )

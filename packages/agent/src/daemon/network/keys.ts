@@ -28,7 +28,7 @@ export function openKeys(
       `The given key ${ignored.join(', ')} is not used, because the keys saved in ${path} override --key and HEARSAY_KEY. That is expected after a rotation. To change the keys, use \`hearsay keys\`, or start without that file.`,
     )
   } else if (saved !== undefined && key.length > 0) {
-    log.info(`The keys are those of ${path}; --key counts only where there are none yet.`)
+    log.info(`Using the gossip keys in ${path}. --key applies only if that file does not exist.`)
   }
   const initial = saved ?? key
   if (initial.length === 0) return new Keys(undefined, () => {})
@@ -41,7 +41,10 @@ export function openKeys(
     try {
       save(initial)
     } catch (error) {
-      log.warn({ error: String(error) }, 'The keys could not be kept; those of --key count again.')
+      log.warn(
+        { error: String(error) },
+        'The gossip keys could not be saved, so the next start uses --key again.',
+      )
     }
   }
   return new Keys(new Keyring(initial), save)
@@ -118,10 +121,14 @@ export class Keys {
     const key = this.find(keyring, text)
     if (key === undefined) throw unknown('There is no such key.')
     if (keyId(key) === keyId(keyring.keys[0] ?? key)) {
-      throw new HttpProblem('ERR_KEY', `Key ${keyId(key)} encrypts what is sent.`, {
-        status: 409,
-        hint: 'Use another key first, on all members; then remove this one.',
-      })
+      throw new HttpProblem(
+        'ERR_KEY',
+        `Key ${keyId(key)} is the primary key, which encrypts outgoing messages.`,
+        {
+          status: 409,
+          hint: 'Use another key first, on all members; then remove this one.',
+        },
+      )
     }
     keyring.remove(key)
     this.saveOrThrow(keyring.keys)
@@ -137,7 +144,7 @@ export class Keys {
     } catch (error) {
       const detail = `The change is in effect, but it is lost at the next restart: ${reasonOf(error)}`
       throw new HttpProblem('ERR_FILE', detail, {
-        hint: 'Make room on that disk or repair it. Then add a key again that is there: that keeps them all.',
+        hint: 'Free space on that disk or repair it. Then add any existing key again, which saves all keys.',
       })
     }
   }
@@ -168,7 +175,7 @@ function read(text: string): Uint8Array {
   )
 }
 
-const listed = 'GET /v1/keys (hearsay keys list) lists the ids of the keys that there are.'
+const listed = 'GET /v1/keys (hearsay keys list) lists the ids of all keys.'
 
 function unknown(detail: string): HttpProblem {
   return new HttpProblem('ERR_KEY', detail, { status: 404, hint: listed })
