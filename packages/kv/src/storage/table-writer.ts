@@ -7,8 +7,13 @@ import { checksum, FOOTER_BYTES, MAGIC } from './tables.ts'
 
 /** The end of a block's content: the offset 0, the number of offsets, and the flag for no compression. */
 const BLOCK_END = Buffer.from([0, 0, 0, 0, 1, 0, 0, 0, 0])
-/** An upper bound for the size of a table's two index blocks, without the one key in them. */
-const INDEX_BYTES = 48
+/**
+ * The key of the data block in the index. It only has to sort after every stored key, and it is short
+ * so that the new table fits into the length of the original.
+ */
+const INDEX_KEY = Buffer.from([255, 0, 0, 0, 0, 0, 0, 0, 0])
+/** An upper bound for the size of a table's two index blocks. */
+const INDEX_BYTES = 64
 
 /**
  * Atomically replaces a LevelDB table by one with these pairs, which must be a subset of its own,
@@ -48,8 +53,7 @@ function encodeTable(
   length: number,
 ): { start: number; bytes: Buffer } {
   const data = encodeBlock(pairs)
-  const lastKeys = pairs.slice(-1).map(([key]) => key)
-  const mostBytes = data.length + 4 + (lastKeys[0]?.length ?? 0) + INDEX_BYTES + FOOTER_BYTES
+  const mostBytes = data.length + 4 + INDEX_BYTES + FOOTER_BYTES
   const start = Math.max(0, length - mostBytes)
   const writer = new ByteWriter(mostBytes)
   /** Appends a block, and returns its position and size as the index and the footer encode them. */
@@ -61,7 +65,7 @@ function encodeTable(
     return Buffer.from(place.take())
   }
   const dataPlace = add(data)
-  const places = [add(encodeBlock([])), add(encodeBlock(lastKeys.map((key) => [key, dataPlace])))]
+  const places = [add(encodeBlock([])), add(encodeBlock([[INDEX_KEY, dataPlace]]))]
   const blocksBytes = length - start - FOOTER_BYTES
   if (writer.length > blocksBytes) throw new Error('a rewritten table is longer than the original')
   const blocks = Buffer.concat([writer.take()], blocksBytes)
