@@ -60,7 +60,7 @@ function createProgram(
 ): Command {
   const program = plainCommand('hearsay', surroundings)
     .description(
-      "Members of a memberlist cluster on this machine and their operation, on the wire protocol\nof HashiCorp's memberlist.",
+      "Runs and operates the members of a cluster that uses the wire protocol\nof HashiCorp's memberlist.",
     )
     .version(version, '-V, --version', 'print the version')
     .addHelpText('after', `${exitCodeHelp}\n\n${globalExamples}`)
