@@ -7,14 +7,7 @@ import { ReplicaHistory } from './history.ts'
 import { KeyIndex } from './key-index.ts'
 import { type OwnWrite, OwnWrites } from './own-writes.ts'
 import { HORIZON_KEY, isHorizon, Retention } from './retention.ts'
-import {
-  BLIND_COUNTER,
-  MAX_COUNTER,
-  type Origin,
-  type Stamp,
-  Write,
-  type WriteFields,
-} from './write.ts'
+import { MAX_COUNTER, type Origin, type Stamp, Write, type WriteFields } from './write.ts'
 
 /**
  * Stamps more than ten years ahead are refused, so that a later write can always have a higher
@@ -187,13 +180,8 @@ export class ReplicaState {
     const floor = current !== undefined && !isTooFarAhead(current, time) ? current : undefined
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key) + (value?.length ?? 0)
     if (!this.makeRoom(key, bytes, current, time)) throw fullError(this.settings.maxBytes)
-    const next = stampAfter(floor, stampTime > time + FURTHEST_AHEAD_MS ? time : stampTime)
-    const isDelete = value === undefined
-    // A delete is blind if the key has no value here. A repeated delete is blind only if the delete
-    // that it replaces was.
-    const isBlind = isDelete && (current?.isDelete === true ? current.isBlind : !current?.hasValue)
-    const stamp = isBlind ? { ms: next.ms, counter: Math.max(next.counter, BLIND_COUNTER) } : next
-    return this.commit({ key, stamp, isDelete, expiresAt, value }, time)
+    const stamp = stampAfter(floor, stampTime > time + FURTHEST_AHEAD_MS ? time : stampTime)
+    return this.commit({ key, stamp, isDelete: value === undefined, expiresAt, value }, time)
   }
 
   /** Applies a write from another member, unless it is outdated or must be refused. */
@@ -226,6 +214,8 @@ export class ReplicaState {
     this.own(write)
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.entries.add(write)
+    // The stored record does not say whether a delete removed a value, so every delete counts.
+    write.isBlind = write.isDelete
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
     // Update `discardedUntil` from the stored tombstones, because 0.6 did not record every expiry
@@ -470,6 +460,8 @@ export class ReplicaState {
     const wasListed = current?.hasValue === true
     if (current !== undefined) this.release(current)
     this.entries.add(write, current)
+    // A repeated delete is blind only if the delete that it replaces was.
+    write.isBlind = write.isDelete && (current?.isDelete === true ? current.isBlind : !wasListed)
     this.hold(write, time)
     if (wasListed && !write.hasValue) this.keys?.remove(write.key)
     if (!wasListed && write.hasValue) this.keys?.add(write.key)

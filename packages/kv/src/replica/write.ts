@@ -13,11 +13,6 @@ export interface Stamp {
 
 export const MAX_MS = 2 ** 48 - 1
 export const MAX_COUNTER = 0xffff
-/**
- * The stamp of a delete of an absent key has this counter or a higher one. Every release stores and
- * replicates stamps, so this mark survives restarts and reaches new members.
- */
-export const BLIND_COUNTER = 0x8000
 
 /** The writer of a write: one process of one member. */
 export interface Origin {
@@ -60,6 +55,7 @@ const MAX_PACKED_BYTES = 512
 const IS_DELETE = 1 << 28
 const IS_HELD = 1 << 29
 const IS_PROVISIONAL = 1 << 30
+const IS_BLIND = 1 << 31
 
 /**
  * One write or delete of a key. It is the same on every replica, except that its value may be
@@ -75,7 +71,7 @@ export class Write implements WriteFields, Stamp {
   /** The write's identity: a 48-bit hash of its key, stamp and origin. */
   readonly digest: number
   /**
-   * The counter, the leaf and three flags share this field, because a replica holds millions of
+   * The counter, the leaf and four flags share this field, because a replica holds millions of
    * writes.
    */
   private bits: number
@@ -128,9 +124,13 @@ export class Write implements WriteFields, Stamp {
     this.bits = isProvisional ? this.bits | IS_PROVISIONAL : this.bits & ~IS_PROVISIONAL
   }
 
-  /** Whether this is a blind delete: a delete of a key that had no value at the deleting member. */
+  /** Whether this is a blind delete: as far as this process knows, it removed no value here. */
   get isBlind(): boolean {
-    return this.isDelete && this.counter >= BLIND_COUNTER
+    return (this.bits & IS_BLIND) !== 0
+  }
+
+  set isBlind(isBlind: boolean) {
+    this.bits = isBlind ? this.bits | IS_BLIND : this.bits & ~IS_BLIND
   }
 
   get stamp(): Stamp {

@@ -57,22 +57,6 @@ it('deletes of expired keys count towards the limit for absent keys', () => {
   expect(flood(one, 'a')).toBe(31)
 })
 
-it('deletes of existing keys do not count towards the limit for absent keys at a new or restarted member', () => {
-  const { world, one, two } = pair()
-  two.crash()
-  for (const key of keysOf('real', 64)) one.write(key, Buffer.from('v'))
-  world.run(10)
-  for (const key of keysOf('real', 64)) one.write(key, undefined)
-  world.run(100)
-  one.crash()
-  one.restart()
-  two.restart()
-  world.run(2_000)
-  expect(two.replica.state.tombstones).toBe(64)
-  world.partition((index) => index)
-  expect([flood(one, 'a'), flood(two, 'b')]).toEqual([28, 28])
-})
-
 it('the delete of an absent key survives a flood of such deletes during a partition', () => {
   const { world, one, two } = pair()
   world.partition((index) => index)
