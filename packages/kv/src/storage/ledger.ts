@@ -51,7 +51,7 @@ export class Ledger {
   /** Returns sorted keys that divide the records into about this many ranges of similar sizes. */
   splitKeys(ranges: number): Buffer[] {
     if (ranges <= 1) return []
-    const sample = this.checksums.sample(ranges * SAMPLES_PER_RANGE).sort(Buffer.compare)
+    const sample = this.checksums.sample(ranges * SAMPLES_PER_RANGE).sort((a, b) => a.compare(b))
     const step = Math.ceil(sample.length / ranges)
     return sample.filter((_, index) => index > 0 && index % step === 0)
   }
