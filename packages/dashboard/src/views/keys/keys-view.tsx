@@ -73,8 +73,8 @@ export function KeysView() {
 }
 
 /**
- * Lists the folders below the keys. They load later, so above the keys they would shift the list
- * under the pointer.
+ * Lists the folders. They are shown below the keys because they load later. If they were above,
+ * their arrival would shift the list of keys under the mouse pointer.
  */
 function Folders() {
   const problem = usePolling(pollFolders, () => foldersPauseMs)

@@ -14,7 +14,10 @@ export function silentCount(): number {
   return view.members.length - Object.keys(view.sees).length
 }
 
-/** The title when nothing is wrong. If the agent does not answer, it is in the past tense. */
+/**
+ * Returns the page's title for a healthy cluster. If the agent no longer answers, the title is in
+ * the past tense.
+ */
 export function calmTitle(): string {
   const count = matrix.value?.members.length ?? allMembers.value.length
   if (count < 2) return t('calmAlone', { name: localMember.value?.name ?? '?' })

@@ -18,7 +18,7 @@ export interface CellContent {
  */
 const maxLooked = 60
 
-/** Whether we know what this member sees at the moment shown. */
+/** Whether we have this member's view of the other members for the moment that the page shows. */
 export function isReporting(name: string): boolean {
   const isPast = moment.value !== undefined
   return matrix.value?.sees[name] !== undefined && (!isPast || past.value?.remembers(name) === true)
@@ -53,8 +53,8 @@ export function cellOf(row: BoardRow, column: BoardRow, isLost: boolean): CellCo
 }
 
 /**
- * Returns a function that counts the members which any observer sees in a given state. Members with
- * no recorded change count as alive.
+ * Returns a function that counts how many of `members` are in a given state according to at least
+ * one of the observing members (`witnesses`). Members with no recorded change count as alive.
  */
 function counter(witnesses: readonly string[], members: readonly string[]) {
   const { value: known } = past

@@ -5,7 +5,10 @@ import { LineChart } from './line-chart.tsx'
 
 const perSecond = (value: number): string => `${threeDigits(value)} /s`
 
-/** Charts of this agent on the same time axis as the members. The last four open on demand. */
+/**
+ * Charts of this agent's metrics, on the same time axis as the members' timelines. The last four
+ * charts are collapsed until the reader opens them.
+ */
 export function Charts() {
   const each = 1_000 / (history.value?.intervalMs ?? 1_000)
   return (

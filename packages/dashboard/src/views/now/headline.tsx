@@ -14,7 +14,7 @@ import { calmTitle, silentCount } from './calm-title.ts'
 import { lastDoubt } from './hour.ts'
 import { Calm, Steps } from './steps.tsx'
 
-/** The maximum number of additional verdicts to list below the main one. */
+/** The maximum number of further problems to list below the most serious one. */
 const maxMore = 4
 
 /** Shows the most serious problem, with its start, its evidence and the recommended steps. */
@@ -151,7 +151,8 @@ function CalmSince() {
 function linked(text: string, names: readonly string[]): ComponentChildren {
   const [name, ...others] = names
   const at = name === undefined ? -1 : text.indexOf(name)
-  // A saved member that has not come back has no details to link to.
+  // The agent may know a member only from the list that it saved before a restart. Until that
+  // member comes back, it has no details to link to.
   const isKnown = name !== undefined && matrix.value?.members.includes(name) === true
   if (!isKnown || at < 0) return others.length > 0 ? linked(text, others) : text
   return (

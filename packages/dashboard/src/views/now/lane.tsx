@@ -33,8 +33,8 @@ function bandsOf(row: BoardRow): Band[] {
 }
 
 /**
- * Returns the timeline of this agent when it is cut off: healthy until it began to suspect the
- * others, and lost since.
+ * Returns this agent's timeline for the case that it is cut off from the cluster. The agent is
+ * shown as healthy until it began to suspect the other members, and as unreachable from then on.
  */
 function ownBands(): Band[] {
   const verdict = matrix.value?.verdicts.find(({ code }) => code === 'cut-off')

@@ -5,7 +5,7 @@ import { begin, end } from '../../state/moment.ts'
 interface LineChartProps {
   readonly title: string
   readonly about: string
-  /** The columns of the history to add up. */
+  /** The columns of the agent's metrics history whose sum the chart shows. */
   readonly columns: readonly string[]
   /** A factor by which all values are multiplied. */
   readonly times?: number

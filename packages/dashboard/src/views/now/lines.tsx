@@ -21,7 +21,8 @@ const x = (at: number): number =>
   Math.round(((at - begin.value) / (end.value - begin.value)) * width * 10) / 10
 
 /**
- * The row for a group of members. Each member has a thin timeline, and a point for every observer.
+ * The row for a group of members. Each member has a thin timeline, and one dot for each observing
+ * member that shows how that observer sees it.
  */
 export function Lines({ row, columns }: LinesProps) {
   const { members, name } = row

@@ -38,7 +38,8 @@ function Command({ text }: { readonly text: string }) {
       await navigator.clipboard.writeText(text)
       isCopied.value = true
     } catch {
-      // Without HTTPS the browser may refuse. The reader can still select the text.
+      // Without HTTPS the browser may deny access to the clipboard. The reader can still select the
+      // text.
     }
   }
   return (

@@ -9,8 +9,8 @@ import { usePolling } from '../../state/polling.ts'
 import { pollTopics, type TopicsRead, topicsRead } from '../../state/topics.ts'
 
 /**
- * Fewer waiting bytes than this are not shown, because our own request for this table uses the link
- * too.
+ * A link's send backlog is shown only from this many bytes on, because our own request for this
+ * table uses the link too.
  */
 const minShownBytes = 1_000
 
