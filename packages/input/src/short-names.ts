@@ -1,5 +1,8 @@
 const separator = /[-_.:/ ]/
-/** The length of the random suffix in the name of a Kubernetes pod. */
+/**
+ * How many characters to keep, counted from the first one in which two names differ. Five is the
+ * length of the random suffix in the name of a Kubernetes pod.
+ */
 const keptAfterDifference = 5
 
 /**

@@ -15,7 +15,10 @@ export function cleanEnvironment(environment: Environment): Environment {
   return Object.fromEntries(entries)
 }
 
-/** A Service called `hearsay` makes Kubernetes set HEARSAY_PORT to `tcp://10.0.0.1:80`. */
+/**
+ * Whether Kubernetes, and not the user, has set this variable. A Service called `hearsay` makes
+ * Kubernetes set HEARSAY_PORT to a value such as `tcp://10.0.0.1:80`.
+ */
 export function isServiceLink(name: string, text: string): boolean {
   return name.endsWith('_PORT') && /^(?:tcp|udp|sctp):\/\//.test(text)
 }
@@ -65,7 +68,8 @@ export function cleanJoinAddress(text: string): string | undefined {
   try {
     const { host, kind } = parseJoinAddress(address, 0)
     const isName = host.length <= 254 && /^(?:[\p{L}\p{M}\p{N}_-]{1,63}(?:\.|$))+$/u.test(host)
-    // Digits and dots are a mistyped IPv4 address or a lone port, never a name.
+    // A host that consists only of digits and dots is a mistyped IPv4 address or a lone port, never
+    // a host name.
     return kind === 'literal' || (isName && /[^\d.]/.test(host)) ? address : undefined
   } catch {
     return undefined
