@@ -89,13 +89,14 @@ export const kvLimits = {
    */
   waitingMessages: 4_096,
   /**
-   * How many writing processes (origins) a replica keeps a history of. With more origins, a key
-   * that was deleted long ago can reappear.
+   * The maximum number of writing processes (origins) for which a replica records which writes it
+   * has received. With more origins, a key that was deleted long ago can reappear.
    */
   origins: 1_024,
   /**
-   * How many ranges of write numbers the history keeps for each origin. Writes that do not fit into
-   * these ranges are still accepted.
+   * The maximum number of ranges in which a replica records the sequence numbers that it has
+   * received from one writing process. A write that does not fit into these ranges is still
+   * accepted.
    */
   ranges: 1_024,
   /** The maximum size of a member's name in UTF-8. */

@@ -116,7 +116,9 @@ export type Change =
       readonly origin: string
       readonly value: Uint8Array
       readonly expiresAt?: number
-      /** Marks the final put of the whole state that follows a `reset`. */
+      /**
+       * After a `reset`, all current keys follow as puts. This flag marks the last of those puts.
+       */
       readonly last?: true
       /**
        * Pass this as `since` to resume watching after this change. It is valid only for the same
@@ -269,16 +271,16 @@ export interface KvStats extends DeprecatedStats {
    */
   readonly missed: number
   /**
-   * The number of messages sent to other stores. The next fields count their bytes, and the same
-   * for received messages.
+   * The number of messages sent to other stores. The next three fields count the bytes sent, the
+   * messages received and the bytes received.
    */
   readonly messagesSent: number
   readonly bytesSent: number
   readonly messagesReceived: number
   readonly bytesReceived: number
   /**
-   * Gauge: the writing processes that this member keeps a history of. Each restart of a member
-   * counts as a new process.
+   * Gauge: the number of processes for which this member records which writes it has received. Each
+   * restart of a member counts as a new process.
    */
   readonly origins: number
   /**

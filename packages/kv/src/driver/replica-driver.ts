@@ -66,8 +66,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   ): Promise<ReplicaDriver> {
     const driver = new ReplicaDriver(settings, storage, storage && readMeta(storage), runtime)
     if (storage !== undefined) await driver.load(storage)
-    // The stored history lists writes that the damage may have destroyed, so it must be
-    // overwritten.
+    // The stored history (the record of all received writes) may list writes that were lost when
+    // the storage was damaged, so it must be overwritten.
     if (storage?.damage !== undefined) driver.replica.state.markUnsaved()
     await driver.saver.probe()
     return driver
@@ -105,8 +105,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     const { peers, state } = this.replica
     const { isCaughtUpWith = true, sum = 0 } = peers.get(member) ?? {}
     this.replica.memberDown(this.instant(), member)
-    // Equal sums mean that nothing is lost. The member's handover can make the sums equal before
-    // our own comparison has ended.
+    // If the member's checksum of its entries equals ours, no key is lost. That can happen before
+    // our own comparison has ended, because a leaving member sends us its entries.
     if (!isCaughtUpWith && sum !== 0 && sum !== state.entries.total) this.onSourceLost?.(member)
   }
 

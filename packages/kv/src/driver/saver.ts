@@ -4,9 +4,9 @@ import { type CancelTimer, type Clock, systemRuntime } from './runtime.ts'
 
 const RETRY_MS = 1_000
 /**
- * How long new changes wait for the previous batch to finish. On a slow disk they then form a batch
- * of their own, which keeps batches small and lets the replica count them against its limit on
- * waiting bytes.
+ * How long new changes are collected while an earlier batch is still being written. After this time
+ * they form a batch of their own, even on a slow disk. That keeps batches small, and lets the
+ * replica count the changes against its limit on unstored bytes.
  */
 const GATHER_MS = 10
 

@@ -39,8 +39,9 @@ export class WriteBarrier {
   }
 
   /**
-   * Returns a promise for each peer's name. It resolves with true once the peer has the writes
-   * after `mark`, and with false if the peer confirms nothing for `patienceMs`.
+   * Returns one promise for each peer, by name. A promise resolves with true once that peer has the
+   * local writes whose sequence numbers are above `mark`, and with false if the peer confirms
+   * nothing for `patienceMs`.
    */
   wait(mark: number, patienceMs: number): Map<string, Promise<boolean>> {
     const { driver } = this
@@ -77,7 +78,10 @@ class WriteReceipts {
   /** For each waiting call, the number of the transfer that covers its writes. */
   private readonly waiters = new Map<() => void, number>()
   private transfers = 0
-  /** The oldest mark of the calls that wait for the next transfer. */
+  /**
+   * The lowest `mark` (a local write's sequence number) among the calls of `wait` that the next
+   * transfer will serve.
+   */
   private nextMark: number | undefined
   private isRunning = false
   private progressAt = 0
@@ -150,8 +154,8 @@ class WriteReceipts {
     for (let leaf = 0; leaf < LEAVES; leaf++) {
       const confirmed = confirmedIn[leaf]
       if (lastWriteIn[leaf] <= Math.max(mark, confirmed)) continue
-      // The leaf can be marked as confirmed in advance: transfers run one at a time, so no other
-      // transfer reads the mark before the peer has confirmed the window.
+      // The leaf can be recorded as confirmed in advance. Transfers run one at a time, so no other
+      // transfer reads `confirmedIn` before the peer has confirmed these writes.
       confirmedIn[leaf] = lastWriteIn[leaf]
       for (const write of state.entries.writesIn(leaf)) {
         const isOurs = write.origin.name === state.self.name

@@ -229,10 +229,10 @@ class GoExampleStore extends BaseStore implements KvStore {
   }
 
   /**
-   * Merges another member's state during a join, in which each side gets the other's state. Members
-   * of the Go example always take the other's value of a key that both had, so they swap values.
-   * This store keeps the greater value and sends it again. A Go member then takes that value, and
-   * two hearsay members reach the same result.
+   * Merges another member's state during a join, in which each side gets the other's state. If both
+   * sides have a key, a Go member always adopts the other side's value, so two Go members swap
+   * their values. This store instead keeps the greater value and sends it again. A Go member then
+   * adopts that value, and two hearsay members both choose it.
    */
   private merge(state: Uint8Array): void {
     this.counters.bytesReceived += state.length

@@ -52,8 +52,8 @@ export class Spreader {
   spread(key: string, update: Uint8Array): void {
     if (this.peers === 0) return
     if (update.length > this.list.packetBudget || this.streamer.has(key)) {
-      // Replace the key's gossip by an empty message, or it would repeat the older value after this
-      // update has arrived.
+      // Replace the key's queued gossip by an empty message. Otherwise gossip would repeat the
+      // older value after this update has arrived.
       if (this.gossiped.delete(key)) this.gossip(key, joinUpdates([]))
       this.streamer.add(key, update, this.others())
       return

@@ -17,16 +17,23 @@ import { encodeHistory, encodeTime } from './meta.ts'
 import type { OwnWrite } from './own-writes.ts'
 import type { UnsavedChanges } from './state.ts'
 
-/** A history with up to this many origins is stored with every batch. */
+/**
+ * The history records the writes received from each writing process (origin). Up to this many
+ * origins, it is stored with every batch.
+ */
 const SMALL_HISTORY = 64
-/** Each further origin adds this much to the interval at which the history is stored. */
+/**
+ * Each origin beyond `SMALL_HISTORY` adds this much to the interval at which the history is stored.
+ */
 const HISTORY_MS_PER_ORIGIN = 10
 
 /** Changes that are stored together. Encode a batch before the replica changes again. */
 export interface ReplicaBatch extends UnsavedChanges {
   /** The approximate size of the keys and values. */
   readonly bytes: number
-  /** Whether the history is stored with this batch. */
+  /**
+   * Whether the replica's history (its record of all received writes) is stored with this batch.
+   */
   readonly hasHistory: boolean
 }
 
@@ -56,7 +63,10 @@ export class Batches {
    */
   private lastTaken = 0
   private lastFinished = 0
-  /** The size of the changes that wait to be tried again. Undefined unless the storage is refusing. */
+  /**
+   * The size of the changes that the storage failed to write and that will be retried. Undefined
+   * while the storage works.
+   */
   private refusedBytes: number | undefined
   private historyStoredAt = Number.NEGATIVE_INFINITY
   /** The waiting messages, oldest first. Their number is limited by `kvLimits.waitingMessages`. */
@@ -127,13 +137,16 @@ export class Batches {
     return undone
   }
 
-  /** Sends a message that lists writes that we hold, once all changes up to now are stored. */
+  /**
+   * Waits until all changes so far are stored, and then sends the message. Use this for messages
+   * that list the writes that we hold.
+   */
   send(member: string, message: KvMessage, token?: SendToken): void {
     const { core, messages } = this
     const bytes = encodeMessage(message)
     const afterBatch = this.lastTaken + (this.hasUnsaved ? 1 : 0)
-    // While the storage refuses, all unstored writes came from other members and will not be undone.
-    // Only a confirmation has to wait then, because it promises that a write is stored.
+    // While the storage is failing, all unstored writes came from other members and will not be
+    // undone. Only a confirmation has to wait then, because it promises that a write is stored.
     const mayGoUnstored = this.refusedBytes !== undefined && message.type !== 'confirm'
     if (afterBatch <= this.lastFinished || mayGoUnstored) core.sendEncoded(member, bytes, token)
     else if (messages.length >= kvLimits.waitingMessages) core.dropMessage(token)

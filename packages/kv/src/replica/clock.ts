@@ -12,14 +12,17 @@ import type { Instant } from './effects.ts'
 export class Clock {
   private readonly maxSkewMs: number
   /**
-   * Our own clock is trusted while its lead is within `maxSkewMs` of this range, which spans the
-   * middle leads of the other members.
+   * The range between the middle values of the other members' leads (their clocks' offsets from our
+   * monotonic clock). Our own clock is trusted while its lead is within `maxSkewMs` of this range.
    */
   private lowest = Number.NEGATIVE_INFINITY
   private highest = Number.POSITIVE_INFINITY
   private others: readonly number[] = []
   private lead: number | undefined
-  /** The lead of our time at the last moment when the other members' clocks agreed with ours. */
+  /**
+   * The offset of the replica's time from our monotonic clock, as of the last moment when the other
+   * members' clocks agreed with ours.
+   */
   private agreedLead = Number.NEGATIVE_INFINITY
   private jumpedAt = Number.NEGATIVE_INFINITY
 
@@ -27,7 +30,7 @@ export class Clock {
     this.maxSkewMs = maxSkewMs
   }
 
-  /** Sets the leads of the other members' clocks, as far as they are known. */
+  /** Sets the known offsets (leads) of the other members' clocks from our monotonic clock. */
   compare(leads: readonly number[]): void {
     this.others = [...leads].sort((one, other) => one - other)
     const half = this.others.length / 2
@@ -52,9 +55,10 @@ export class Clock {
   }
 
   /**
-   * Returns the time for a new stamp. If our clock was set back, a write stamped with it could lose
-   * against an older write whose tombstone we have forgotten. So if the only other member still has
-   * the time that both agreed on, we keep stamping with that time.
+   * Returns the time for a new write's timestamp. If our clock was set back, a write stamped with
+   * the new time could lose against an older write whose tombstone we have forgotten. So if there
+   * is only one other member, and its clock still follows the time that we both had before, we keep
+   * using that time.
    */
   stampTime(at: Instant): number {
     const { agreedLead, others } = this

@@ -11,8 +11,8 @@ import type { Origin, Write } from './write.ts'
 const MOST_PAUSE_MS = 30_000
 const MOST_TRIES = 4
 /**
- * The maximum number of keys that a peer may offer in one leaf. Real leaves are far smaller, so
- * this only stops a peer that invents keys.
+ * The maximum number of keys that a peer may send us for one leaf of the hash tree. Real leaves are
+ * far smaller, so this only stops a peer that invents keys.
  */
 const MAX_OFFERED_KEYS = 65_536
 
@@ -38,7 +38,8 @@ interface Comparison {
    */
   history: ReplicaHistory | undefined
   /**
-   * The peer's origin and discard time, from its last answer. Undefined if it runs 0.6 or earlier.
+   * The id of the peer's process and its `ReplicaState.discardedUntil`, from its last answer.
+   * Undefined if the peer runs 0.6 or earlier.
    */
   evidence: Responder | undefined
   /**
@@ -58,9 +59,9 @@ interface Comparison {
    */
   readonly ahead: Set<Write>
   /**
-   * Our origin and our counts of old pushes and undone writes when the comparison began. If any of
-   * them changes, leaves that were already compared may have changed, and the peer's history is not
-   * merged.
+   * Our origin (the identity under which we write), `IncomingWrites.oldPushes` and
+   * `OwnWrites.undone` when the comparison began. If any of the three changes, leaves that were
+   * already compared may have changed, and the peer's history is not merged.
    */
   readonly self: Origin
   readonly oldPushes: number
@@ -181,8 +182,8 @@ export class Comparisons {
       current.history = new ReplicaHistory()
       current.history.merge(answer.history)
     }
-    // A small store sends its writes with this answer. Any that we do not accept leave their leaf
-    // different, and are requested below.
+    // A peer with a small store includes its writes in this answer. If we do not accept one of
+    // them, its leaf still differs and is requested below.
     current.taken += this.inbox.receive(peer, answer.evidence?.writes ?? []).taken
     const { state, time } = this.core
     for (const [leaf, sum] of state.entries.differingLeaves(answer.groups)) {
@@ -300,8 +301,8 @@ export class Comparisons {
       return
     }
     const { entries, isFull, room: free } = this.core.state
-    // Until we know that we are full, we claim extra room. Only a value that does not fit can show
-    // us that we are full.
+    // Until we know that the store is full, we report more room than we have. The store only learns
+    // that it is full when it receives a value that does not fit.
     const room = Math.min(free + (isFull ? 0 : kvLimits.valueBytes), Number.MAX_SAFE_INTEGER)
     const leaves: { leaf: number; digests: number[] }[] = []
     let count = 0
@@ -352,14 +353,15 @@ export class Comparisons {
     const isConclusive = absent !== undefined && isWhole
     if (isConclusive) this.nextHistoryAt = at.now + 1_000 + 100 * state.history.size
     // Ignore a peer whose clock is far ahead, because it has expired keys that are still valid.
-    // Releases up to 0.6 do not report their discard time, so their clock stands in for it.
+    // Releases up to 0.6 do not report `discardedUntil`, so for them we use the time of the peer's
+    // clock.
     const discardedUntil =
       evidence?.discardedUntil ?? at.now + (peer.clockLead ?? Number.NEGATIVE_INFINITY)
     if (discardedUntil > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
     const isAbsent = (write: Write): boolean =>
       state.live(write.key, time) === write &&
-      // A peer whose clock is slightly ahead may have expired this value, and a full store forgets
-      // it at once.
+      // A peer whose clock is slightly ahead may have expired this value. If its store is full, it
+      // keeps no tombstone for the value.
       !write.isOver(discardedUntil) &&
       !ahead.has(write) &&
       history.has(write.origin.id, write.number)

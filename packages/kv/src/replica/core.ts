@@ -51,8 +51,8 @@ export class ReplicaCore {
   }
 
   /**
-   * Switches to a new origin if a peer has a write from our origin that we never made. That means a
-   * forgery or a bug.
+   * Switches to a new origin (the identity under which we write) if a peer reports a write from our
+   * origin that we never made. Such a write means a forgery or a bug.
    */
   checkOwnNumber(originId: string, number: number): void {
     const { state } = this

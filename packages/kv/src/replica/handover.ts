@@ -6,14 +6,14 @@ import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
 
 /**
- * A transfer counts as stalled after this time without progress, plus the time that its largest
- * value may take.
+ * A transfer counts as stalled after this time without progress, plus the time needed to send its
+ * largest value over a slow link.
  */
 const STALL_MS = 5_000
 const SLOWEST_BYTES_PER_MS = 1_000
 /**
- * After this time without progress, the handover is complete if the peer's last status had the same
- * sum as ours.
+ * After this time without progress, the handover counts as complete if the peer last reported the
+ * same checksum of its entries as we have.
  */
 const SILENCE_MS = 400
 
@@ -104,8 +104,8 @@ export class ReplicaHandover {
 
   private fillWindow(): void {
     while (this.window.size < kvLimits.fetches / 2) {
-      // A new member fetches the leaves from the first one on, so the handover starts with the last
-      // one.
+      // A new member fetches the leaves of the hash tree in ascending order, so the handover starts
+      // with the last leaf.
       const leaf = this.leaves.pop()
       if (leaf === undefined) return
       for (const write of this.core.state.entries.writesIn(leaf)) {

@@ -43,8 +43,8 @@ export class ReplicaHistory {
    */
   private readonly forgotten = new Map<string, NumberRanges>()
   /**
-   * The number of entries that the replica holds from each origin. It has no more keys than there
-   * are entries.
+   * The number of entries that the replica holds from each origin (writing process). This map never
+   * has more keys than the replica has entries.
    */
   private readonly held = new Map<string, number>()
   private knownSum: number | undefined
@@ -92,7 +92,8 @@ export class ReplicaHistory {
     for (const [originId, numbers] of other.byOrigin) {
       count += numbers.countOutside(this.recall(originId), limits.get(originId) ?? Infinity)
     }
-    // A full history may have forgotten writes that we still hold. Those writes were not missed.
+    // A history that has reached its limit on origins may have forgotten writes that we still hold.
+    // Those writes were not missed.
     for (const { origin, number } of this.isFull && count > 0 ? entries : []) {
       const isCounted = other.has(origin.id, number) && number < (limits.get(origin.id) ?? Infinity)
       if (isCounted && this.recall(origin.id)?.has(number) !== true) count--
@@ -128,9 +129,9 @@ export class ReplicaHistory {
    */
   merge(others: readonly OriginHistory[]): void {
     const places = new Map([...this.needed].map((originId, place) => [originId, place]))
-    // Decide the order in which origins are forgotten. An origin with new writes is placed before
-    // the origins that follow it in the other list. It never displaces the newer half of our
-    // origins, since the other list may be months old.
+    // Decide the order in which origins are forgotten. If the other history has new writes from an
+    // origin, that origin is placed before the origins that follow it in `others`. It never
+    // displaces the newer half of our origins, since the other history may be months old.
     let place = kvLimits.origins / 2
     for (const { originId, numbers } of [...others].reverse()) {
       const ours = places.get(originId)

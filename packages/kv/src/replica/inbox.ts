@@ -25,8 +25,9 @@ interface Fetch {
  */
 export class IncomingWrites {
   /**
-   * The number of pushes that brought values old enough to have been deleted. A running comparison
-   * may already have passed their leaves.
+   * The number of pushes that brought values so old that another member may have deleted them and
+   * forgotten the tombstone. A running comparison may already have passed those keys, so it watches
+   * this counter.
    */
   oldPushes = 0
   private readonly core: ReplicaCore
@@ -149,8 +150,8 @@ export class IncomingWrites {
       keys.push(key)
     }
     if (keys.length > 0) this.core.send(peer.name, { type: 'fetch', keys })
-    // Compare again at once. The last comparison seemed to bring nothing because its values had to
-    // be fetched, and there may be more.
+    // Compare again at once. The last comparison counted as fruitless only because its values had
+    // to be fetched separately, and the peer may have more writes for us.
     else if (!this.core.state.isFull) peer.nextComparisonAt = 0
   }
 

@@ -16,7 +16,11 @@ const USUAL_DROPS_PART = 0.1
  * next comparison finds the rest.
  */
 const KEYS_AT_ONCE = 50_000
-/** How long we wait for another peer to prove a deletion, before we write a disputed key again. */
+/**
+ * A key is disputed if a peer has received its value but no longer holds it, and nothing shows that
+ * it was deleted. We wait this long for another peer to prove the deletion, and then write the key
+ * again.
+ */
 const PATIENCE_MS = 20_000
 
 /** The result of a comparison with a peer. */
@@ -35,31 +39,38 @@ export interface Findings {
  * the absent values only if we have missed at least as many of the peer's writes. Otherwise the
  * deletion is in doubt, and we write the values again. docs/internals/kv.md has the full argument.
  *
- * These predicates, here and in state.ts and retention.ts, decide by a write's age:
+ * The predicates below, here and in state.ts and retention.ts, classify a write by its age. The
+ * expiry horizon is the time up to which expired keys have been evicted to make room.
  *
- * - `isTooFarAhead`: over ten years ahead. The write is refused, so nobody can block a key.
- * - `isAhead`: over an hour ahead, so of unknown age. The write is refused and dropped as if it
- *   were old. A holder on 0.7, or with the fast clock, keeps it.
- * - `isYoung`: under an hour old. The write does not count as missed, since its tombstone would
- *   exist, unless expired keys are evicted.
- * - `mayBeDeleted`: an hour old, or `isOld`. The write is refused if it was seen before and is
- *   gone.
- * - `isForgottenEarly`: one to two hours old in a full store, or expired by the horizon. Its
+ * - `isTooFarAhead`: over ten years ahead. The write is refused, so that nobody can block a key.
+ * - `isAhead`: over an hour ahead, so its real age is unknown. The write is refused and dropped as
+ *   if it were old. A member that holds it keeps it if that member runs 0.7 or has the fast clock.
+ * - `isYoung`: under an hour old. The write does not count as missed, because a tombstone that
+ *   young would still exist, unless expired keys are being evicted.
+ * - `mayBeDeleted`: an hour old, or `isOld`. The write is refused if we have received it before and
+ *   no longer hold it.
+ * - `isForgottenEarly`: one to two hours old in a full store, or expired before the horizon. Its
  *   tombstone is evicted.
- * - `isForgotten`: 24 hours old, or `isForgottenEarly`. Its tombstone is no longer taken.
- * - `isBehindHorizon`: older than the last day's expiry horizon. Its successor may be forgotten.
- * - `isOld`: `isForgotten` or `isBehindHorizon`. The value is dropped if the count above allows it.
- * - `mayBeReturning`: `isOld`, and missing although we had caught up, with a full history. The
- *   write is taken, with the warning `kv-kept`.
+ * - `isForgotten`: 24 hours old, or `isForgottenEarly`. Its tombstone is no longer accepted.
+ * - `isBehindHorizon`: older than an expiry horizon from the last day. The write that replaced it
+ *   may have been forgotten.
+ * - `isOld`: `isForgotten` or `isBehindHorizon`. The value is dropped if we have missed enough
+ *   writes, as described above.
+ * - `mayBeReturning`: `isOld`, and missing here although we had caught up, while our history of
+ *   received writes is at its size limit. The write is accepted, with the warning `kv-kept`.
  *
  * Releases up to 0.6 do not list the writes that they lack. We collect their `deleted` messages
- * instead, and make the count when those begin to repeat. We do the same with any peer while we
- * have no room for all of its keys. We add an older release's history when each leaf that we
- * fetched has the announced sum, or had no old value and has been written to since.
+ * instead, and count the missed writes once those messages begin to repeat. We do the same with any
+ * peer while we have no room for all of its keys. We merge the history of such an older peer only
+ * if each hash tree leaf that we fetched either has the sum that the peer announced, or had no old
+ * value and has been written to since.
  */
 export class LongAbsence {
   private readonly core: ReplicaCore
-  /** Absent values whose deletion a peer has proved, but which are too young to drop yet. */
+  /**
+   * Values that a peer has shown to be deleted, but that were written too recently to be dropped
+   * yet.
+   */
   private readonly explained = new WeakSet<Write>()
 
   constructor(core: ReplicaCore) {
@@ -71,14 +82,15 @@ export class LongAbsence {
   }
 
   /**
-   * Remembers a recent write of the peer. That write and its successors are too young to be
-   * deletions with forgotten tombstones, so they will not count as missed.
+   * Remembers a recent write of the peer. That write and the peer's later writes are too recent to
+   * be deletions whose tombstones are forgotten, so `countMissed` leaves them out.
    */
   pushed(peer: ReplicaPeer, { writes }: MessageOf<'push'>): void {
     const first = writes.at(0)
     if (first?.origin.name !== peer.name) return
-    // If the stamp is in the future, use the time of the peer's last prompt answer instead. The
-    // arrival time would not do, since this process may have been frozen.
+    // If the write's timestamp is in the future, use the time at which the peer last answered a
+    // status message promptly. The arrival time would be unreliable, since this process may have
+    // been frozen.
     const ms = first.ms < this.core.time + this.core.settings.maxSkewMs ? first.ms : peer.answeredMs
     if (!this.isYoung({ ms })) return
     if (peer.recent?.origin.id === first.origin.id && this.isYoung(peer.recent)) return
@@ -101,8 +113,9 @@ export class LongAbsence {
   }
 
   /**
-   * Drops the absent values if missed writes explain them, and otherwise writes them again after a
-   * wait. Returns true if no absent value remains.
+   * Handles our values that the peer has received but no longer holds (`absent`). Drops them if we
+   * have missed enough of the peer's writes to account for their deletion, and otherwise writes
+   * them again after a wait. Returns true if no such value remains.
    */
   settle(peer: ReplicaPeer, { history, absent }: Findings): boolean {
     const { at, peers, state, time } = this.core
@@ -110,8 +123,8 @@ export class LongAbsence {
       peer.doubtedSince = undefined
       return true
     }
-    // The doubt stays until no value is absent. Otherwise the last few keys that the peer has lost
-    // would pass for deleted keys.
+    // `doubtedSince` stays set until the peer lacks none of our values. Otherwise the last few keys
+    // that the peer has lost would be mistaken for deleted keys.
     if (absent.length > this.countMissed(history)) peer.doubtedSince ??= at.now
     if (peer.doubtedSince === undefined) {
       const old = absent
@@ -131,8 +144,8 @@ export class LongAbsence {
   private countMissed(history: ReplicaHistory): number {
     const { peers, state } = this.core
     const youngFrom = new Map<string, number>()
-    // Young writes count as missed only if there is an expiry horizon, because a store that evicts
-    // expired keys forgets young writes too.
+    // Recent writes count as missed only if some store has evicted expired keys to make room, which
+    // `HORIZON_KEY` shows. Such a store forgets recent writes too.
     if (state.entries.get(HORIZON_KEY) === undefined) {
       for (const { recent } of peers.speakers) {
         if (recent !== undefined && this.isYoung(recent)) {

@@ -9,21 +9,24 @@ export class ReplicaPeer {
    */
   clockLead: number | undefined
   /**
-   * Our time when the peer last answered a status promptly. Any push that arrives later was sent
-   * after that time.
+   * The replica's time when the peer last answered a status message promptly. Any push that arrives
+   * later was sent after that time.
    */
   answeredMs = 0
   /**
-   * Whether we had all of the peer's writes at the end of the last comparison, or at a later
-   * status.
+   * Whether we had all of the peer's writes at the end of the last comparison, or when a later
+   * status message arrived.
    */
   isCaughtUpWith = false
   /**
-   * Whether `isCaughtUpWith` was ever true before. That flag is cleared by a comparison that finds
-   * values still in transit, and this one is not.
+   * Whether `isCaughtUpWith` was ever true before. A comparison that finds values still in transit
+   * clears `isCaughtUpWith`, but this flag stays set.
    */
   wasCaughtUpWith = false
-  /** How many statuses in a row had a different sum than ours. */
+  /**
+   * How many of the peer's status messages in a row had a checksum of its entries that differed
+   * from ours.
+   */
   differences = 0
   /**
    * When the next comparison with the peer may begin, and the current pause between comparisons.
@@ -31,8 +34,8 @@ export class ReplicaPeer {
   nextComparisonAt = 0
   pauseMs = 0
   /**
-   * How many local writes were pushed to the peer or skipped. The peer gets skipped writes by
-   * comparing.
+   * How many local writes were pushed to the peer or skipped. The peer finds skipped writes when it
+   * next compares its entries with ours.
    */
   pushed: number
   /** Other members' writes that we pushed to the peer because they had replaced ours. */
@@ -87,8 +90,9 @@ export class Peers {
   }
 
   /**
-   * The peers that local writes are pushed to. In a large cluster these are only the members that
-   * follow us by name, so that each member gets pushes from equally many others.
+   * The peers that local writes are pushed to. In a large cluster these are only the members whose
+   * names come next after ours in sorted order, so that each member gets pushes from equally many
+   * others.
    */
   get pushTargets(): readonly ReplicaPeer[] {
     return this.targets

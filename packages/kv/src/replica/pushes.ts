@@ -22,7 +22,7 @@ const WINDOW = 4
 
 /**
  * Sends new local writes to the peers as soon as they are stored. A lost push is not resent: the
- * peer finds the missing writes by comparing.
+ * peer finds the missing writes when it next compares its entries with ours.
  */
 export class Pushes {
   private readonly core: ReplicaCore
@@ -139,8 +139,8 @@ export class Pushes {
   }
 
   /**
-   * Returns another member's write that has replaced ours. It is pushed instead of ours, or the
-   * peer might have neither write.
+   * Returns another member's write that has replaced our write of this key. We push that write in
+   * place of ours, because otherwise the peer might have neither.
    */
   private foreignWinner({ key }: Write, peer: ReplicaPeer): Write | undefined {
     const { entries, self } = this.core.state
@@ -150,8 +150,8 @@ export class Pushes {
   }
 
   /**
-   * Removes the writes that all peers have got from the queue, or all writes if a peer is too far
-   * behind.
+   * Removes from the queue the writes that have been pushed to every peer. Empties the queue if a
+   * peer is too far behind.
    */
   private forget(): void {
     const isTooLong = this.writes.length > kvLimits.pushedWrites

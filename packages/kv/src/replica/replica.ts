@@ -19,8 +19,9 @@ import type { Write } from './write.ts'
 
 const ENDS_AT_ONCE = 2_048
 /**
- * How many due entries each local write expires or forgets. A key is due twice, as a value and as a
- * tombstone, so this rate outruns any writer.
+ * How many overdue entries are cleaned up during each local write. A key needs at most two
+ * cleanups, one to expire its value and one to forget its tombstone, so this rate keeps up with any
+ * writer.
  */
 const ENDS_PER_WRITE = 4
 /**
@@ -267,7 +268,7 @@ export class Replica {
 
   /**
    * Sets the current time at the start of a call. If the clock turns out to have been ahead, this
-   * undoes the early expiries.
+   * also repairs the entries that expired too early.
    */
   private enter(at: Instant): void {
     const { core, state } = this

@@ -10,7 +10,10 @@ import type { Write } from './write.ts'
  */
 export const HORIZON_KEY = '\0hearsay:expiry-horizon'
 
-/** The expiry horizon advances in steps of this size, so that it is seldom written. */
+/**
+ * The expiry horizon is the time up to which expired keys have been evicted. It advances in steps
+ * of this size, so that it is seldom written.
+ */
 const HORIZON_STEP_MS = 1_000
 
 /** Decides when values expire, and how long deleted and expired keys are remembered. */
@@ -21,7 +24,8 @@ export class Retention {
   private forgottenUntil = 0
   private readonly settings: KvSettings
   /**
-   * The entries that are never evicted before their deadline: values, and the horizon's tombstone.
+   * The entries that are never evicted before their deadline: values, and the tombstone of
+   * `HORIZON_KEY`.
    */
   private readonly fixed = new Deadlines()
   private readonly deleted = new Deadlines()
@@ -51,7 +55,8 @@ export class Retention {
     const at = Math.max(endOf(write) + tombstoneLifeMs, time + tombstoneLifeMs / 8)
     if (isHorizon(write)) {
       this.fixed.add(at, write)
-      // Ignore a horizon in the future, which comes from a wrong clock.
+      // Ignore a `HORIZON_KEY` whose timestamp is in the future, because it comes from a wrong
+      // clock.
       if (write.ms <= time + maxSkewMs) this.horizon = Math.max(this.horizon, write.ms)
     } else if (write.isDelete) this.deleted.add(at, write)
     else this.expired.add(at, write)
@@ -72,9 +77,9 @@ export class Retention {
   }
 
   /**
-   * Returns a tombstone that may be forgotten to make room, and advances the expiry horizon if
-   * necessary. Deletes stay for at least an hour, and are evicted by whole hours, so that full
-   * replicas forget the same ones.
+   * Returns a tombstone that may be forgotten to make room, and advances `horizon` if necessary.
+   * The tombstone of a delete stays for at least an hour. These tombstones are evicted one whole
+   * hour at a time, so that all full replicas forget the same ones.
    */
   evictable(time: number): Write | undefined {
     const hourMs = leastTombstoneLifeMs(this.settings)
@@ -88,8 +93,8 @@ export class Retention {
   }
 
   /**
-   * Whether this tombstone is due to be forgotten. For a value, the answer is that for a tombstone
-   * of the same age.
+   * Whether this tombstone is due to be forgotten. Given a write with a value, returns whether a
+   * tombstone of the same age would be.
    */
   isForgotten(write: Write, time: number): boolean {
     return endOf(write) + this.settings.tombstoneLifeMs <= time || this.isForgottenEarly(write)

@@ -175,8 +175,8 @@ export class ReplicaState {
     stampTime = time,
   ): Write {
     const current = this.entries.get(key)
-    // The new stamp need not beat a stamp that is too far ahead, because no other member has
-    // accepted that write.
+    // The new timestamp need not exceed the current one if that is over ten years ahead, because no
+    // other member has accepted such a write.
     const floor = current !== undefined && !isTooFarAhead(current, time) ? current : undefined
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key) + (value?.length ?? 0)
     if (!this.makeRoom(key, bytes, current, time)) throw fullError(this.settings.maxBytes)
@@ -195,8 +195,8 @@ export class ReplicaState {
     const isOver = write.isOver(time)
     if (isOver) this.endValue(write)
     else if (!write.hasValue) return 'value-missing'
-    // A tombstone that is due to be forgotten stays out of the history, since we may still be sent
-    // the value that it replaced.
+    // A tombstone that is due to be forgotten is not recorded as received, since we may still be
+    // sent the value that it replaced.
     if (current === undefined && isOver && this.isForgotten(write, time)) return 'known'
     // If we have received this write before and the key has no value, the write was removed. That
     // holds even if the key has an earlier tombstone.
@@ -214,7 +214,8 @@ export class ReplicaState {
     this.own(write)
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.entries.add(write)
-    // The stored record does not say whether a delete removed a value, so every delete counts.
+    // The stored record does not say whether a delete removed a value, so every loaded delete
+    // counts against the budget for deletes of absent keys.
     write.isBlind = write.isDelete
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
@@ -233,10 +234,11 @@ export class ReplicaState {
   }
 
   /**
-   * Repairs the state after our clock was ahead, so that some entries expired or were forgotten too
+   * Repairs the state after our clock was ahead and made some entries expire or be forgotten too
    * early. The other members do not know about this. We remove the entries that lost their value
-   * too early, so that peers send them again. We also rebuild our history from the remaining
-   * entries, so that a missing entry does not count as deleted, even if we wrote it ourselves.
+   * too early, so that peers send them again. We also rebuild our history of received writes from
+   * the remaining entries, so that a missing entry does not count as deleted, even if we wrote it
+   * ourselves.
    */
   undoEarlyEnds(self: Origin, time: number): void {
     this.discardedUntil = 0
@@ -255,16 +257,18 @@ export class ReplicaState {
   }
 
   /**
-   * Writes a value again with the smallest higher stamp, so that later writes of its key still win.
+   * Writes a value again, with the smallest timestamp above its current one, so that later writes
+   * of its key still win.
    */
   rewrite({ key, stamp, expiresAt, value }: Write, time: number): void {
     this.commit({ key, stamp: stampAfter(stamp, 0), isDelete: false, expiresAt, value }, time)
   }
 
   /**
-   * Removes an outdated value from a member on 0.6 or earlier. The write that replaced the value
-   * has expired and been evicted here, so that member would keep the value for a day. An expired
-   * write with the smallest higher stamp removes it there.
+   * Removes an outdated value from a member that runs 0.6 or earlier. The write that replaced the
+   * value has expired and been evicted here, so that member would keep the value for a day. To
+   * remove the value there, we make an already expired write with the smallest timestamp above the
+   * value's.
    */
   expireAgain(write: Write, time: number): void {
     const { key, keyBytes, stamp } = write
@@ -358,8 +362,9 @@ export class ReplicaState {
   }
 
   /**
-   * Whether this may be a deleted value that is coming back: we should have received it long ago,
-   * and our full history may have forgotten that we did.
+   * Whether this may be a deleted value that is coming back. That is possible if we should have
+   * received the write long ago, but our history of received writes is at its size limit and may
+   * have forgotten it.
    */
   mayBeReturning(write: Write, time: number): boolean {
     if (!this.history.isFull || write.ms > this.caughtUpAt || write.isOver(time)) return false
@@ -460,7 +465,8 @@ export class ReplicaState {
     const wasListed = current?.hasValue === true
     if (current !== undefined) this.release(current)
     this.entries.add(write, current)
-    // A repeated delete is blind only if the delete that it replaces was.
+    // A delete is "blind" if it removed no value. A repeated delete inherits that flag from the
+    // delete that it replaces.
     write.isBlind = write.isDelete && (current?.isDelete === true ? current.isBlind : !wasListed)
     this.hold(write, time)
     if (wasListed && !write.hasValue) this.keys?.remove(write.key)
@@ -547,8 +553,8 @@ export class ReplicaState {
 }
 
 /**
- * Returns the bytes that an entry counts against the limit. The horizon's tombstone counts as 0,
- * since it has to fit into a full store.
+ * Returns the bytes that an entry counts against the limit. The tombstone of `HORIZON_KEY` counts
+ * as 0, since it has to fit into a full store.
  */
 function cost(write: Write): number {
   if (isHorizon(write)) return 0

@@ -3,7 +3,10 @@ import type { Comparisons } from './comparisons.ts'
 import type { ReplicaCore } from './core.ts'
 import type { ReplicaPeer } from './peers.ts'
 
-/** How often we exchange statuses with a few random peers, even if nothing has changed. */
+/**
+ * How often we exchange status messages (checksums and the current time) with a few random peers,
+ * even if nothing has changed.
+ */
 const ANNOUNCE_MS = 5_000
 const ANNOUNCED_AT_ONCE = 3
 /**
@@ -81,8 +84,8 @@ export class Statuses {
         const isHistoryNews = status.historySum !== state.history.sum
         if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
       }
-      // Set this flag only after `begin`, so that a new member requests the peer's history at once.
-      // The peer may be about to leave.
+      // Set this flag only after `begin`, so that a new member requests the peer's history of
+      // received writes at once. It should not wait, because the peer may be about to leave.
       peer.isCaughtUpWith = true
       if (status.sum !== 0) state.caughtUpAt = this.core.time
       return

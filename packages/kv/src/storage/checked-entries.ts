@@ -34,7 +34,10 @@ export class CheckedEntries {
     this.onProgress = onProgress
   }
 
-  /** @param expected the number of records according to the ledger, used to compute the progress */
+  /**
+   * @param expected the number of records that the database says it has, used to compute the
+   * progress
+   */
   begin(expected: number): void {
     this.expected = expected
   }

@@ -13,7 +13,8 @@ import { crc32 } from 'node:zlib'
 export const CHECKSUM_BYTES = 4
 
 /**
- * The first byte of a stored key says whether the record is an entry, a meta record or the ledger.
+ * The first byte of a stored key says whether the record is an entry, metadata of the replica, or
+ * the ledger (the count and checksum of all records).
  */
 export const spaces = { entry: 0x65, meta: 0x6d, ledger: 0x6c } as const
 

@@ -10,7 +10,10 @@ const LAST_KEY = Buffer.from([255])
  * most of the store before it deletes a table, and closing the database would wait for all of it.
  */
 const RANGE_BYTES = 16 * MIB
-/** Each range rewrites LevelDB's newest tables, so a large store gets larger ranges instead of more. */
+/**
+ * Compacting a range also rewrites LevelDB's newest tables. So the number of ranges is limited, and
+ * a large store gets larger ranges.
+ */
 const MAX_RANGES = 16
 
 /**
@@ -31,8 +34,9 @@ export class Compactor {
   private readonly database: Database
   private readonly ledger: Ledger
   /**
-   * The ledger's `deadBytes` at the start of the last compaction. It starts at minus infinity,
-   * because earlier processes may have left any amount of dead records.
+   * The size of all overwritten and deleted records (`Ledger.deadBytes`) at the start of the last
+   * compaction. It starts at minus infinity, because earlier processes may have left any amount of
+   * such records.
    */
   private compactedAtDeadBytes = Number.NEGATIVE_INFINITY
   private measuredAtDeadBytes = Number.NEGATIVE_INFINITY
@@ -87,10 +91,12 @@ export class Compactor {
   private async shouldCompact(recordBytes: number, maxBytes: number): Promise<boolean> {
     const { liveBytes, deadBytes } = this.ledger
     if (!exceeds(recordBytes, liveBytes)) return false
-    // If the files stay large although few records have died, another compaction would not help.
+    // If the files stay large although few records were overwritten or deleted since the last
+    // compaction, another one would not help.
     if (deadBytes - this.compactedAtDeadBytes < liveBytes / 8) return false
     const free = await freeBytes(this.database.location)
-    // After a compaction has filled the disk, LevelDB refuses all writes.
+    // Do not start without enough free space: if a compaction fills the disk, LevelDB refuses all
+    // further writes.
     if (free < roomToCompact(liveBytes)) return false
     const isRoomScarce = free < roomToContinue(liveBytes)
     return isRoomScarce || recordBytes > 2 * liveBytes + LOG_BYTES || exceeds(recordBytes, maxBytes)
@@ -118,7 +124,10 @@ export class Compactor {
   }
 }
 
-/** Whether the tables and logs exceed a size by so much that removing dead records is worthwhile. */
+/**
+ * Whether the tables and logs (`recordBytes`) exceed `neededBytes` by so much that a compaction is
+ * worthwhile.
+ */
 function exceeds(recordBytes: number, neededBytes: number): boolean {
   return recordBytes - neededBytes > neededBytes / 6 + LOG_BYTES
 }

@@ -55,7 +55,10 @@ export class DiskStorage implements Storage {
   private files: Files | undefined
   /** The size of the current records at the time when the disk began to refuse writes. */
   private liveBytes: number
-  /** Reclaiming reads the whole store, so it is tried only once until the database opens again. */
+  /**
+   * Freeing space on a full disk (`reclaim`) reads the whole store, so it is tried only once until
+   * the database opens again.
+   */
   private hasTriedReclaiming = false
   /** The batches that are not being written yet. The store limits how many there can be. */
   private waiting: WaitingWrite[] = []
@@ -169,7 +172,10 @@ export class DiskStorage implements Storage {
     throw new Error(`it is damaged (${files.fault}); start again, and it is rebuilt`)
   }
 
-  /** Removes dead records from the full disk, and returns whether another attempt may succeed. */
+  /**
+   * Frees space on a full disk by removing overwritten and deleted records. Returns whether another
+   * attempt to write may succeed.
+   */
   private async makeRoom(): Promise<boolean> {
     if (this.hasTriedReclaiming || this.closed !== undefined) return false
     this.hasTriedReclaiming = true

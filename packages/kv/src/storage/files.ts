@@ -110,8 +110,9 @@ export class Files implements AsyncDisposable {
   }
 
   /**
-   * Records the number of the last batch in the witness file. Call this after `write`. The write
-   * can be acknowledged without waiting for this call.
+   * Records the number of the last batch in a file outside the database (the witness), so that the
+   * next start can detect lost batches. Call this after `write`. The write can be acknowledged
+   * without waiting for this call.
    */
   confirm(): Promise<void> {
     return confirm(this.witness, this.sequence)

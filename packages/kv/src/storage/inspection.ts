@@ -19,10 +19,10 @@ export interface Inspection {
 }
 
 /**
- * Reads all records to detect damage. Their count and checksums must match the stored ledger, and
- * the ledger must include the last confirmed batch.
- * @param confirmed the number of the last batch according to the witness file, or undefined if that
- * file is damaged
+ * Reads all records to detect damage. Their count and checksums must match the totals stored with
+ * the last batch (the ledger), and that batch must not be older than the last confirmed one.
+ * @param confirmed the number of the last batch according to the witness, a file outside the
+ * database, or undefined if that file is damaged
  * @param entries receives the intact entries
  * @throws KvError if a later version of hearsay has written the files
  */
@@ -37,7 +37,8 @@ export async function inspect(
   let broken = 0
   let fault: string | undefined
   try {
-    // Read the ledger first, because its count of records is needed to report the progress.
+    // Read the stored totals (the ledger) first, because the count of records is needed to report
+    // the progress.
     for await (const [[key, value]] of scan(database, spaces.ledger)) {
       line = decodeLine(recordOf(key, value) ?? Buffer.alloc(0))
     }

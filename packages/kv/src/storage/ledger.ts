@@ -10,7 +10,10 @@ const RECORD_OVERHEAD_BYTES = 12
 const LINE_BYTES = 24 + RECORD_OVERHEAD_BYTES
 const SAMPLES_PER_RANGE = 16
 
-/** The content of the ledger, which is stored with every batch. */
+/**
+ * The totals that are stored with every batch: its sequence number, the number of records, and the
+ * sum of their checksums.
+ */
 export interface LedgerLine {
   readonly sequence: number
   /** The number of records, counting both entries and meta records. */

@@ -20,8 +20,8 @@ import { replaceTable } from './table-writer.ts'
 import { hasFooter, intactBlocks } from './tables.ts'
 
 /**
- * Removes the dead records of a closed database, and returns whether there were any that it could
- * remove. It leaves a damaged database as it is.
+ * Removes the overwritten and deleted records of a closed database, and returns whether any could
+ * be removed. A damaged database is left unchanged.
  */
 export function reclaim(path: string): Promise<boolean> {
   return whileLocked(path, async () => {
@@ -34,7 +34,8 @@ export function reclaim(path: string): Promise<boolean> {
       // These files are only LevelDB's debug output. Deleting them may free the only disk blocks
       // that we can get.
       if (name === 'LOG' || name === 'LOG.old') await rm(join(path, name))
-      // A record in the log may be the reason why an older one is dead, so it must be durable.
+      // Sync the log first. We may remove an older record because a record in the log replaces it,
+      // so the newer record must be durable.
       if (name.endsWith('.log')) await sync(join(path, name))
     }
     const tables = names.filter((name) => name.endsWith('.ldb')).map((name) => join(path, name))

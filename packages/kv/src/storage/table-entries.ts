@@ -47,7 +47,7 @@ export function inTableOrder({ 0: one }: StoredPair, { 0: other }: StoredPair): 
   return order
 }
 
-/** Compares the keys of two entries without their suffixes. */
+/** Compares the keys of two entries, ignoring the type and sequence number that LevelDB appends. */
 function compareStoredKeys(one: Buffer, other: Buffer): number {
   const shared = Math.min(one.length, other.length) - SUFFIX_BYTES
   for (let at = 0; at < shared; at++) if (one[at] !== other[at]) return one[at] - other[at]

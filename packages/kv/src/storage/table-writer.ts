@@ -28,7 +28,8 @@ export async function replaceTable(
   length: number,
 ): Promise<void> {
   const { start, bytes } = encodeTable(pairs, length)
-  // LevelDB deletes a file with such a name when it opens, in case we are killed before the rename.
+  // If we are killed before the rename, LevelDB cleans up: it deletes a file with such a name when
+  // it opens.
   const temporary = join(dirname(file), '000000.dbtmp')
   try {
     const handle = await open(temporary, 'w')

@@ -77,7 +77,8 @@ function dataBlocks(table: Buffer): Block[] | undefined {
   const entriesEnd = countAt - 4 * table.readUInt32LE(countAt)
   const blocks: Block[] = []
   for (at = index[0]; at < entriesEnd; ) {
-    // An entry: the lengths of the key's shared part, of its own part and of the value, then both.
+    // An entry begins with three lengths: the prefix shared with the previous key, the rest of the
+    // key, and the value. The rest of the key and the value follow.
     const [, keyBytes] = [readVarint(), readVarint(), readVarint()]
     at += keyBytes
     blocks.push(readPlace())

@@ -10,7 +10,10 @@ const STEP_BYTES = 32 * MIB
 
 /** The sizes of a database's files. */
 export interface Usage {
-  /** The tables and logs, which contain the current records and the dead ones. */
+  /**
+   * The size of the tables and logs, which contain the current records as well as overwritten and
+   * deleted ones.
+   */
   readonly recordBytes: number
   /** The files `MANIFEST` and `LOG`, to which LevelDB appends a report of every compaction. */
   readonly reportBytes: number
@@ -38,7 +41,10 @@ export function roomToCompact(liveBytes: number): number {
   return Math.min(liveBytes, STEP_BYTES) + LOG_BYTES
 }
 
-/** The free space with which writes can continue: for new logs, dead records and their compaction. */
+/**
+ * The free space that writing needs to go on: room for new logs, for overwritten records, and for
+ * the compaction that removes them.
+ */
 export function roomToContinue(liveBytes: number): number {
   return 3 * LOG_BYTES + liveBytes / 4 + roomToCompact(liveBytes)
 }

@@ -43,7 +43,8 @@ export async function attach(
   driver.start(list.local.name, (member, data) =>
     links.ask(member, MAP_QUESTION, { form: BYTES, data }),
   )
-  // Only members that announce a map become peers. Go programs, Serf and some agents have none.
+  // Only members that announce a key/value store (`map`) become peers. Go programs, Serf and some
+  // agents have no store.
   const updatePeer = ({ name, speaks, local }: Member): void => {
     if (local) return
     if (speaks?.map && speaks.links !== undefined) driver.present(name)
@@ -71,7 +72,10 @@ export async function attach(
   }
 }
 
-/** Announces that this member no longer has a map, so that no other member waits for it. */
+/**
+ * Announces that this member no longer has a key/value store, so that no other member waits for its
+ * keys.
+ */
 function withdraw(list: Memberlist): void {
   try {
     list.announce({ map: false })

@@ -48,7 +48,8 @@ export class Departure {
     this.store = store
     this.unregister = [
       list.beforeLeave((timeoutMs) => this.send(timeoutMs)),
-      // The application's own tasks may write after the first handover has ended.
+      // Send again after the application's own `beforeLeave` tasks, because they may write after
+      // the first transfer has ended.
       list.internal.afterLeaveTasks((timeoutMs) => {
         this.hasLeft = true
         return this.send(timeoutMs)
@@ -111,7 +112,8 @@ export class Departure {
     await Promise.race([Promise.all(transfers), timedOut])
     const present = new Set(sender.peers())
     if (sender.isRelayed && [...holders].some((name) => present.has(name))) return []
-    // A peer that has left is no reason to warn: if all members stop, the map is meant to end.
+    // Do not warn about a peer that has left on purpose. If all members are shut down, the map is
+    // expected to go away with them.
     const counts = (name: string): boolean =>
       present.has(name) || list.member(name)?.state === 'failed'
     return asked.filter((name) => !holders.has(name) && counts(name))

@@ -55,8 +55,8 @@ export class EmbeddedStore {
   private readonly warnings: StoreWarnings
   private sendOneWay: SendOneWay = () => undefined
   /**
-   * The write barrier's mark at the last full flush. Every peer has been sent the writes up to that
-   * mark.
+   * The sequence number of the last local write at the time of the last flush to all members. Every
+   * peer has been sent the writes up to that number.
    */
   private sentMark = 0
 

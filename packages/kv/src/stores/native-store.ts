@@ -254,7 +254,8 @@ export class NativeStore extends BaseStore implements KvStore {
     const hasOlderEntries = state.entries.size > this.ownStats.writes
     if (awaited.length === 0) {
       this.hasCopied ||= speakers.length > 0 && hasOlderEntries
-      // No other member has completed our copy, so the lost member's keys are still missing.
+      // A member went away while we were copying its keys, and we have not completed a copy from
+      // any other member. So its keys are still missing.
       if (!this.hasCopied && this.lostSource !== undefined) awaited.push(this.lostSource)
     }
     return { peers: speakers.length, awaited, hasOlderEntries, isFull: state.isFull }

@@ -15,14 +15,14 @@ const DEFAULT_TIMEOUT_MS = 60_000
  */
 const SEARCH_MS = 6_000
 /**
- * The same wait in probe intervals. A seed that restarts before it is declared failed is found
- * through probes.
+ * The minimum wait for other members to appear, in probe intervals. A seed that restarts before it
+ * is declared failed is found through probes.
  */
 const SEARCH_PROBES = 6
 const POLL_MS = 20
 /**
- * The most that one gap between polls adds to the wait. A longer gap means that this process was
- * blocked, and could not answer other members.
+ * At most this much of the time between two polls counts as time spent waiting for other members. A
+ * longer gap means that this process was blocked, and could not answer them.
  */
 const LONGEST_GAP_MS = 500
 
@@ -93,7 +93,8 @@ export class Readiness {
       if (isFull) throw fullError(awaited)
       return undefined
     }
-    // Peers without entries are no sign of the cluster, since they may have just restarted too.
+    // Peers without entries do not prove that we have found the running cluster, since they may
+    // have just restarted too.
     if (peers > 0 && hasOlderEntries) return 'copied'
     this.searchedMs += gapMs
     const neededMs = Math.max(SEARCH_MS, SEARCH_PROBES * this.list.settings.probeIntervalMs)

@@ -18,7 +18,10 @@ import { originId, writes } from './write.ts'
 
 const VERSION = 1
 
-/** A request with this number or a higher one asks for the field `evidence` in its answer. */
+/**
+ * A request whose number is at least this high asks the responder to include the optional field
+ * `evidence` in its answer.
+ */
 export const WANTS_EVIDENCE = 2 ** 41
 
 const numbers = list(uint())
@@ -52,7 +55,10 @@ const bodies = {
   confirm: record({ digests: numbers }),
   /** Requests the writes of these keys, with their values. */
   fetch: record({ keys: list(text(kvLimits.keyBytes)) }),
-  /** Starts a comparison. It has the sums of the sender's groups, and asks which groups differ. */
+  /**
+   * Starts a comparison. It has the sums of the 64 groups in the sender's hash tree, and asks which
+   * groups differ.
+   */
   compare: record({ request: uint(), wantsHistory: flag, sums: times(GROUPS, uint()) }),
   /** The answer to `compare`, with the sums of the leaves in all groups that differ. */
   differences: record({
@@ -62,7 +68,10 @@ const bodies = {
       1 + LEAVES_OF_GROUP,
     ),
     history,
-    /** A small store also sends its `writes` for the groups that are empty at the requester. */
+    /**
+     * A responder with a small store also sends its `writes` for the hash tree groups that are
+     * empty at the requester.
+     */
     evidence: optional(record({ ...responder, writes })),
   }),
   /**
@@ -86,7 +95,8 @@ const bodies = {
     isWhole: flag,
     writes,
     /**
-     * `surplus` has the requester's digests in the covered leaves that the responder does not hold.
+     * `surplus` lists the digests that the requester sent for the covered leaves, but whose writes
+     * the responder does not hold.
      */
     evidence: optional(record({ ...responder, surplus: numbers })),
   }),
