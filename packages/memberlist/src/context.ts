@@ -18,8 +18,8 @@ for (const key of symbols) {
 }
 
 /**
- * Whether all tasks can share one async resource. Node's `enterWith` may write to the running
- * resource, so there each task needs its own. A resource without symbols cannot be written to, and
+ * Whether all tasks can share one async resource. On Node, `enterWith` may write to the running
+ * resource, so each task needs its own. A resource without symbols cannot be written to, and
  * sharing it saves microseconds per task on Deno.
  */
 const canBeShared = symbols.length === 0

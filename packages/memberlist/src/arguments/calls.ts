@@ -158,10 +158,12 @@ function guarded(
   const shapes = Object.values(signature)
   const all = [0, 1, 2, 3].map((at) => shapes[at] ?? 'undefined')
   const [first, second, third, fourth] = all.map(testOf)
-  // Calling a test function costs as much as a hot method, so a bit mask accepts common arguments.
+  // Calling a test function would cost as much as a fast method itself, so common arguments are
+  // accepted by a bit mask instead.
   const [bits1, bits2, bits3, bits4] = all.map(bitsOf)
   /**
-   * Counts bad calls per object. Building a warning is slow, so repeated mistakes are only sampled.
+   * Counts bad calls per object. Building a warning is slow, so after many bad calls only an
+   * occasional one is examined.
    */
   const failures = new WeakMap<object, number>()
   const isDue = (self: object): boolean => {

@@ -25,7 +25,8 @@ export function mistakesIn(signature: Signature, given: ArrayLike<unknown>): str
     .slice(0, isCallback ? 1 : undefined)
     .flatMap(([name, shape], index) => mistakesOf(structureOf(shape), given[index], name, ''))
   const extra = isCallback ? undefined : given[parameters.length]
-  // A method without parameters is often a listener, as for a signal, and then gets the event.
+  // A method without parameters is often used as a listener, for example for a signal, and is then
+  // passed an event. So for such a method only a plain object counts as a mistake.
   if (parameters.length === 0 ? isPlain(extra) : !isAbsent(extra)) {
     const names = Object.keys(signature).join(', ')
     mistakes.push(`Argument ${parameters.length + 1} is ignored, since the call takes (${names}).`)

@@ -36,7 +36,10 @@ export const isAbsent = (given: unknown): boolean => given === undefined || give
 export const bitOf = (given: unknown): number =>
   given === undefined ? 1 : typeof given === 'string' ? 2 : 4
 
-/** Returns a mask of the `bitOf` classes in which every value matches the shape. */
+/**
+ * Returns a mask of the `bitOf` bits for which every value with that bit matches the shape. Such
+ * values need no further test.
+ */
 export function bitsOf(shape: Shape): number {
   const test = testOf(shape)
   return shape === 'any' ? 7 : (test(undefined) ? 1 : 0) | (test('') ? 2 : 0)

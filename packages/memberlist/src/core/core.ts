@@ -79,7 +79,10 @@ export class Core {
   readonly rules: Rules
   /** The connections for crash detection, or undefined if that is turned off in both directions. */
   readonly watchStreams: WatchStreams | undefined
-  /** The number of running `ProvisionalVerdict`s, at most `limits.provisionalVerdicts`. */
+  /**
+   * How many members we are following up on because they were declared dead before they had the
+   * usual time to refute (`ProvisionalVerdict`). At most `limits.provisionalVerdicts`.
+   */
   provisionalVerdicts = 0
   readonly members: Members
   readonly counters = new Counters()
@@ -111,7 +114,10 @@ export class Core {
   self = -1
   /** The other process that currently holds our name, if there is one; see `OwnName`. */
   nameHolder: NodeRecord | undefined
-  /** The pending ping to a possible holder of our name, with a callback in case it reaches us. */
+  /**
+   * The pending ping to an address where another process may be using our name. `cameBack` is
+   * called if we receive that ping ourselves.
+   */
   namePing: { readonly sequence: number; cameBack(): void } | undefined
   /** The time of the current call to the engine, in monotonic ms. */
   now = 0

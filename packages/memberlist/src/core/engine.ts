@@ -107,7 +107,10 @@ export class Engine {
     core.membership.clear()
   }
 
-  /** Releases the names that this engine shares with other engines. Do not use it afterwards. */
+  /**
+   * Releases the interned member names that this engine shares with other engines. Do not use the
+   * engine afterwards.
+   */
   stop(): void {
     this.alive.admission.clear()
     this.core.membership.clear()
@@ -139,7 +142,8 @@ export class Engine {
     core.counters.pauses++
     this.prober.abandon()
     for (const suspicion of core.suspicions.values()) {
-      // The start never moves past `now`, since a suspicion that arrived just now has lost no time.
+      // Give each suspicion back the time of the pause. Its start never moves past `now`, since a
+      // suspicion that arrived just now has lost no time.
       suspicion.startedAt = Math.min(now, suspicion.startedAt + pausedMs)
       core.members.touch(suspicion.slot)
     }
@@ -154,7 +158,7 @@ export class Engine {
     this.core.sync.remember(addresses)
   }
 
-  /** See `Sync.dismiss`. */
+  /** Stops trying to reconnect to this failed member if it is a Go program. See `Sync.dismiss`. */
   dismiss(name: string): void {
     this.core.sync.dismiss(name)
   }
@@ -351,7 +355,10 @@ export class Engine {
     return this.core.members.version
   }
 
-  /** See `Members.takeChanged`. */
+  /**
+   * Returns the names of the members that have changed since the last call, or undefined if the
+   * caller must read the whole table. See `Members.takeChanged`.
+   */
   takeChanged(): ReadonlySet<Name> | undefined {
     return this.core.members.takeChanged()
   }

@@ -32,10 +32,10 @@ export function suspicionTimeoutMs(
 }
 
 /**
- * How many confirmations bring a suspicion's timeout down to its minimum. The number is multiplier
- * - 2, raised to `least` if enough members can confirm. The accuser and the suspect cannot confirm.
- * If too few other members exist, no confirmation is expected. Go's `suspectNode` uses the same
- * rule with a `least` of 0.
+ * How many confirmations bring a suspicion's timeout down to its minimum. The number is
+ * `multiplier` minus 2, raised to `least` if enough members can confirm. The accuser and the
+ * suspect cannot confirm. If too few other members exist, no confirmation is expected. Go's
+ * `suspectNode` uses the same rule with a `least` of 0.
  */
 export function expectedConfirmations(multiplier: number, members: number, least: number): number {
   const others = Math.max(0, members - 2)

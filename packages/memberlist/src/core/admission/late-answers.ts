@@ -5,7 +5,8 @@ import { sendPing } from '../probe/ping.ts'
 import type { Name, NodeRecord } from '../table/registry.ts'
 
 /**
- * The wait before each further ping and after the last, in probe timeouts: 32 s in all on a LAN.
+ * The waits before each extra ping, followed by the wait after the last ping. The unit is the probe
+ * timeout, so they add up to 32 s on a LAN.
  */
 const PAUSES = [4, 4, 4, 8, 44]
 
@@ -27,7 +28,7 @@ export class LateAnswers {
     this.core = core
   }
 
-  /** Calls `answered` if the member still acks the pings that had this sequence number. */
+  /** Calls `answered` if a late ack with this sequence number arrives from the member. */
   expect(record: NodeRecord, sequence: number, answered: () => void): void {
     const { core, byName } = this
     const { name } = record

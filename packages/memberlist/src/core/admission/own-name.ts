@@ -24,9 +24,9 @@ const MOVE_TIMEOUTS = 10
  */
 export class OwnName {
   /**
-   * Whether we may switch to another address of ours at which the other members list us. If false,
-   * that address is treated as another process's, since the members drop it only once it stops
-   * answering.
+   * Whether we may change our advertised address when the other members list us at another of our
+   * own addresses. If false, we treat that address as belonging to another process, because the
+   * members drop an address only once it stops answering.
    */
   mayMove = true
   private readonly core: Core
@@ -34,8 +34,8 @@ export class OwnName {
   private nextLookupAt = Number.NEGATIVE_INFINITY
   private incarnation = 0
   /**
-   * Another address of ours at which the other members list us. They have `until` then to replace
-   * it with the address that we advertise.
+   * Another of our own addresses at which the other members list us. `until` is their deadline for
+   * replacing it with the address that we advertise.
    */
   private alias: { readonly record: NodeRecord; readonly until: number } | undefined
 
@@ -62,7 +62,8 @@ export class OwnName {
   }
 
   /**
-   * Schedules a name check after a pause, during which a replacement may have started unnoticed.
+   * Schedules a check for another process with our name. Call this after our process was paused,
+   * since a replacement may have started unnoticed in the meantime.
    */
   resumedAfterPause(): void {
     this.core.effects.setTimer({ kind: 'own-name' }, LOOKUP_EVERY_MS)
@@ -84,9 +85,9 @@ export class OwnName {
   }
 
   /**
-   * Handles a name check that reached ourselves at another address. The other members keep an
-   * address for as long as we answer there. So if they still list it after a while, we advertise it
-   * too.
+   * Handles the case that we pinged the address listed for our name and received that ping
+   * ourselves, so the address is another of our own. The other members keep an address for as long
+   * as we answer there. So if they still list it after a while, it replaces our advertised address.
    */
   private foundSelf(record: NodeRecord): void {
     const { core, alias } = this

@@ -22,8 +22,8 @@ export function beginPacket(core: Core): Writer {
 /** Sends the written message with piggybacked gossip. Returns false if the packet cannot arrive. */
 export function send(core: Core, to: Address, withGossip = true): boolean {
   if (!core.builder.addWritten()) {
-    // A name is so long that the message does not fit into a packet. Members with such names are
-    // never admitted.
+    // The message does not fit into a packet, because a member name in it is too long. Members with
+    // such names are never admitted.
     core.counters.sendFailures++
     return false
   }
