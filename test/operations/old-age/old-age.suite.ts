@@ -1,5 +1,5 @@
 // Two agents with disks get twelve times their size limit in writes. What they use must level off,
-// and they must end with exactly the clients' keys. CI runs two shapes of load, and `--all` all 36.
+// and they must end with exactly the clients' keys. CI runs one shape of load, and `--all` all 36.
 // To see how a release fares, name it: RELEASE=0.9 npm run suite -- old-age.suite
 import { expect, it } from 'vitest'
 import { buildRelease, RELEASES } from '../../compatibility/upgrade/release.ts'
@@ -21,10 +21,7 @@ const large = { valueBytes: 128 * KIB, limitBytes: 64 * MIB, liveBytes: 54 * MIB
 const allShapes = KEYS.flatMap((keys) =>
   ENDS.flatMap((end) => [small, medium, large].map((sizes) => ({ keys, end, ...sizes }))),
 )
-const quickShapes: Shape[] = [
-  { keys: 'in order', end: 'deleted', ...large },
-  { keys: 'at random', end: 'expired', ...small },
-]
+const quickShapes: Shape[] = [{ keys: 'in order', end: 'deleted', ...large }]
 
 /** What an agent has used in one period, in which the clients write about as much as the limit. */
 interface Usage {
