@@ -40,7 +40,7 @@ function portOf(text: string): number | undefined {
 }
 
 function isHost(text: string): boolean {
-  // A text of only digits and dots is never treated as a host name, so it must be a valid IPv4
+  // A string of only digits and dots is never treated as a host name, so it must be a valid IPv4
   // address.
   if (/^[\d.]+$/.test(text)) return isIP(text) === 4
   return hostName.test(text)

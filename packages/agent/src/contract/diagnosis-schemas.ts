@@ -4,8 +4,9 @@ import { count, instant, named, object, text } from './basic-schemas.ts'
 const seenState = z.enum(['suspect', 'failed', 'left', 'never'])
 
 /**
- * The verdict codes. Do not add to them: released CLIs reject unknown codes, and users' alerts
- * match on this list. Report a new cause with an existing code and a `subject`.
+ * The codes of verdicts, the faults that `doctor` diagnoses. Do not add to them: released CLIs
+ * reject unknown codes, and users' alerts match on this list. Report a new cause with an existing
+ * code and a `subject`.
  */
 export const verdictCodes = [
   'overloaded',

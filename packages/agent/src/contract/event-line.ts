@@ -57,7 +57,10 @@ function describe(event: AgentEvent): string {
   }
 }
 
-/** Summarizes a join. A name may resolve to several addresses, and our own does not count. */
+/**
+ * Summarizes the result of a join. A host name may resolve to several addresses, and this agent's
+ * own address is not counted.
+ */
 export function joinedText({ addresses, reached, errors }: JoinedJson): string {
   const tried = reached + errors.length
   if (tried > 0) return `${reached} of ${tried} addresses could be joined`

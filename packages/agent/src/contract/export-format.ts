@@ -57,7 +57,8 @@ export function headerLine(): string {
 
 export function entryLine(entry: ExportEntry): string {
   const { key, value, expiresAt } = entry
-  // Only the key can need escapes, and looking for them in the value would double the work.
+  // The line is built by hand, because only the key can need escaping. Scanning the base64 value
+  // for characters to escape would double the work.
   const expiry = expiresAt === undefined ? '' : `,"expiresAt":${asciiJson(expiresAt)}`
   return `{"key":${asciiJson(key)},"base64":"${value.toString('base64')}"${expiry},"crc32":${checksum(entry)}}\n`
 }
@@ -68,9 +69,9 @@ export function lastLine(keys: number): string {
 
 /**
  * Validates an export, and yields the lines of its entries in batches.
- * @param isChecked an earlier pass has verified the entries, so we skip their checksums. They are
- * verified again when they are imported
- * @throws CommandFailure at the first fault, after yielding the lines before it
+ * @param isChecked true if an earlier pass has verified the entries, so that their checksums can be
+ * skipped here. The checksums are verified again during the import
+ * @throws CommandFailure at the first invalid line, after yielding the lines before it
  */
 export async function* entryLines(
   chunks: AsyncIterable<Uint8Array>,

@@ -168,7 +168,8 @@ export const kvPutQuery = z.strictObject({
     'The key expires after this time, such as 30s or 24h',
   ),
   expires: text
-    // An unencoded `+` arrives as a space, and Python writes an offset without its colon.
+    // Repair the time zone offset: an unencoded `+` in a query arrives as a space, and Python
+    // writes the offset without a colon.
     .overwrite((given) => given.replace(' ', '+').replace(/([+-]\d\d)(\d\d)$/, '$1:$2'))
     .pipe(z.iso.datetime({ offset: true }))
     .optional()

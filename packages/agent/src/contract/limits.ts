@@ -17,10 +17,14 @@ export const httpLimits = {
   /** Total memory for all request bodies and large responses. Further requests wait for memory. */
   bodyBytes: 48 * MiB,
   /**
-   * Responses up to this size do not count towards `bodyBytes`. The connection limit bounds them.
+   * Responses up to this size do not count towards `bodyBytes`. The limit on connections already
+   * bounds their total size.
    */
   smallAnswerBytes: 64 * KiB,
-  /** While requests wait for memory, a client that transfers less per second is disconnected. */
+  /**
+   * While requests wait for memory, a client that transfers fewer bytes per second than this is
+   * disconnected.
+   */
   slowestBytes: 64 * KiB,
   /**
    * Maximum simultaneous clients of one kind of event stream. Each has a connection and a buffer.
@@ -28,7 +32,10 @@ export const httpLimits = {
   streamReaders: 64,
   /** Maximum simultaneous watchers of keys. Event streams do not count towards `connections`. */
   watchers: 10_000,
-  /** Total unsent bytes for all clients of one kind of stream, if they exceed `streamReaders`. */
+  /**
+   * Maximum total of unsent bytes for all clients of one kind of stream. It applies when there are
+   * more than `streamReaders` clients.
+   */
   allBehindBytes: 64 * MiB,
   /** How long after its start an agent delays requests because it is still copying keys. */
   firstCopyMs: 10_000,
@@ -36,7 +43,9 @@ export const httpLimits = {
   heldAtStart: 1_024,
   /** How long an export waits for the store to catch up with the other members. */
   exportWaitMs: 15_000,
-  /** Maximum keys in one export or import request, which is a few milliseconds of work. */
+  /**
+   * Maximum keys in one export or import request. Processing this many takes a few milliseconds.
+   */
   batchKeys: 1_000,
   /** An export or import batch ends once it has this size. A larger entry gets its own request. */
   batchBytes: 512 * KiB,
@@ -44,6 +53,9 @@ export const httpLimits = {
   importBytes: 2 * MiB,
   /** The interval between heartbeats on an event stream. */
   heartbeatMs: 5_000,
-  /** Maximum unsent bytes for one client of a stream. It is then disconnected, and can resume. */
+  /**
+   * Maximum unsent bytes for one client of a stream. A client that reaches this limit is
+   * disconnected, and can resume the stream.
+   */
   behindBytes: MiB,
 } as const

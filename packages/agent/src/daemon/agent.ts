@@ -44,8 +44,8 @@ export interface AgentParts {
   readonly inspector?: Inspector | undefined
   readonly peers: Peers
   /**
-   * Whether this agent runs for one command only. Such a visitor has only just joined, so it learns
-   * of recent failures from the application's processes.
+   * Whether this is a temporary agent (a visitor) that runs for one command only. It has only just
+   * joined, so it learns of recent failures from the application's processes.
    */
   readonly isVisitor?: boolean
   readonly serf?: Serf | undefined
@@ -139,7 +139,8 @@ export class Agent implements AgentServices, Disposable {
       // `left` must be the last event, although other members may still send messages.
       if (this.hasLeft) return
       if (event.type === 'message' && this.isInternal(event.bytes)) return
-      // The protocol has forgotten this failed member, but the agent still shows it.
+      // Skip the `forget` event of a failed member that the agent still lists, even though the
+      // gossip protocol has dropped it.
       if (event.type === 'forget' && this.failures.isRemembered(event.member.name)) return
       if (!isVisible(event)) return
       this.afterReady(() => {
@@ -185,8 +186,9 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Stops showing a failed or absent member, here and at all other agents.
-   * Resolves with undefined if the member is present, or if no agent shows it.
+   * Removes a failed member, or one that has not returned since this agent restarted, from the
+   * lists of this agent and all other agents. Resolves with undefined if the member is still in the
+   * cluster, or if no agent lists it.
    */
   async dismiss(name: string): Promise<DismissedJson | undefined> {
     if (this.list.members.some((member) => member.name === name)) return undefined
@@ -199,7 +201,9 @@ export class Agent implements AgentServices, Disposable {
     return { name, told: names(true), notTold: names(false) }
   }
 
-  /** Returns whether this agent was showing the member. */
+  /**
+   * Removes a failed or absent member from this agent's lists only. Returns whether it was listed.
+   */
   private dismissHere(name: string): boolean {
     const wasAbsent = this.problems.absentMembers.dismiss(name)
     if (!this.failures.dismiss(name) && !wasAbsent) return false
@@ -236,7 +240,8 @@ export class Agent implements AgentServices, Disposable {
         this.events.append({ event: 'serf-event', name, payload: base64(payload) }),
       )
     })
-    // `serf force-leave` does for a failed member what `hearsay forget` does.
+    // Treat `serf force-leave` on a failed member like `hearsay forget`, and stop listing that
+    // member.
     this.parts.serf?.on('member-leave', ({ member: { name } }) => {
       if (this.failures.failed.some((each) => each.name === name)) this.dismissHere(name)
     })
@@ -270,7 +275,8 @@ export class Agent implements AgentServices, Disposable {
     })
     this.store.on('warning', ({ code, text }) => {
       if (code === 'damaged') this.completeness.damaged()
-      // A full store has an event of its own, and the member already warns of a blocked link.
+      // Skip two warnings that would be duplicates: a full store has an event of its own, and a
+      // blocked link is already reported as a memberlist warning.
       if (code !== 'full' && code !== 'links-blocked') this.warn(`kv-${code}`, text)
     })
   }
@@ -316,8 +322,8 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Performs the join at startup. It stays pending for as long as the cluster refuses this agent's
-   * key or label.
+   * Performs the join at startup. The promise stays pending for as long as the cluster refuses this
+   * agent's key or label.
    */
   joinCluster(addresses: readonly string[], timeoutMs: number | undefined): Promise<void> {
     return this.readiness.joinRefusal.follow(
@@ -343,7 +349,10 @@ export class Agent implements AgentServices, Disposable {
     return result
   }
 
-  /** Called when the agent that saved our data directory turns out to be still running. */
+  /**
+   * Called when our data directory turns out to be a copy, because the agent that wrote it is still
+   * running.
+   */
   foundCopy(original: string): void {
     this.narrator.isCopy = true
     this.problems.absentMembers.clear()
@@ -375,8 +384,9 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Records the outcome of a join. The agent keeps looking for the cluster only if every other
-   * address failed. It stops if the addresses led only to itself, or if its name is taken.
+   * Records the outcome of a join. The agent keeps looking for the cluster only if all addresses
+   * other than its own failed. It stops looking if every address was its own, or if its name is
+   * taken.
    */
   private joined(result: Omit<JoinResult, 'errors'>): void {
     const { reached, errors } = joinedJson(result)
@@ -387,8 +397,8 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Hands over the agent's keys and claims, and leaves the cluster. It is called on a signal, or at
-   * a client's request.
+   * Hands this agent's keys and ownership records (claims) over to other members, and leaves the
+   * cluster. It is called on a signal, or at a client's request.
    */
   async leave(timeoutMs: number, forget: boolean): Promise<void> {
     if (this.isLeaving) return
@@ -399,8 +409,8 @@ export class Agent implements AgentServices, Disposable {
     this.readiness.firstCopy[Symbol.dispose]()
     try {
       const isFirstCopy = await this.successors.run()
-      // The agent hands over the claims that it stores for other processes while they still see it
-      // as a member.
+      // The agent stores ownership records (claims) for other processes. Hand them over now, while
+      // those processes still see this agent as a member.
       await this.parts.node?.drain(handOverMs)
       await handOverKeys(this.store, handOverKeysMs)
       await this.warnOfLastCopy()
@@ -444,8 +454,8 @@ const handOverMs = 1_000
  */
 const handOverKeysMs = 24_000
 /**
- * The time limit for leaving if a successor has only just been found. That successor needs every
- * key, not only the last few writes.
+ * The time limit for leaving if the member that takes over our keys has only just been found. That
+ * member needs every key, not only the last few writes.
  */
 const firstCopyLeaveMs = 40_000
 

@@ -22,7 +22,7 @@ import { place } from './network/ports.ts'
 const defaultHttpPort = 4_001
 /**
  * How long a starting agent waits for other members to contact it. The members of a running cluster
- * try a lost seed twice a second.
+ * try to reconnect to a lost seed twice a second.
  */
 const seedGraceMs = 900
 
@@ -31,8 +31,8 @@ export interface StartOptions
   readonly configuration: AgentConfiguration
   readonly report: Pick<ConfigJson, 'values' | 'settings'>
   /**
-   * Aborts the startup between two steps. That needs no goodbye, because no other member knows this
-   * agent yet.
+   * Aborts the startup between two steps. The agent need not announce that it leaves, because no
+   * other member knows it yet.
    */
   readonly interrupted: AbortSignal
 }
@@ -57,7 +57,8 @@ export async function withAgent(
     // Loading a large store from disk can take longer than a liveness probe waits.
     const early = data && (await openHttp(starting, configuration, log))
     closes.push(() => early?.[Symbol.asyncDispose]())
-    // The store comes first: if it refuses a newer format, the keyring must stay as it is.
+    // Open the store before the keyring. If the store rejects data in a newer format, the keyring
+    // file must stay unchanged.
     const store = await openStore(configuration, data, (share) => {
       starting.loaded = share
     })

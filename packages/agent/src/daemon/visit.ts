@@ -56,16 +56,16 @@ const leaveMs = 2_000
  */
 const maxGreeted = 64
 /**
- * How long a visitor reports a failed process. Without an agent a failure cannot be dismissed, so
- * `doctor` reports only recent ones.
+ * How long a temporary agent (visitor) reports a failed process. Only a permanent agent can dismiss
+ * a failure, so without one `doctor` reports only recent failures.
  */
 const recentFailuresMs = 600_000
 
 /**
- * Joins the application's cluster with the application's environment variables, runs the task, and
- * leaves. Like any agent, the visitor is given no keys or work and does not vote. It copies neither
- * maps nor presence.
- * @throws CommandFailure with exit code 3 if it finds no process
+ * Starts a temporary agent (a visitor), which joins the application's cluster with the
+ * application's environment variables, runs the task, and leaves. Like any agent, the visitor is
+ * assigned no keys or work and does not vote. It replicates neither maps nor presence data.
+ * @throws CommandFailure with exit code 3 if it finds no process of the application
  */
 export async function visit<Result>(
   { environment, interrupted, stderr }: Surroundings,
@@ -190,8 +190,8 @@ async function join(
   )
   closes.push(() => Promise.allSettled(sources.map(async (source) => await source.withdraw?.())))
   const problems = await Promise.race([met, Promise.all(rounds)])
-  // The reply that brought the first member has the other members too, so wait until it has been
-  // merged.
+  // The join reply that told us of the first member also lists the other members, so wait until the
+  // whole reply has been merged.
   await new Promise((resolve) => setImmediate(resolve))
   if (list.members.length > 1) return true
   const why = (problems ?? []).flat().slice(0, 2)
@@ -205,8 +205,8 @@ async function lookUp(
   appPort: number | undefined,
   signal: AbortSignal,
 ): Promise<string[]> {
-  // A registry records the port as the caller's own. Other sources use it as the port of every
-  // process.
+  // A source with `withdraw` is a registry, which records `port` as the caller's own port. Other
+  // sources assume that every process they find listens on `port`.
   const port = source.withdraw === undefined ? (appPort ?? DEFAULT_PORT) : ownPort
   const addresses = await source.lookup({ name, host, port, signal })
   await source.withdraw?.()

@@ -149,8 +149,9 @@ async function* groups<Item>(
       }
     }
   } catch (error) {
-    // Yield the items that were read before the error. This lets a user restore the intact part of
-    // a damaged backup, which is only possible by piping it in.
+    // Yield the items that were read before the error, so that a user can restore the intact part
+    // of a damaged backup. That works only for piped input, because a regular file is validated
+    // completely before the import starts.
     yield group
     throw error
   }

@@ -68,8 +68,8 @@ export class AgentIdentity {
   }
 
   /**
-   * Whether the agent has one of these keys now, or started with one. After a rotation, a shell
-   * beside the agent still has the key that the agent started with.
+   * Whether the agent has one of these keys now, or started with one. After a key rotation, the
+   * environment of a shell on the agent's machine still holds the key that the agent started with.
    */
   private async hasKey(texts: readonly string[]): Promise<boolean> {
     const { keys } = await this.client.call({ path: '/v1/keys' }, keysSchema.loose())

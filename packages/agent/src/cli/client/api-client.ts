@@ -145,7 +145,10 @@ export class ApiClient {
     }
   }
 
-  /** The failure for an error response without a problem document, which an agent always sends. */
+  /**
+   * Builds the failure for an error response that has no `application/problem+json` body. An agent
+   * always sends such a body, so the response came from a proxy or another server.
+   */
   private refusedByProxy(status: number): CommandFailure {
     const answer = `${status} ${STATUS_CODES[status] ?? ''}`.trim()
     const text = `A proxy or another server at ${this.options.http} answered ${answer}.`

@@ -83,12 +83,15 @@ export interface ReceivedEvent {
 /** One line of a stream may hold a message of 20 MiB in base64. */
 const maxLineLength = 32 * 1_048_576
 
-/** We give up after this long without data, since a hung agent or dead host closes nothing. */
+/**
+ * We give up after this long without data, because a hung agent or a dead host never closes the
+ * connection.
+ */
 const MAX_SILENCE_MS = 3 * httpLimits.heartbeatMs
 
 /**
- * Yields the events of a server-sent event stream, until the stream ends or falls silent. An agent
- * opens a stream with its position, which is yielded as an event with an id and empty data.
+ * Yields the events of a server-sent event stream, until the stream ends or times out. An agent
+ * first sends the id at which the stream starts, which is yielded as an event with empty data.
  */
 export async function* readEvents(
   incoming: IncomingMessage,

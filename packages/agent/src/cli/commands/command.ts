@@ -62,8 +62,8 @@ export interface ClientSpecification<Own extends Flags>
    */
   readonly changes?: ClusterVariable
   /**
-   * If true, the command calls `introduceAgent` itself, so that it can skip the introduction when
-   * that would corrupt its output.
+   * If true, the command calls `introduceAgent` (which prints the names of the cluster and the
+   * agent) itself, so that it can skip that line when it would corrupt the command's output.
    */
   readonly introducesAgent?: boolean
 }

@@ -23,9 +23,9 @@ export const doctor = clusterCommand({
   ],
   run: async (invocation) => {
     const { client, output, resolved, values, visitor } = invocation
-    // If a busy member is dialing us through a firewall, it accepts our link only after its own
-    // attempt has ended. We wait that long only if the user sets `--timeout`, because a long
-    // default would delay every report on a frozen member.
+    // If a busy member is trying to connect to us through a firewall, it accepts our connection
+    // only after its own attempt has ended. We wait that long only if the user sets `--timeout`,
+    // because a long default would delay the report whenever a member is frozen.
     const hasTimeout = resolved.origins.timeout.source !== 'default'
     await visitor?.connected(hasTimeout ? values.timeout : undefined)
     const whole = await viewOf(client)
@@ -37,7 +37,8 @@ export const doctor = clusterCommand({
     const findings = findingsOf(view)
     if (output.format !== 'table') {
       output.list(view.verdicts, [], () => [])
-      // Notices go to stderr, because scripts treat every item of the list on stdout as a fault.
+      // Notices (minor findings) go to stderr, because scripts treat every item of the list on
+      // stdout as a fault.
       for (const notice of findings.filter(({ isNotice }) => isNotice)) {
         for (const line of verdictLines(notice, now, plain)) output.narrate(line)
       }

@@ -15,7 +15,7 @@ import { command, type Invocation } from './command.ts'
 import { readAll } from './input.ts'
 
 /**
- * The maximum size of an input. Each input is read completely, and a longer text would not fit into
+ * The maximum size of an input. Each input is read completely, and a larger one would not fit into
  * a JavaScript string.
  */
 const MAX_INPUT_BYTES = 500 * 1_048_576

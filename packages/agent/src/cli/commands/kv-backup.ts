@@ -108,7 +108,7 @@ export const kvImport = clientCommand({
       throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
     }
     // An import uses the prefix only if it comes from the `--prefix` flag. A script may have set
-    // `HEARSAY_PREFIX` for its exports, and earlier releases then still imported all keys.
+    // `HEARSAY_PREFIX` for its exports, and imports in earlier releases ignored that variable.
     const { source, label } = resolved.origins.prefix
     const prefix = source === 'flag' ? values.prefix : undefined
     if (prefix !== values.prefix) output.narrate(`${label} does not limit an import. Use --prefix.`)

@@ -40,8 +40,8 @@ export function bytesFromHex(text: string): Uint8Array | undefined {
 }
 
 /**
- * Parses a text with one input on each line: either hexadecimal digits, or a JSON object with a
- * `hex` field.
+ * Parses text with one input on each line: either hexadecimal digits, or a JSON object with a `hex`
+ * field.
  */
 export function* textInputs(
   text: string,

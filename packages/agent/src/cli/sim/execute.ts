@@ -13,7 +13,10 @@ export interface Execution {
 
 export type OnRun = (label: string, run: simulator.RunSummary) => void
 
-/** Runs every candidate with every seed. If it is interrupted, it returns the results so far. */
+/**
+ * Simulates every candidate (a set of settings to compare) with every seed. After an interrupt, it
+ * returns the results so far.
+ */
 export async function execute(
   plan: Plan,
   workers: number,

@@ -15,14 +15,15 @@ export interface Plan {
   readonly candidates: readonly simulator.Candidate[]
   readonly seeds: readonly number[]
   /**
-   * Returns the scenario for one run: the candidate's own, or with `--scenario swarm`, a random
-   * scenario generated from the seed.
+   * Returns the scenario for one run of a candidate (a set of settings to compare). This is the
+   * candidate's own scenario or, with `--scenario swarm`, a random one generated from the seed.
    */
   readonly scenarioFor: (candidate: simulator.Candidate, seed: number) => simulator.Scenario
 }
 
 /**
- * Builds the list of candidates and seeds to simulate from the flags of `hearsay sim`.
+ * Builds the simulation plan from the flags of `hearsay sim`: the candidates (sets of settings to
+ * compare) and the seeds.
  * @throws CommandFailure with exit code 2
  */
 export function planOf(values: Values<typeof simFlags>, operands: readonly string[]): Plan {

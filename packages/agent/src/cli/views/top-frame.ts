@@ -15,8 +15,8 @@ export interface TopInput {
 const headings = ['NAME', 'STATE', 'FOR', 'GOSSIP', 'HEARD BY', 'ROUND TRIP']
 
 /**
- * Renders one frame of `hearsay top`: the verdicts, then the member table. If the table has to be
- * cut, members that are not alive come first.
+ * Renders one frame of `hearsay top`: the diagnosed faults (verdicts), then the member table. If
+ * the table has to be cut, members that are not alive come first.
  */
 export function topLines(
   { members, view, now }: TopInput,

@@ -5,7 +5,10 @@ import { fit, printable } from '../../output/printable.ts'
 
 type Finding = VerdictJson & { readonly isNotice?: true }
 
-/** Returns the view's verdicts and notices as one list, with the verdicts first. */
+/**
+ * Returns the view's verdicts (diagnosed faults) and notices (minor findings) as one list, with the
+ * verdicts first.
+ */
 export function findingsOf({ verdicts, notices = [] }: ViewJson): Finding[] {
   return [...verdicts, ...notices.map((notice) => ({ ...notice, isNotice: true as const }))]
 }
@@ -29,8 +32,8 @@ function headline(verdict: Finding, now: number, paint: Paint): string {
 
 export function noVerdictLine({ members, notices = [], sees }: ViewJson): string {
   const observers = Object.keys(sees)
-  // A member that has just failed has no verdict until its port has been probed, so list it as
-  // suspected.
+  // The agent diagnoses a newly failed member only after it has probed that member's port. Until
+  // then, list the member as suspected.
   const suspects = members.filter((name) =>
     observers.some((observer) => /suspect|failed/.test(sees[observer]?.[name]?.state ?? '')),
   )

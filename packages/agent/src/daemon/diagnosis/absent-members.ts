@@ -12,7 +12,7 @@ type Data = Pick<DataDirectory, 'knownMembers' | 'membersSavedAt'>
  * After a power cut, no running member has seen them fail, so only the saved list knows of them.
  */
 export class AbsentMembers {
-  /** The address of each absent member, by name. It only ever shrinks. */
+  /** The address of each absent member, by name. Entries are only ever removed. */
   private readonly addresses: Map<string, string>
   private readonly startedAt = Date.now()
   private readonly savedAt: number
@@ -34,7 +34,7 @@ export class AbsentMembers {
     })
   }
 
-  /** Returns whether that member was absent. */
+  /** Stops tracking the member. Returns whether it was listed as absent. */
   dismiss(name: string): boolean {
     return this.addresses.delete(name)
   }
@@ -44,9 +44,10 @@ export class AbsentMembers {
   }
 
   /**
-   * A peer that has been running since the list was saved has seen what became of each member. If
-   * it does not report a member as failed, that member has left or was dismissed. Releases up to
-   * 0.9 report no uptime, and count as such peers.
+   * Stops tracking the members that, according to a peer's report, have left or were dismissed. A
+   * peer that has been running since our member list was saved knows what became of each member,
+   * and would report a missing one as failed. Releases up to 0.9 report no uptime, so we assume
+   * that they have been running long enough.
    */
   learnFrom({ sees, uptimeMs = Number.POSITIVE_INFINITY }: Report): void {
     if (Date.now() - uptimeMs > this.savedAt) return
@@ -64,7 +65,10 @@ export class AbsentMembers {
     })
   }
 
-  /** Another member at the same address usually means a restart under a new name. */
+  /**
+   * Stops tracking a member that has returned. A different member at the same address counts too,
+   * because that usually means a restart under a new name.
+   */
   private onJoin({ name, host, port }: Member): void {
     for (const [saved, address] of this.addresses) {
       if (saved === name || address === addressText(host, port)) this.dismiss(saved)

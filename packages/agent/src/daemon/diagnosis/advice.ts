@@ -40,8 +40,9 @@ function top(place: Place, flags: string): string | undefined {
 }
 
 /**
- * Returns a command line that runs `doctor` at another member. An application's process has no HTTP
- * address, and on this machine a plain `doctor` would only ask this agent again.
+ * Returns a command line that runs `doctor` at another member. Returns undefined for a member on
+ * this machine that has no HTTP address, such as an application's process, because a plain `doctor`
+ * would only ask this agent again.
  */
 function doctorAt(info: MemberInfo): string | undefined {
   if (info.http) return besideProcess(info, `hearsay doctor --http ${shellQuote(info.http)}`)
@@ -95,7 +96,10 @@ const processorTime = (info: Place): Step =>
 
 const firewall = 'ip -br addr; ip route; nft list ruleset'
 
-/** The next steps for each verdict, with a command to copy where one helps. */
+/**
+ * The recommended next steps for each diagnosed fault (verdict), with a command to copy where one
+ * helps.
+ */
 export const steps = {
   failed: (name: string, info: MemberInfo): Step[] => [
     step('Find out why it ended: read the last lines of its log.', commandFor('logs', info)),

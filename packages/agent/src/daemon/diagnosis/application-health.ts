@@ -12,7 +12,10 @@ const consequences = {
 
 const MAX_STEPS = 5
 
-/** Turns what the application's processes report in `health()` into one verdict for each status. */
+/**
+ * Turns the `health()` results of the application's processes into one diagnosis (verdict) for each
+ * status.
+ */
 export function applicationHealth(snapshot: Snapshot): VerdictJson[] {
   return (['degraded', 'joining'] as const).flatMap((code) => {
     const affected = [...snapshot.reports].flatMap(([name, { health }]) => {

@@ -7,8 +7,8 @@ import { PortProbe } from './port-probe.ts'
 import type { Problem } from './report.ts'
 
 /**
- * How long a link must be lost before it is reported. A crashed member loses its links too, but
- * gossip suspects it well within this time.
+ * How long the link (TCP connection) to a member must be down before it is reported. A crashed
+ * member loses its links too, but gossip suspects it well within this time.
  */
 const LOST_LINK_MS = 10_000
 
@@ -20,11 +20,16 @@ const LOST_LINK_MS = 10_000
 export class BlockedPorts implements Disposable {
   private readonly list: Pick<AgentMemberlist, 'member' | 'members'>
   private readonly node: Pick<AgentNode, 'isLost'> | undefined
-  /** An open port is enough, so the probe needs no handshake. */
+  /** Checks whether ports are open. That is all we need to know, so the handshake is a no-op. */
   private readonly portProbe = new PortProbe(() => Promise.resolve(true))
-  /** When the link to each member was first seen to be lost, by name. Bound: the members. */
+  /**
+   * When the link to each member was first seen to be down, by name. Bound: one entry per member.
+   */
   private lostLinks = new Map<string, number>()
-  /** The members with which an exchange on the gossip port has failed. Bound: the members. */
+  /**
+   * The members with which a TCP exchange on the gossip port has failed. Bound: one entry per
+   * member.
+   */
   private readonly exchanges = new Map<string, { readonly since: number; isBlocked: boolean }>()
 
   constructor(list: BlockedPorts['list'], node: BlockedPorts['node']) {
@@ -45,7 +50,10 @@ export class BlockedPorts implements Disposable {
     this.exchanges.set(name, { since: performance.now(), isBlocked: false })
   }
 
-  /** Connects to the gossip ports at which an exchange has failed, and forgets the open ones. */
+  /**
+   * Connects to the gossip port of each member with which a TCP exchange has failed, and stops
+   * tracking the members whose port is open.
+   */
   async probe(): Promise<void> {
     const targets = [...this.exchanges.keys()].flatMap((name) => this.list.member(name) ?? [])
     for (const [name, result] of await this.portProbe.probe(targets)) {
@@ -55,7 +63,10 @@ export class BlockedPorts implements Disposable {
     }
   }
 
-  /** Must be called regularly, because the durations are measured between calls. */
+  /**
+   * Returns a problem for each blocked port. Call it regularly, because a lost link is timed from
+   * the first call that sees it.
+   */
   problems(): Problem[] {
     const now = performance.now()
     return [...this.linkProblems(now), ...this.gossipPortProblems(now)]

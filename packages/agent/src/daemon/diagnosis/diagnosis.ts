@@ -19,20 +19,22 @@ const requests = { report: 'hearsay:sees', changes: 'hearsay:changes' } as const
 const answerMs = 1_000
 /** How long a failed member has to answer when its port is open. */
 const handshakeMs = 1_500
-/** How long a view is cached. */
+/** How long the diagnosed view of the cluster is cached. */
 const freshMs = 1_000
 /** While probes fail, the agent checks this often whether it is itself cut off. */
 const isolationCheckMs = 1_000
 /**
- * If no member answers this many isolation checks in a row, either they all hang or this agent is
- * cut off.
+ * If no member answers this many connectivity checks in a row, either all members hang or this
+ * agent is cut off.
  */
 const maxSilentChecks = 5
-/** How many members one isolation check asks. A single answer is enough. */
+/**
+ * How many members the agent asks when it checks whether it is cut off. A single answer is enough.
+ */
 const maxAskedAtOnce = 8
 /**
- * How long the verdicts for metrics are cached, per member. Each agent thus sends about ten
- * requests a second, whatever the cluster's size.
+ * The diagnosis that is used for metrics is cached for this long, multiplied by the number of
+ * members. Each agent thus sends about ten requests a second, whatever the cluster's size.
  */
 const perMemberMs = 100
 const maxObservers = 64
@@ -59,7 +61,9 @@ export interface DiagnosisParts extends ReporterParts {
    * application's processes report.
    */
   readonly isVisitor?: boolean
-  /** Called with whether this agent is probably cut off from all other members. */
+  /**
+   * Receives true if this agent is probably cut off from all other members, and false otherwise.
+   */
   readonly onCutOff?: (isCutOff: boolean) => void
 }
 
@@ -75,7 +79,7 @@ interface CachedView {
 
 /**
  * Collects a report from every member, probes the ports of members that do not answer, and derives
- * verdicts.
+ * verdicts. A verdict describes one fault in the cluster, such as a hung member.
  */
 export class Diagnosis implements Disposable {
   private readonly parts: DiagnosisParts
@@ -84,7 +88,7 @@ export class Diagnosis implements Disposable {
   private readonly startedAt = new Date()
   /**
    * Each member's HTTP address and launch details from its last report, kept for when it stops
-   * answering. Bound: the members.
+   * answering. Bound: one entry per member.
    */
   private readonly processes = new Map<string, Pick<MemberInfo, 'http' | 'launch'>>()
   private readonly timer: NodeJS.Timeout
@@ -94,7 +98,8 @@ export class Diagnosis implements Disposable {
 
   constructor(parts: DiagnosisParts) {
     this.parts = parts
-    // The handshake is a join, which also brings back a member whose network was cut.
+    // To check that a member answers on an open port, we try to join it. This also brings back a
+    // member whose network connection was cut.
     this.portProbe = new PortProbe((target) => parts.list.internal.reconnect(target, handshakeMs))
     this.reporter = new Reporter(parts)
     parts.peers.answer(requests.report, anything, () => {
@@ -140,8 +145,8 @@ export class Diagnosis implements Disposable {
   }
 
   /**
-   * Returns the verdicts for callers that poll, such as Prometheus. The larger the cluster, the
-   * longer they are cached.
+   * Returns the diagnosed faults (verdicts) for callers that poll, such as Prometheus. The larger
+   * the cluster, the longer the result is cached.
    */
   async verdicts(): Promise<ViewJson['verdicts']> {
     const freshMs = this.parts.list.members.length * perMemberMs
@@ -172,8 +177,8 @@ export class Diagnosis implements Disposable {
   /** Finds out whether probes fail because of their targets or because of our own network. */
   private async checkIsolation(): Promise<void> {
     const isAnswered = await this.isAnyPeerAnswering()
-    // An agent that loses its only peer stays ready. So the count of silent checks starts only if
-    // there are at least two peers.
+    // An agent that loses its only peer must stay ready. So we start to count unanswered checks
+    // only if there are at least two peers.
     const hasPeers = this.parts.peers.names.length > (this.silentChecks > 0 ? 0 : 1)
     const isSilent = !isAnswered && hasPeers && this.parts.failures.hearsNobody
     this.silentChecks = isSilent ? this.silentChecks + 1 : 0
@@ -236,7 +241,8 @@ export class Diagnosis implements Disposable {
     ])
     const report = this.reporter.report()
     const suspects = isSilence ? silentMembers(report, reach) : []
-    // A visitor has only just started, which delays its timers. That must not count as overload.
+    // A temporary agent (visitor) has only just started, and the startup delays its timers. That
+    // delay must not count as overload.
     const overloadMs = this.parts.isVisitor === true ? undefined : report.overloadMs
     const own: ReceivedReport = {
       report: { ...report, overloadMs, sees: [...report.sees, ...suspects] },
@@ -298,8 +304,8 @@ export class Diagnosis implements Disposable {
         heardMs === undefined ? undefined : { by: member.lastSeenBy ?? name, at: now - heardMs }
       this.parts.failures.adopt(member, now - sinceMs, lastSeen)
     }
-    // Only a visitor adopts failures from the application's processes. They never forget a failure,
-    // so a long-running agent would show dismissed members again.
+    // Only a temporary agent (visitor) adopts failures from the application's processes. Those
+    // processes never forget a failure, so a long-running agent would list dismissed members again.
     if (this.parts.isVisitor !== true) return
     for (const { name: failed, at, sinceMs } of sees) {
       if (at === undefined) continue

@@ -6,8 +6,8 @@ import type { MissingMember } from './missing-members.ts'
 import { type Snapshot, verdict } from './snapshot.ts'
 
 /**
- * Returns a verdict on the members that have a key, but have `gossipVerifyIncoming` or
- * `gossipVerifyOutgoing` turned off.
+ * Returns a diagnosis (verdict) for the members that have a gossip key, but have
+ * `gossipVerifyIncoming` or `gossipVerifyOutgoing` turned off.
  */
 export function unencrypted(snapshot: Snapshot): VerdictJson[] {
   const members = [...snapshot.reports]

@@ -8,8 +8,8 @@ const maxTicks = 40
 const overloadedMs = 100
 
 /**
- * Measures how late timers fire. A lasting delay means that the process lacks CPU time. Its
- * suspicions are then unreliable, because the acks may be waiting in its own socket.
+ * Measures how late timers fire. A lasting delay means that the process lacks CPU time. It may then
+ * suspect healthy members, because their acks are still waiting unread in its socket.
  */
 export class EventLoopDelay implements Disposable {
   private readonly now: () => number
@@ -34,8 +34,8 @@ export class EventLoopDelay implements Disposable {
    */
   get overloadMs(): number | undefined {
     const sorted = this.ticks.toSorted((a, b) => a - b)
-    // The median is counted from the top, so that the missing ticks of a new process count as
-    // punctual.
+    // The median is counted from the longest delay down, so that ticks that a new process has not
+    // recorded yet count as on time.
     const median = sorted.at(-maxTicks / 2) ?? 0
     return median >= overloadedMs ? Math.round(median) : undefined
   }

@@ -49,11 +49,14 @@ export class FailureTracker implements Disposable {
    * `maxFailures`.
    */
   private readonly dismissed = new Map<string, number>()
-  /** When each member last answered a probe of ours. Bound: the members that the protocol knows. */
+  /**
+   * When each member last answered one of our probes. Bound: one entry per member that the gossip
+   * protocol knows.
+   */
   private readonly heard = new Map<string, number>()
   /**
-   * The members that we have suspected since we last received any ack. Bound: the members that the
-   * protocol knows.
+   * The members that we have suspected since we last received any ack. Bound: one entry per member
+   * that the gossip protocol knows.
    */
   private readonly silent = new Set<string>()
 

@@ -29,8 +29,8 @@ export class GoExampleWriters {
     if (event.type !== 'message' || !isGoExampleMessage(event.bytes)) return
     const hasNativeStore = this.list.local.speaks?.map === true
     if (!hasNativeStore || this.known.size >= maxGoExampleWriters) return
-    // The Go program advertises its machine's address, but reaches a local agent from loopback. So
-    // the port alone may have to identify it.
+    // The Go program advertises its machine's address, but its packets to a local agent come from
+    // loopback. If the sender's address matches no member, identify the sender by its port alone.
     const writer = event.from ?? this.list.members.find(({ port }) => port === event.port)
     if (writer === undefined || writer.speaks?.map === true || this.known.has(writer.name)) return
     this.known.add(writer.name)

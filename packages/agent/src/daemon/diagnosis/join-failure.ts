@@ -7,7 +7,10 @@ import type { Problem } from './report.ts'
 
 type List = Pick<AgentMemberlist, 'local' | 'members' | 'on'>
 
-/** Remembers why no join address could be reached, until this agent has had its first real peer. */
+/**
+ * Remembers why no join address could be reached, until this agent has its first peer. The
+ * temporary agent of a CLI command does not count as a peer.
+ */
 export class JoinFailure {
   private readonly list: List
   private readonly savedAddresses: readonly string[]
@@ -15,7 +18,10 @@ export class JoinFailure {
   private since: number | undefined
   private hasHadPeer = false
 
-  /** @param savedAddresses the saved members, which `AbsentMembers` reports instead */
+  /**
+   * @param savedAddresses the addresses of the members saved in the last run. Failures to reach
+   * them are ignored here, because `AbsentMembers` reports those members
+   */
   constructor(list: List, savedAddresses: readonly string[]) {
     this.list = list
     this.savedAddresses = savedAddresses
@@ -38,7 +44,10 @@ export class JoinFailure {
     return this.failed.map((outcome) => ({ code: 'join-failed', sinceMs, ...this.judge(outcome) }))
   }
 
-  /** A seed that is down may be intended. An address that can never work is certainly a mistake. */
+  /**
+   * Describes a failed join, and decides whether it is certainly a mistake. A seed may be down on
+   * purpose, but an address that can never work is always a mistake.
+   */
   private judge({ error, resolved }: JoinOutcome): Pick<Problem, 'isCertain' | 'text'> {
     const { host } = this.list.local
     const text = error?.message ?? ''
@@ -57,7 +66,8 @@ function isOnThisMachine(host: string): boolean {
       all?.some((one) => one.address === host),
     )
   } catch {
-    // A sandbox may forbid listing the interfaces, and then nothing is certain.
+    // A sandbox may forbid listing the network interfaces. Assume that the host is local, so that
+    // we do not report a mistake that we cannot prove.
     return true
   }
 }

@@ -33,7 +33,10 @@ export function detectLaunch({ env, pid, ppid } = process, read = readIfThere): 
   return unit === undefined ? { by: 'hand', name: '', pid } : { by: 'systemd', name: unit, pid }
 }
 
-/** A pod that mounts no service account still has its namespace in its first search domain. */
+/**
+ * Returns the pod's Kubernetes namespace. If no service account is mounted, the namespace is taken
+ * from the first DNS search domain.
+ */
 function podNamespace(read: typeof readIfThere): string | undefined {
   const mounted = read('/var/run/secrets/kubernetes.io/serviceaccount/namespace').trim()
   return mounted || /^search\s+([a-z\d-]+)\.svc\./m.exec(read('/etc/resolv.conf'))?.[1]

@@ -7,7 +7,7 @@ import { observationOf, type Snapshot } from './snapshot.ts'
  */
 const togetherMs = 30_000
 
-/** A member that most of its observers suspect or consider failed. */
+/** A member that most of the reporting members (observers) suspect or consider failed. */
 export interface MissingMember {
   readonly name: string
   readonly sinceMs: number
@@ -19,8 +19,8 @@ export interface MissingMember {
 }
 
 /**
- * Returns the missing members. Most suspicions are refuted, so a suspected member does not count,
- * unless the hosts of several members are silent at once.
+ * Returns the missing members. Most suspicions are refuted, so a member that is only suspected
+ * counts only if its host and at least one other missing member's host do not answer.
  */
 export function missingMembers(snapshot: Snapshot): MissingMember[] {
   const missing = unheardMembers(snapshot)

@@ -37,7 +37,10 @@ export class NameConflicts implements Disposable {
     this.portProbe[Symbol.dispose]()
   }
 
-  /** Forgets the processes that have ended. They are not members, so gossip does not report that. */
+  /**
+   * Forgets the conflicts whose process has exited. We have to probe the ports, because these
+   * processes are not members, so gossip does not report their exit.
+   */
   async probe(): Promise<void> {
     const found = await this.portProbe.probe([...this.known.values()])
     for (const [name, result] of found) if (result !== 'answers') this.known.delete(name)

@@ -1,6 +1,7 @@
-// `doctor` must never be calmer than the agent. So every reason why the agent is unready, and every
-// warning that still holds, goes into the agent's report as a *problem*. A new reason or warning
-// needs no code here to be shown. `problem-verdicts.ts` turns the problems into verdicts and notices.
+// `doctor` must report every fault that the agent itself knows of. So every reason why the agent is
+// unready, and every warning that still applies, goes into the agent's report as a *problem*. A new
+// reason or warning is shown without any change here. `problem-verdicts.ts` turns the problems into
+// verdicts (faults) and notices (minor findings).
 
 import type { KeyValueStore } from '@hearsay/kv'
 import type { MemberlistWarning } from '@hearsay/memberlist'
@@ -60,8 +61,8 @@ export class OwnProblems implements Disposable {
   }
 
   /**
-   * Returns the current problems. The certain ones come first, so that the size limit drops the
-   * others.
+   * Returns the current problems. Definite faults (`isCertain`) come first, so that the size limit
+   * drops the less important problems.
    */
   report(): Problem[] {
     const sources = [this.blockedPorts, this.joinFailure, this.warnings, this.absentMembers]

@@ -121,15 +121,16 @@ export class PortProbe implements Disposable {
           (error: unknown) => {
             const isExpired =
               error instanceof MemberlistError && error.data['reason'] === 'CERT_HAS_EXPIRED'
-            // Close the connection, because a kept one would stop the probes that notice a renewed
-            // certificate.
+            // Close the connection. A port is not probed again while we keep its connection, so we
+            // would never notice a renewed certificate.
             if (isExpired) this.disconnect(key)
             found(isExpired ? 'expired' : 'open')
           },
         )
       })
       socket.once('close', () => {
-        // The result is outdated, so the next probe connects again.
+        // Once the connection has closed, its result is outdated. Forget it, so that the next probe
+        // connects again.
         if (this.kept.get(key) === socket) this.forget(key)
       })
       socket.on('error', (error: NodeJS.ErrnoException) => {

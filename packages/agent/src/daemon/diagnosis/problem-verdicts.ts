@@ -1,6 +1,6 @@
-// Turns the problems that agents report about themselves into findings. A certain problem becomes
-// a verdict, which makes `doctor` exit with 1. A problem that may be intended, or may pass, becomes
-// a notice. A problem is left out only if a verdict already explains it, or if it is about a member
+// Turns the problems that agents report about themselves into findings. A definite fault becomes a
+// verdict, which makes `doctor` exit with 1. A problem that may be intended or temporary becomes a
+// notice. A problem is left out only if a verdict already explains it, or if it is about a member
 // that is suspected or has failed.
 
 import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
@@ -15,10 +15,13 @@ interface ReportedProblem extends Problem {
 
 type Words = Pick<VerdictJson, 'text' | 'why' | 'steps'>
 
-/** How many different texts of one kind of problem are shown. */
+/** The maximum number of different messages that are shown for one kind of problem. */
 const MAX_DETAILS = 3
 
-/** The findings for these problems name the other member, and not the agent that reports it. */
+/**
+ * The findings for these problem codes name the affected member, not the agent that reports the
+ * problem.
+ */
 const aboutOthers: readonly string[] = ['link-unreachable', 'tcp-blocked', 'absent-member']
 
 /** The verdicts that say why a member cannot be reached. */
@@ -28,8 +31,9 @@ const unreachable = [
 ]
 
 /**
- * The codes or subjects of the verdicts that explain each problem. A cause is listed before its
- * consequences. Any other problem is explained by a verdict with its own code.
+ * Maps a problem's code to the codes or subjects of the verdicts (diagnosed faults) that explain
+ * it. A cause is listed before its consequences. A problem that is not listed is explained by a
+ * verdict with the same code.
  */
 const causes: ReadonlyMap<string, readonly string[]> = new Map([
   ['address-unreachable', ['name-conflict']],
@@ -64,8 +68,8 @@ export function problemVerdicts(
 }
 
 /**
- * Whether a problem still applies. An absent member must still be unknown, and any other member
- * must be alive in the observer's view.
+ * Whether a problem still applies. A member that was reported as absent must still be unknown to
+ * us. For other problems, the reporting agent must see the affected member as alive.
  */
 function isCurrent(
   { members, reports }: Snapshot,
@@ -90,8 +94,8 @@ function isExplained(
 }
 
 /**
- * Builds one finding from problems with the same code. Released command lines refuse new verdict
- * codes, so the problem's code becomes the subject.
+ * Builds one finding from problems with the same code. Released versions of the CLI reject unknown
+ * verdict codes, so the problem's code goes into `subject` instead.
  */
 function verdictOf(snapshot: Snapshot, group: readonly ReportedProblem[]): VerdictJson {
   const [{ code }] = group

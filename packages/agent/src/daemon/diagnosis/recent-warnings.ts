@@ -6,18 +6,18 @@ type Code = WarningCode | `kv-${KvWarning['code'] | 'wire'}` | 'data-copy'
 
 /** Every warning is reported, unless it is listed here. */
 const unreported: ReadonlySet<string> = new Set<Code>([
-  // These warnings have verdicts of their own.
+  // These warnings are diagnosed separately.
   ...(['undecryptable', 'no-key', 'plaintext'] as const),
   ...(['label-mismatch', 'label-missing', 'label-unexpected'] as const),
   ...(['name-conflict', 'name-taken', 'udp-blocked'] as const),
   ...(['kv-clock', 'kv-storage', 'kv-wire', 'data-copy'] as const),
-  // These warnings are about a moment that has passed, or about another program. The agent is
-  // unharmed.
+  // These warnings are about a one-off incident, or about another program, and do not affect the
+  // agent.
   ...(['stalled', 'unknown-type', 'metadata-record'] as const),
 ])
 /**
- * These warnings always mean that a member cannot take part. Other warnings may be intended or
- * temporary.
+ * These warnings always mean that a member cannot take part in the cluster. Other warnings may be
+ * intended or temporary.
  */
 const certain: ReadonlySet<string> = new Set<Code>(['version'])
 
@@ -30,7 +30,10 @@ export interface Warning {
   readonly member?: string | undefined
 }
 
-/** Keeps each warning for as long as it is repeated, because a repeated warning still holds. */
+/**
+ * Keeps each warning for as long as it is repeated, because the repetition shows that its cause
+ * persists.
+ */
 export class RecentWarnings {
   /** The warnings, by code and member. Bound: `MAX_WARNINGS`. */
   private readonly known = new Map<string, Warning & { since: number; lastAt: number }>()

@@ -3,8 +3,8 @@ import { memberSchema } from '../../contract/schemas.ts'
 import { launchSchema } from './launch.ts'
 
 /**
- * Clusters with more members than this report no round trips, because the dashboard's table cannot
- * show them.
+ * In a cluster with more members than this, reports omit the round-trip times, because the
+ * dashboard's table cannot show that many.
  */
 export const maxRoundTrips = 64
 /**
@@ -26,9 +26,15 @@ export const warningLastsMs = 75_000
 const name = z.string().max(1_024)
 const age = z.number().nonnegative()
 
-/** A reason why an agent is unready, or the subject of a warning that still holds. */
+/**
+ * A problem that an agent reports about itself: a reason why it is unready, or a warning that still
+ * applies.
+ */
 const problemSchema = z.object({
-  /** A later release may send codes that this one does not know. They are shown all the same. */
+  /**
+   * The problem's code. A later release may send codes that this release does not know, and they
+   * are still shown.
+   */
   code: z.string().max(64),
   text: z.string().max(maxProblemText),
   /** The other member that the problem is about, if there is one. */
@@ -87,8 +93,8 @@ export const reportSchema = z.object({
   /** Whether the sender's data directory has been deleted. */
   isDataGone: z.boolean().optional(),
   /**
-   * The agent whose data directory the sender runs on a copy of, if the sender has been alone
-   * since.
+   * Set if the sender runs on a copy of another agent's data directory, and has had no peer since.
+   * It holds the name of the original agent.
    */
   copyOf: z.string().max(2_048).optional(),
   /** Why the sender's store refuses writes: its disk refuses them, or the store is full. */

@@ -16,7 +16,10 @@ export interface ReporterParts {
   readonly list: AgentMemberlist
   readonly failures: FailureTracker
   readonly store: KeyValueStore
-  /** The agent's own problems. A visitor reports none, because it ends with its command. */
+  /**
+   * The agent's own problems. A temporary agent (visitor) reports none, because it exits when its
+   * command ends.
+   */
   readonly problems?: OwnProblems | undefined
   readonly dataDir?: string | undefined
   readonly isDataGone: () => boolean
@@ -25,7 +28,7 @@ export interface ReporterParts {
   readonly goExampleWriters?: Pick<GoExampleWriters, 'names'>
 }
 
-/** Watches this agent's own member, and writes its report. */
+/** Monitors this agent, and builds the report that it sends to other members for diagnosis. */
 export class Reporter implements Disposable {
   readonly changes: MemberChangeLog
   private readonly nameConflicts: NameConflicts
@@ -49,7 +52,10 @@ export class Reporter implements Disposable {
     this.delay[Symbol.dispose]()
   }
 
-  /** Connects to the ports on which parts of the report depend. Never rejects. */
+  /**
+   * Updates the parts of the report that need a port probe: name conflicts and blocked ports. Never
+   * rejects.
+   */
   async probe(): Promise<void> {
     await Promise.all([this.nameConflicts.probe(), this.parts.problems?.blockedPorts.probe()])
   }
@@ -120,8 +126,9 @@ export class Reporter implements Disposable {
       copyOf: this.parts.copyOf?.(),
       namesakes: this.nameConflicts.report(),
       strangers: this.keyMismatches.report(({ host, lastAt, ports }) => {
-        // A stream has a random source port, so the port may not identify the member. Any member
-        // that has joined from that host since the warning counts too.
+        // A TCP connection has a random source port, so the recorded ports may not identify the
+        // member. We therefore also match any member that has joined from that host since the
+        // warning.
         const there = others.filter(
           (other) => other.host === host && (ports.includes(other.port) || other.since > lastAt),
         )

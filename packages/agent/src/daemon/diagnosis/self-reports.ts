@@ -5,7 +5,10 @@ import { steps } from './advice.ts'
 import type { Report } from './report.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'
 
-/** The clock offset above which a member gets a verdict. A smaller offset is harmless. */
+/**
+ * A member whose clock is off by more than this is reported as a fault. A smaller offset is
+ * harmless.
+ */
 const clockMs = 5_000
 
 /** Returns the verdicts that follow from what members report about their own state. */
@@ -100,7 +103,10 @@ function keyMismatches(snapshot: Snapshot): VerdictJson[] {
   })
 }
 
-/** A lone member that cannot decrypt the others is probably the one with the wrong key. */
+/**
+ * Builds the diagnosis that this agent has the wrong gossip key or label. A lone member that cannot
+ * read the others' packets is probably the misconfigured one.
+ */
 function otherKeyHere(snapshot: Snapshot, own: readonly Mismatch[], first: Mismatch): VerdictJson {
   const hosts = namesText(own.map(({ host }) => host))
   const about = {
@@ -118,7 +124,8 @@ function withoutUdp(snapshot: Snapshot): VerdictJson[] {
     tcpOnly.map(({ name, sinceMs }) => ({ pair: [observer, name], name, sinceMs })),
   )
   const all = [...new Set(reported.map(({ name }) => name))].sort()
-  // If UDP to one member is blocked, that member misses the acks of all others too.
+  // If UDP to one member is blocked, that member also reports all others, because it misses their
+  // acks. So if exactly one member is involved in every report, blame only that member.
   const inAll = all.filter((name) => reported.every(({ pair }) => pair.includes(name)))
   const members = inAll.length === 1 ? inAll : all
   const [first] = members

@@ -18,7 +18,10 @@ export interface MemberInfo {
   readonly launch?: Launch | undefined
   /** How long this agent has seen the member in its current state. */
   readonly sinceMs: number
-  /** Whether the member accepts links, and so can be asked for a report. */
+  /**
+   * Whether the member accepts links (TCP connections for requests), and so can be asked for a
+   * report.
+   */
   readonly hasLinks: boolean
   /** True if the member's gossip thread answers, but the application's main thread does not. */
   readonly isStuck: boolean
@@ -32,7 +35,10 @@ const unknownMember: MemberInfo = {
   isStuck: false,
 }
 
-/** All reports and port probes at one moment. Verdicts are pure functions of a snapshot. */
+/**
+ * All members' reports and all port probe results at one moment. The diagnosis is a pure function
+ * of a snapshot.
+ */
 export interface Snapshot {
   /** When the snapshot was taken, in milliseconds since the epoch. */
   readonly now: number
@@ -66,7 +72,10 @@ export function infoOf({ members }: Snapshot, name = ''): MemberInfo {
   return members.get(name) ?? unknownMember
 }
 
-/** Adds to a verdict how long it has held, and how many of the observers agree. */
+/**
+ * Completes a verdict (a diagnosed fault) with the time at which the fault began, and the number of
+ * reporting members that agree.
+ */
 export function verdict(
   { now, reports }: Snapshot,
   about: Omit<VerdictJson, 'since' | 'agree' | 'of'>,
@@ -87,8 +96,8 @@ export interface NamedMemberInfo extends MemberInfo {
 }
 
 /**
- * Returns all members that this agent knows, including failed ones. Visitors other than this agent
- * are left out.
+ * Returns all members that this agent knows, including failed ones. Temporary agents of CLI
+ * commands (visitors) are left out, except for this agent itself.
  */
 export function knownMembers(
   list: Pick<AgentMemberlist, 'members'>,

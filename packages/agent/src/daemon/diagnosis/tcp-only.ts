@@ -3,8 +3,8 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { type Report, warningLastsMs } from './report.ts'
 
 /**
- * How long a warning holds in a large cluster, per member. A round of probes takes about one second
- * per member, and this allows for two rounds.
+ * In a large cluster, a warning stays valid for this long multiplied by the number of members. A
+ * round of probes takes about one second per member, so this allows for two rounds.
  */
 const perMemberMs = 2_000
 const maxReported = 64
@@ -13,7 +13,9 @@ const maxReported = 64
 export class TcpOnly {
   private readonly list: Pick<AgentMemberlist, 'members' | 'on'>
   private readonly now: () => number
-  /** When each address was first and last warned about. Bound: the members. */
+  /**
+   * The times of the first and the latest warning about each address. Bound: one entry per member.
+   */
   private readonly known = new Map<string, { readonly since: number; readonly lastAt: number }>()
 
   constructor(list: Pick<AgentMemberlist, 'members' | 'on'>, now: () => number = Date.now) {

@@ -2,7 +2,9 @@ import type { KeyValueStore } from '@hearsay/kv'
 import type { Readiness } from '../lifecycle/readiness.ts'
 import type { Problem } from './report.ts'
 
-/** Every start and every stop passes through these states, so they are never a certain problem. */
+/**
+ * Every start and every stop passes through these states, so they never count as a definite fault.
+ */
 const passingCodes: ReadonlySet<string> = new Set(['joining', 'leaving'])
 /** A store that is behind, and receives nothing for this long, is not going to catch up by itself. */
 const STALLED_MS = 15_000
@@ -20,7 +22,10 @@ export class Unreadiness {
     this.store = store
   }
 
-  /** Must be called regularly, because the durations are measured between calls. */
+  /**
+   * Returns a problem for each reason why the agent is unready. Call it regularly, because each
+   * reason is timed from the first call that sees it.
+   */
   problems(): Problem[] {
     const now = performance.now()
     const { reasons } = this.readiness

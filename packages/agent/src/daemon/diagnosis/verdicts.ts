@@ -13,18 +13,19 @@ import { workVerdicts } from './work.ts'
 
 export type Findings = Required<Pick<ViewJson, 'verdicts' | 'notices'>>
 
-/** Returns all verdicts, worst first, and the notices. */
+/** Returns all verdicts (diagnosed faults), worst first, and the notices (minor findings). */
 export function findingsOf(snapshot: Snapshot): Findings {
   const known = verdictsOf(snapshot)
   const { verdicts, notices } = problemVerdicts(snapshot, known)
-  // A member that advertises a wrong address seems to be cut off, so the cause is shown first.
+  // A member that advertises a wrong address also appears to be cut off. The wrong address is the
+  // cause, so show it first.
   const causes = verdicts.filter(({ subject }) => subject === 'address-unreachable')
   return { verdicts: [...new Set([...causes, ...known, ...verdicts])], notices }
 }
 
 /**
- * Returns the verdicts on the members, worst first. A suspected member gets no verdict, because
- * most suspicions are refuted.
+ * Returns the faults (verdicts) that are diagnosed for the members, worst first. A suspected member
+ * gets no verdict, because most suspicions are refuted.
  */
 export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
   const unreadable = unreadableMembers(snapshot)
@@ -45,7 +46,8 @@ export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
   const isExplained = ({ members }: VerdictJson) => members.some((name) => overloaded.has(name))
   // If this agent is overloaded, its other verdicts are unreliable, so the overload is shown first.
   const isFirst = overloaded.has(snapshot.self)
-  // No member answers an agent whose certificate has expired, so silence does not show a hang.
+  // No member answers an agent whose certificate has expired. In that case, a missing answer does
+  // not mean that the member hangs.
   const isRefused = snapshot.reports.get(snapshot.self)?.isCertificateExpired === true
   return [
     ...(isFirst ? overload(snapshot) : []),

@@ -30,7 +30,10 @@ export function viewJson(snapshot: Snapshot, findings: Findings): ViewJson {
   }
 }
 
-/** An API that listens on all addresses is reached at the gossip address. */
+/**
+ * Returns a member's name and HTTP address, if it has one. If its API listens on all addresses, the
+ * host of its gossip address is used.
+ */
 function httpOf(name: string, { host, http }: MemberInfo): [string, string][] {
   if (http === undefined) return []
   const port = Number(http.slice(http.lastIndexOf(':') + 1))

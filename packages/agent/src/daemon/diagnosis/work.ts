@@ -11,8 +11,8 @@ import { infoOf, type Snapshot, verdict } from './snapshot.ts'
  */
 const failureCountsMs = 7 * 86_400_000
 /**
- * A singleton gets a verdict after this many failed starts. One or two may be caused by a
- * dependency that is starting too. The third start comes after 3 s.
+ * A singleton is reported as a fault after this many failed starts. One or two may be caused by a
+ * dependency that is also still starting. The third start comes after 3 s.
  */
 const minFailedStarts = 3
 /** The maximum number of verdicts of one kind. Commands such as `hearsay locks` list all cases. */

@@ -78,7 +78,7 @@ export class App {
   readonly answer = (incoming: IncomingMessage, outgoing: ServerResponse): void => {
     const exchange = new HttpExchange(incoming, outgoing)
     const found = this.router.find(exchange.path)
-    // Health checks do not queue.
+    // Routes that need no token, such as health checks, skip the request queue.
     if (found?.place.open === true) this.serve(exchange, found)
     else {
       exchange.pipeline = this.pipelineOf(incoming.socket)
@@ -140,8 +140,8 @@ export class App {
       return
     }
     if (outgoing.socket === null && !outgoing.destroyed) {
-      // An earlier response on this connection is still being sent. Memory that we reserved now
-      // would be unused until that is done.
+      // An earlier response on this connection is still being sent. Wait for it before reserving
+      // memory, which would sit unused until then.
       outgoing.once('socket', () => this.turns.run(() => this.serve(exchange, found, given)))
       return
     }

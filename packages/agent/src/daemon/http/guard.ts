@@ -48,7 +48,10 @@ export function isHealthCheck({ method, path }: RequestHead): boolean {
   return (path === '/healthz' || path === '/readyz') && (method === 'GET' || method === 'HEAD')
 }
 
-/** HAProxy's default check has no Host header. It cannot be a web page: browsers always send one. */
+/**
+ * Whether this is a health check without a Host header, as HAProxy sends by default. Such a request
+ * cannot come from a web page, because browsers always send that header.
+ */
 function isHostlessHealthCheck(head: RequestHead): boolean {
   return head.header('host') === undefined && isHealthCheck(head)
 }

@@ -7,8 +7,8 @@ import type { Lack } from './lack.ts'
 
 const CHECK_MS = 5_000
 /**
- * The time within which a comparison finds a write that was refused earlier. Comparisons are up to
- * 30 s apart.
+ * The time within which the store notices that it lacks a write that it refused earlier. It notices
+ * when it compares its keys with a peer's, and comparisons are up to 30 s apart.
  */
 const COMPARED_MS = 45_000
 const POLL_MS = 20
@@ -32,9 +32,12 @@ export class Completeness implements Disposable {
   private readonly wasLast: boolean
   private readonly timer = setInterval(() => this.check(), CHECK_MS).unref()
   private loss: Loss = 'none'
-  /** How many of the peers' writes the store had refused at the last check. */
+  /** How many replicated writes the store had refused for lack of space, as of the last check. */
   private refusals = 0
-  /** The time by which a comparison would have found the last refused write. */
+  /**
+   * The time by which a comparison with a peer's store will have shown whether the last refused
+   * write is still missing.
+   */
   private comparedAt = 0
 
   /** @param wasLast whether this agent was the last member and had all keys, before its restart */
@@ -49,8 +52,8 @@ export class Completeness implements Disposable {
     this.wasLast = wasLast && store.stats().keys > 0
     // The Go example's store loads only the keys that fit into its size limit.
     if (store.wire === 'go-example' && store.stats().full) this.lose('full')
-    // Every departure counts here, because the store itself reports a lost source only if a
-    // comparison has shown that member to be ahead.
+    // Treat every member that leaves or fails as a lost source of keys. The store itself reports
+    // such a loss only if a comparison has shown that the member had newer data.
     list.on('event', ({ type }) => {
       if (type === 'leave' || type === 'fail') this.sourceLost()
     })

@@ -95,14 +95,14 @@ export class FirstCopy implements Disposable {
     const isLate = performance.now() >= this.waitsUntil
     if (peersAhead > 0 || (peers === 0 && (isJoining || this.expectsCallers))) {
       const servesStored = peers === 0 && !this.beganEmpty && performance.now() >= this.graceUntil
-      // A full store cannot catch up.
+      // Stop delaying requests once the time is up, or if the store is full and so cannot catch up.
       if (isLate || full) this.enter('incomplete')
       else this.enter(servesStored ? 'stored' : 'awaited')
     } else if (peers === 0 && (isSeeking || this.hasLostSource)) this.enter('incomplete')
     else {
       this.enter('complete')
-      // An agent that was alone for the whole wait is the first member, so newcomers must not delay
-      // its requests.
+      // An agent that was alone for the whole wait is the cluster's first member. Its state becomes
+      // final, so that members that join later do not delay its requests.
       this.isSettled = peers > 0 || isLate
     }
     if (this.isSettled) return

@@ -4,9 +4,7 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { hasRealPeer, onRealPeer } from './real-peers.ts'
 
 const RECHECK_MS = 1_000
-/**
- * The maximum number of refusing addresses that are pinged to find out why they refused the join.
- */
+/** The maximum number of addresses that are pinged to find out why they refused our join. */
 const MAX_ASKED = 16
 
 /**
@@ -38,9 +36,10 @@ export class JoinRefusal {
   }
 
   /**
-   * Starts checking, unless the agent has a peer already or has no join addresses.
-   * @param addresses the join addresses, without saved ones, which may belong to another cluster by
-   * now
+   * Starts checking whether the cluster refuses this agent, unless the agent already has a peer or
+   * has no join addresses.
+   * @param addresses the join addresses. Addresses saved in the last run are excluded, because they
+   * may belong to another cluster by now
    * @param graceMs how long to wait for other members to contact this agent, which reveals their
    * label
    */
@@ -53,8 +52,8 @@ export class JoinRefusal {
   /** Joins, and resolves when no member refuses this agent any more. */
   async follow(join: () => Promise<Outcomes>, warn: (text: string) => void): Promise<void> {
     try {
-      // Join again whenever a refusal ends. That member may accept us now, or another member may
-      // still refuse.
+      // If a member refuses our key or label, wait until that mismatch is gone, and then join
+      // again. The join may succeed now, or another member may still refuse us.
       do {
         const mismatch = await this.find(await join())
         if (mismatch === undefined || this.isOver()) return

@@ -12,9 +12,9 @@ export const dataGone =
   'Restart it while other members run, so that it can copy their keys.'
 
 /**
- * How long to wait for a greeting from an agent of the first release. Such an agent looks like a Go
- * program until it sends a message of its store. It greets a new member three times in 1.5 s, but a
- * member whose restart it has missed only every 5 s.
+ * How long to wait for the first store message (the greeting) from an agent of the first release.
+ * Until it arrives, such an agent looks like a Go program. It greets a new member three times in
+ * 1.5 s. If it has missed a member's restart, it greets that member only every 5 s.
  */
 const greetingMs = { newName: 1_500, knownName: 6_000 }
 
@@ -67,13 +67,13 @@ export class Readiness {
   private readonly list: AgentMemberlist
   private readonly store: KeyValueStore
   /**
-   * The members that have failed and not come back. When the protocol forgets one, it is removed
-   * only if this agent still has other members.
+   * The members that have failed and not come back. When the gossip protocol forgets such a member,
+   * it is removed from this set only if this agent still has peers.
    */
   private readonly failed = new Set<string>()
   /**
-   * Whether the store has caught up with the members that were present when it joined. After that
-   * it only ever lags a little.
+   * Whether the store has caught up with the members that were present when this agent joined. From
+   * then on, the store never lags far behind.
    */
   private hasCaughtUp = false
   /** When the first other member appeared while this agent was joining. */
@@ -92,8 +92,8 @@ export class Readiness {
   }
 
   /**
-   * Records whether this agent gets no answer from any member. That is known long before the
-   * members count as failed.
+   * Records whether all members have stopped answering this agent. This is known long before the
+   * gossip protocol declares them failed.
    */
   foundCutOff(isCutOff: boolean): void {
     this.isUnheard = isCutOff
@@ -129,8 +129,8 @@ export class Readiness {
     if (this.joinedAt === undefined || this.store.unreadableMembers === undefined) return false
     const waitedMs = performance.now() - this.joinedAt
     if (waitedMs >= greetingMs.knownName) return false
-    // If this agent has refuted nothing, the others remember no earlier process with its name, so
-    // the shorter wait is enough.
+    // If this agent has not had to refute any gossip about itself, the other members remember no
+    // earlier process with its name. They treat it as new, so the shorter wait is enough.
     if (waitedMs >= greetingMs.newName && this.list.stats().protocol.refutations === 0) return false
     return this.list.members.some(
       (member) => !member.local && member.speaks === undefined && !isSerf(member),
@@ -146,9 +146,9 @@ export class Readiness {
   }
 
   /**
-   * Whether `--ready-when-cut-off` keeps this agent ready. The last survivor cannot tell whether it
-   * is cut off itself. It also stays ready when the others return, because they are not ready until
-   * they have caught up with it.
+   * Whether `--ready-when-cut-off` keeps this agent ready. The last surviving agent cannot tell
+   * whether the others have failed or it is cut off from them. It also stays ready when the others
+   * return, because they are not ready until they have caught up with it.
    */
   private get keepsServing(): boolean {
     return this.readyWhenCutOff && this.firstCopy.isSettled && this.firstCopy.state === 'complete'

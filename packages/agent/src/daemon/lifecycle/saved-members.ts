@@ -29,8 +29,8 @@ export class SavedMembers implements Disposable {
   }
 
   /**
-   * The agent whose data directory was copied to make ours. It is cleared when the first real peer
-   * joins.
+   * The name of the agent from which our data directory was copied, if any. It is cleared when the
+   * first peer joins, not counting temporary agents of CLI commands.
    */
   get copyOf(): string | undefined {
     return this.parts.data?.copyOf
@@ -63,7 +63,10 @@ export class SavedMembers implements Disposable {
     }, SAVE_INTERVAL_MS).unref()
   }
 
-  /** Removes a dismissed member, which would otherwise be reported again after the next restart. */
+  /**
+   * Removes a member that an operator has dismissed. Otherwise it would be reported as absent again
+   * after the next restart.
+   */
   remove(name: string): void {
     this.change((data) => data.forgetMember(name))
   }

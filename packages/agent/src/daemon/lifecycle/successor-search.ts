@@ -10,7 +10,7 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
  */
 const STAYS = 'hearsay:map-stays'
 const STAYS_TIMEOUT_MS = 300
-/** The maximum number of members that are asked whether they stay. */
+/** The maximum number of members that are asked whether they will keep running. */
 const MAX_MEMBERS = 16
 
 interface Parts {
@@ -26,7 +26,10 @@ interface Parts {
  */
 export class SuccessorSearch {
   private readonly parts: Parts
-  /** The holders that were asked, and have not answered that they are leaving. */
+  /**
+   * The members with a replica that we asked whether they will keep running, and that did not say
+   * that they are leaving.
+   */
   private readonly mayStay = new Set<string>()
 
   constructor(parts: Parts) {
@@ -40,13 +43,14 @@ export class SuccessorSearch {
   }
 
   /**
-   * Searches for a successor if no known holder stays. Resolves with whether a new holder has
-   * joined, and never rejects.
+   * Searches for a member to take over the keys, unless a known member with a replica will keep
+   * running. Resolves with whether a new member with a replica has joined, and never rejects.
    */
   async run(): Promise<boolean> {
     const { list, store } = this.parts
     const { bytes, peers } = store.stats()
-    // The members of the Go example cannot be asked whether they stay.
+    // Skip the search if there are no keys, or if we have peers that use the Go example's protocol.
+    // Those peers cannot be asked whether they will keep running.
     if (bytes === 0 || (store.wire === 'go-example' && peers > 0)) return false
     const holders = this.holders().slice(0, MAX_MEMBERS)
     if (await this.staysAny(holders)) return false
@@ -55,14 +59,14 @@ export class SuccessorSearch {
   }
 
   /**
-   * Whether all other holders are gone or answer that they are leaving. A holder that does not
-   * answer may just be busy.
+   * Whether all other members with a replica are gone or reply that they are leaving. A member that
+   * does not reply counts as staying, because it may just be busy.
    */
   async isLast(): Promise<boolean> {
     const { peers, store } = this.parts
     if (store.stats().peers === 0) return true
     if (store.wire === 'go-example') return false
-    // Asking a silent member again would delay the stop.
+    // Do not ask a member again if it did not reply earlier, because that would delay the shutdown.
     if (this.holders().some(({ name }) => this.mayStay.has(name))) return false
     const answers = this.holders()
       .slice(0, MAX_MEMBERS)

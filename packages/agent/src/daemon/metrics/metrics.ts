@@ -152,8 +152,8 @@ export class Metrics {
         // causes.
         const cause = code === 'degraded' &&
           subject !== undefined && { subject: printable(subject) }
-        // Some verdicts name no member, such as one about an unknown sender with the wrong key.
-        // They get an empty `member` label.
+        // Some diagnosed faults name no member, such as an unknown sender with the wrong key. They
+        // get an empty `member` label.
         return (members.length === 0 ? [''] : members).map(
           (name) => [{ code, member: printable(name), ...cause }, 1] as const,
         )

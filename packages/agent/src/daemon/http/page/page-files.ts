@@ -93,7 +93,10 @@ function accepts(header: string, encoding: string): boolean {
   })
 }
 
-/** Finds the built dashboard, if any: in its own package in a checkout, otherwise in this one. */
+/**
+ * Returns the folder of the built dashboard, if there is one. In a source checkout it is in the
+ * dashboard package, and in an installation it is in the agent's package.
+ */
 export function builtPage(): string | undefined {
   try {
     return dirname(createRequire(import.meta.url).resolve('@hearsay/dashboard/page/index.html'))

@@ -95,7 +95,8 @@ function eventStream(
   return streams.reply((reader) => {
     const { position, missed, events } = log.after(lastId)
     reader.openAt(position)
-    // In one frame, because the log may hold more than may wait for a reader.
+    // Send the logged events first, preceded by a warning if some were missed. They are written
+    // together with the headers, so they may exceed the limit on a client's unsent bytes.
     reader.send((missed ? gap() : '') + events.map(({ id, json }) => frame(id, json)).join(''))
     return log.listen(({ id, json, event }) => {
       reader.send(frame(id, json))

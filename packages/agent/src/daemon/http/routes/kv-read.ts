@@ -106,7 +106,8 @@ export function watchStream(
 let latest: { readonly change: Change; readonly frame: Buffer } | undefined
 
 /**
- * Encodes a change as an event. Its watchers receive it in a row, so they share the last result.
+ * Encodes a change as a server-sent event. All watchers receive the same change one after another,
+ * so the last result is cached.
  */
 function frameOf(change: Change): Buffer {
   if (latest?.change !== change) {

@@ -196,7 +196,10 @@ type WriteInput = RouteInput<(typeof kvDeleteQuery)['_output'], unknown>
 
 type Options = { -readonly [Name in keyof WriteOptions]: WriteOptions[Name] }
 
-/** Assigns the options one by one, because several spreads in one object are slow in Node 20. */
+/**
+ * Builds the options for a write. They are assigned one by one, because several spreads in one
+ * object are slow in Node 20.
+ */
 function writeOptions(agent: AgentServices, key: string, input: WriteInput): Options {
   checkNotLeaving(agent)
   if (isConditional(input.client) && !hasKeyInFullStore(agent, key)) checkCopied(agent)
@@ -213,8 +216,9 @@ function writeOptions(agent: AgentServices, key: string, input: WriteInput): Opt
 }
 
 /**
- * Whether the store is full, has not finished its first copy, and has this key. A full store cannot
- * catch up, so a condition may be checked against the version that it has.
+ * Whether the store is full, has not finished copying the other members' keys since its start, and
+ * has this key. A full store cannot catch up, so a conditional write may be checked against the
+ * local version.
  */
 function hasKeyInFullStore({ readiness, store }: AgentServices, key: string): boolean {
   return !readiness.firstCopy.isSettled && store.stats().full && store.get(key) !== undefined

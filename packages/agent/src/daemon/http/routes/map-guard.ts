@@ -6,14 +6,14 @@ const askMs = 1_000
 
 /**
  * An application's maps are kept in the key/value store, as `MAP/KEY` with the map's name
- * percent-encoded. This function refuses two mistaken writes to a map that is in use: one that
- * misses the map because the name is not encoded, and one that erases an entry because the new
- * value is not JSON.
+ * percent-encoded. This function refuses two kinds of mistaken write to a map that is in use: a
+ * write that misses the map because the name is not encoded, and a write that erases an entry
+ * because the new value is not JSON.
  *
  * @param answers caches whether each map is in use, for all writes of a batch. If every write asked
  * the application, some of those requests would go unanswered
- * @returns undefined if the write is harmless, so that such writes neither wait nor change their
- * order
+ * @returns undefined instead of a promise if the write is harmless, so that such writes are neither
+ * delayed nor reordered
  * @throws HttpProblem 409, as the rejection of the promise
  */
 export function checkMapWrite(

@@ -30,7 +30,8 @@ export function topicStream(
 ): StreamReply {
   return streams.reply((reader) => {
     let misses = false
-    // Any id makes a browser send Last-Event-ID when it reconnects, so that it gets a `gap`.
+    // Send a dummy id, so that a browser sends Last-Event-ID when it reconnects. We can then tell
+    // it with a `gap` event that it may have missed messages.
     reader.openAt('0')
     const sendGap = (gap: Omit<Extract<TopicEventJson, { event: 'gap' }>, 'event'>): void => {
       reader.send(frame(undefined, jsonDataText({ event: 'gap', ...gap }), 'gap'))
@@ -70,8 +71,8 @@ export function readData(client: Client, bytes: Uint8Array): unknown {
 }
 
 /**
- * The maximum size of an NDJSON line. A message of this size fits the memory budget of any heap, so
- * either all lines are published or none.
+ * The maximum size of an NDJSON line. A message of this size is within the memory budget even with
+ * the smallest heap, so a request publishes either all of its lines or none.
  */
 const LINE_BYTES = 1024 * 1024
 

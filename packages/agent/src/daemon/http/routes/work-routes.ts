@@ -32,7 +32,8 @@ type KeyInput = RouteInput<z.output<typeof keyQuery>, unknown>
 const { rows, timeoutMs } = overviewLimits
 
 /**
- * Routes for the application's locks, jobs, limits and maps. Each request queries its processes.
+ * Routes for the application's locks, jobs, limits and maps. Each request queries the application's
+ * processes.
  */
 export function workRoutes({ inspector }: AgentServices): Route[] {
   return [

@@ -61,17 +61,19 @@ function components(isMeant: (shape: z.ZodType) => boolean, mayGrow: boolean): J
   )
 }
 
-/** Rewrites details of zod's output that generators of clients misunderstand. */
+/** Rewrites the parts of zod's output that OpenAPI client generators handle incorrectly. */
 function adaptToGenerators(schema: Json): void {
-  // A generated client would match the pattern against a date that it has parsed already.
+  // Remove the pattern, because a generated client would apply it to the parsed date instead of the
+  // string.
   if (schema['format'] === 'date-time') delete schema['pattern']
-  // OpenAPI Generator would compare the value with the text "true".
+  // Hide a boolean `const`, because OpenAPI Generator would compare the value with the string
+  // "true".
   if (schema['type'] === 'boolean' && 'const' in schema) {
     schema['x-const'] = schema['const']
     delete schema['const']
   }
   if (schema['maximum'] !== Number.MAX_SAFE_INTEGER) return
-  // Without this format, typed languages get 32 bits.
+  // Without `int64`, clients in typed languages would use a 32-bit integer.
   schema['format'] = 'int64'
   delete schema['maximum']
   if (schema['minimum'] === Number.MIN_SAFE_INTEGER) delete schema['minimum']
@@ -134,7 +136,8 @@ function content({ json, contentType = 'application/json' }: Answer): Json {
   if (contentType === null) return {}
   if (json !== undefined) return { [contentType]: { schema: reference(json) } }
   if (contentType.startsWith('text/')) return { [contentType]: { schema: textSchema } }
-  // Some generators drop a response whose type they do not know, so we name the general type too.
+  // Some client generators drop a response whose content type they do not know, so we also declare
+  // `application/octet-stream`.
   const binary = { schema: binarySchema }
   return { [contentType]: binary, 'application/octet-stream': binary }
 }
@@ -143,7 +146,8 @@ function requestBody(body: NonNullable<Route['body']>): Json {
   if ('json' in body) {
     return { required: true, content: { 'application/json': { schema: reference(body.json) } } }
   }
-  // Only one type is declared. Given bytes as well as any JSON, openapi-python-client's code throws.
+  // Declare only one content type. The code that openapi-python-client generates throws if a body
+  // can be both bytes and arbitrary JSON.
   const content =
     body.isAnyJson === true
       ? { 'application/json': { schema: reference(dataSchema) } }
@@ -161,7 +165,11 @@ function pathNames(path: string): string[] {
   return Array.from(plainPath(path).matchAll(/\{([^}]+)\}/g), ([, name = '']) => name)
 }
 
-/** `?key=` can replace `{key}`. An extension says so, since generators would rename two parameters of one name. */
+/**
+ * Describes a route's path parameters. If one can also be passed in the query, such as `?key=` for
+ * `{key}`, it is marked with `x-also-in`. Declaring it twice would make client generators rename
+ * both parameters.
+ */
 function pathParameters({ path, query }: Route): Json[] {
   const inQuery =
     query === undefined ? {} : (z.toJSONSchema(query, { io: 'input' }).properties ?? {})

@@ -103,7 +103,8 @@ const discardMs = 2_000
  * have sent the whole request.
  */
 function discard({ incoming, outgoing }: HttpExchange): void {
-  // If the client asked for `Connection: close`, Node would close before the response is read.
+  // Keep the connection alive. If the client asked for `Connection: close`, Node would otherwise
+  // close it before the client has read the response.
   outgoing.shouldKeepAlive = true
   const timer = setTimeout(() => incoming.socket.destroy(), discardMs).unref()
   incoming.once('close', () => clearTimeout(timer)).resume()

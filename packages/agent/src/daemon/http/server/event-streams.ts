@@ -77,8 +77,8 @@ export class EventStreams {
   }
 
   /**
-   * Disconnects stalled clients until their unsent bytes fit the total limit. Each may exceed its
-   * share by one event, and with thousands of clients that adds up.
+   * Disconnects stalled clients until their unsent bytes fit the total limit. Each client may
+   * exceed its share of that limit by one event, and with thousands of clients the excess adds up.
    */
   private sweep(): void {
     if (this.readers.size <= httpLimits.streamReaders) {
@@ -165,7 +165,8 @@ class EventReader {
   }
 
   /**
-   * The unsent bytes for this client if `room` has been waiting for a second or more, otherwise 0.
+   * The number of unsent bytes for this client if it has been applying backpressure for a second or
+   * more, and otherwise 0.
    */
   get stalledBytes(): number {
     return performance.now() - this.waitingSince >= SWEEP_MS ? this.outgoing.writableLength : 0

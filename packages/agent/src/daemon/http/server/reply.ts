@@ -107,8 +107,9 @@ export function write(
 }
 
 /**
- * `end(text)` would add an empty chunk, and two chunks take Node's slower path for vectored writes.
- * Without the cork, `write` would hold the text back until the next tick, with the same result.
+ * Writes the body and ends the response. `end(text)` would add an empty second chunk, which makes
+ * Node use its slower vectored write. The cork is needed because `write` would otherwise delay the
+ * body until the next tick, which also leads to a vectored write.
  */
 function endWith(outgoing: ServerResponse, text: string): void {
   if (text !== '') {

@@ -1,6 +1,9 @@
 import { httpLimits } from '../../../contract/limits.ts'
 
-/** Memory that is reserved for one body. `moved` reports how many more bytes were transferred. */
+/**
+ * Memory that is reserved for one HTTP body. Call `moved` with the size of each part that is
+ * transferred.
+ */
 export interface Claim {
   readonly moved: (bytes: number) => void
   /** Marks the request as fully received, so that its client is no longer disconnected as slow. */

@@ -50,7 +50,8 @@ export class HttpServer implements AsyncDisposable {
     server.on('clientError', parseErrorListener(server, connections))
     server.on('request', (incoming, outgoing) => {
       if (incoming.socket instanceof EncodedConnection) {
-        // A pipelined request would never get its response, so it must not take effect.
+        // This connection closes after its first response. Ignore further pipelined requests,
+        // because they would take effect without getting a response.
         if (connections.latest(incoming.socket) !== undefined) return
         outgoing.setHeader('connection', 'close')
       }
@@ -61,7 +62,8 @@ export class HttpServer implements AsyncDisposable {
   }
 
   /**
-   * Keeps serving during the shutdown delay, as an application does, or until `cutShort` resolves.
+   * Keeps serving requests until the shutdown delay has passed or `cutShort` resolves. An
+   * application's process uses the same delay mechanism.
    */
   async serveDuringDelay(delayMs: number, cutShort: Promise<unknown>): Promise<void> {
     // We track requests only from now on, because tracking costs time on each request.
@@ -81,20 +83,25 @@ export class HttpServer implements AsyncDisposable {
   }
 }
 
-/** Parses a request with UTF-8 in its URL again, and refuses every other request that Node cannot read. */
+/**
+ * Returns the listener for Node's parse errors. A request that failed because of UTF-8 in its URL
+ * is parsed again, and every other unparsable request is refused.
+ */
 function parseErrorListener(server: Server, connections: Connections) {
   const failed = new WeakSet<Duplex>()
   const takenOver = new WeakSet<Duplex>()
   return (error: Error, socket: Duplex): void => {
     if (takenOver.has(socket)) return
-    // A failed parser repeats its error for each later chunk, which must never become a request.
+    // A failed parser repeats its error for each later chunk. Only the first error may lead to a
+    // retry, so that a later chunk is never mistaken for a new request.
     const isFirstError = !failed.has(socket)
     failed.add(socket)
     // Two parsers must not write their responses to one socket at the same time.
     const isIdle = connections.latest(socket)?.writableFinished !== false
     const encoded = isFirstError && isIdle ? EncodedConnection.takeOver(socket, error) : undefined
     if (encoded === undefined) {
-      // Requests before the unreadable bytes are answered at the end of this turn, and go first.
+      // Delay the error response. Valid requests that came before the unparsable bytes are answered
+      // at the end of this event loop turn, and their responses must go first.
       setImmediate(() => answerUnreadable(error, socket, connections.latest(socket)))
       return
     }

@@ -16,8 +16,9 @@ interface ParseError extends Error {
 }
 
 /**
- * The start of a request line, up to the first non-ASCII byte of its URL. None of these methods is
- * a suffix of another HTTP method, so the end of an earlier body cannot change which one we read.
+ * Matches the start of a request line, up to the first non-ASCII byte of its URL. None of these
+ * methods is a suffix of another HTTP method, so trailing bytes of an earlier body cannot change
+ * which method we read.
  */
 const beforeNonAscii = /^(?:GET|HEAD|PUT|POST|DELETE) [!-~]+(?=[\x80-\xff])/
 
@@ -38,7 +39,8 @@ export class EncodedConnection extends Duplex {
     const start = beforeNonAscii.exec(rawPacket.toString('latin1'))?.[0]
     if (start === undefined || error.bytesParsed !== start.length) return undefined
     const connection = new EncodedConnection(socket)
-    // The new parser gets the start at once, so that its timeout for the headers is running.
+    // Give the new parser the start of the request line immediately, so that its header timeout
+    // starts to run.
     connection.push(start, 'latin1')
     connection.receive(rawPacket.subarray(start.length))
     return connection
@@ -85,7 +87,8 @@ export class EncodedConnection extends Duplex {
     if (end === -1 && bytes.length <= httpLimits.headerBytes) return undefined
     this.line = undefined
     const line = end === -1 ? bytes : bytes.subarray(0, end)
-    // The parser refuses bytes that we leave as they are. A query would turn them into U+FFFD.
+    // Pass invalid UTF-8 on unchanged, so that the parser refuses it. If we encoded it, decoding
+    // the query would turn those bytes into U+FFFD.
     if (!isUtf8(line)) return bytes
     const encoded = line.toString('utf8').replace(/[\u0080-\uffff]+/g, encodeURIComponent)
     return Buffer.concat([Buffer.from(encoded, 'latin1'), bytes.subarray(line.length)])
