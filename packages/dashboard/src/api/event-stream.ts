@@ -16,7 +16,10 @@ const SILENCE_MS = 35_000
 export type StreamState =
   | { readonly phase: 'connecting'; readonly attempt: number }
   | { readonly phase: 'open' }
-  /** The connection is lost. The next attempt is at `retryAt`, by the given clock. */
+  /**
+   * The connection is lost. `retryAt` is the time of the next attempt, on the stream's
+   * `StreamClock`.
+   */
   | {
       readonly phase: 'waiting'
       readonly problem: ApiProblem
@@ -113,8 +116,8 @@ export class EventStream {
     if (reader === undefined) return
     const decoder = new TextDecoder()
     const parser = this.newParser()
-    // A stream opens with its position: an id without data. The parser reports an id only together
-    // with data, so we give that first block an empty data line.
+    // The agent first sends the stream's starting id, without data. The parser reports an id only
+    // together with data, so we give that first block an empty data line.
     parser.feed('data:\n')
     for (;;) {
       this.watchSilence()

@@ -51,7 +51,7 @@ export class KeyApi {
   }
 
   /**
-   * Writes a key, and has the agent trace how it spreads.
+   * Writes a key, and asks the agent to trace how the write replicates to the other members.
    * @returns the new version
    */
   async write(key: string, value: Uint8Array<ArrayBuffer>, options: WriteOptions): Promise<string> {

@@ -35,7 +35,10 @@ export interface Member extends MemberJson {
   readonly suspicion?: Suspicion | undefined
 }
 
-/** An object of the event stream. The agent's OpenAPI says which `event` has which fields. */
+/**
+ * An event from the agent's event stream. The agent's OpenAPI document lists the fields of each
+ * event type.
+ */
 export interface AgentEvent {
   readonly time: string
   readonly event: string

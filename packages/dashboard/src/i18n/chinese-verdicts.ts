@@ -111,8 +111,8 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
 }
 
 /**
- * Chinese translations of the steps that a verdict recommends, keyed by the agent's English
- * sentence.
+ * Chinese translations of the steps that the agent recommends for a diagnosed fault, keyed by the
+ * agent's English sentence.
  */
 export const chineseSteps: Readonly<Record<string, string>> = {
   'Stop writing, and save the keys of an old agent.': '停止写入，并从旧节点导出键值。',

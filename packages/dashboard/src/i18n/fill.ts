@@ -1,4 +1,4 @@
-/** The names of the `{placeholders}` in a text, as a union type. */
+/** The names of the `{placeholders}` in a string, as a union type. */
 export type Placeholders<Text extends string> = Text extends `${string}{${infer Name}}${infer Rest}`
   ? Name | Placeholders<Rest>
   : never

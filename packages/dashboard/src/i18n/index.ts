@@ -10,7 +10,7 @@ import { shellTexts } from './shell-texts.ts'
 import { topicsTexts } from './topics-texts.ts'
 import { workTexts } from './work-texts.ts'
 
-/** All texts of the page. Names in braces are replaced by values. */
+/** All UI strings of the page. Placeholders in braces are replaced by values. */
 const texts = {
   ...shellTexts,
   ...nowTexts,
@@ -29,7 +29,8 @@ type Values<Key extends TextKey> = [Placeholders<(typeof texts)[Key][0]>] extend
   : [values: Readonly<Record<Placeholders<(typeof texts)[Key][0]>, string | number>>]
 
 /**
- * A text in the reader's language. Components that use it render again when the language changes.
+ * Returns a UI string in the user's language. Components that call this render again when the
+ * language changes.
  */
 export function t<Key extends TextKey>(key: Key, ...[values]: Values<Key>): string {
   const text = texts[key][languages.indexOf(language.value)] ?? key
@@ -37,7 +38,8 @@ export function t<Key extends TextKey>(key: Key, ...[values]: Values<Key>): stri
 }
 
 /**
- * Looks up a text whose key is built from the agent's data. Returns undefined for an unknown key.
+ * Looks up a UI string whose key is built from the agent's data. Returns undefined for an unknown
+ * key.
  */
 export function textIfKnown(key: string): string | undefined {
   const forms = Object.hasOwn(texts, key) ? texts[key as TextKey] : undefined

@@ -21,8 +21,8 @@ export function verdictWords(verdict: Verdict, self: string | undefined): Words 
 }
 
 /**
- * Finds a verdict's Chinese text. For a warning or a reason for being unready, `code` is
- * `degraded`, and `subject` has the specific code.
+ * Finds the Chinese wording of a verdict (a diagnosed fault). If the verdict comes from a warning
+ * or a readiness failure, its `code` is `degraded`, and `subject` has the specific code.
  */
 function chineseWords({ code, members, subject = '' }: Verdict, self: string | undefined) {
   const words = chineseVerdicts[`${code} ${subject}`]

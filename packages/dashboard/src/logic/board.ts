@@ -1,11 +1,15 @@
-// Lays out the board on the first view. Each row shows members over time, and each column is an
-// observer: a member that reports whom it can reach. In a large cluster, members are grouped by
-// place, such as a zone or rack from their metadata.
+// Lays out the board, the chart of member states on the dashboard's first view. Each row shows
+// members over time, and each column is an observer: a member that reports which members it can
+// reach. In a large cluster, members are grouped by location, such as a zone or rack from their
+// metadata.
 import type { Member, Verdict, View } from '../api/types.ts'
 import { shownBytes } from './bytes.ts'
 import { metadataLine, pairsOf } from './metadata.ts'
 
-/** A row of the board: one member, or a group of members such as those in one zone. */
+/**
+ * A row of the member state chart (the board): one member, or a group of members such as those in
+ * one zone.
+ */
 export interface BoardRow {
   readonly name: string
   readonly about: string
@@ -32,11 +36,14 @@ const maxLines = 240
 const maxPlaces = 8
 /** The metadata keys by which members are grouped, in order of preference. */
 const places = ['zone', 'az', 'rack', 'datacenter', 'dc', 'region', 'role']
-/** The verdict codes that mean that members are unreachable. */
+/** The codes of the diagnosed faults (verdicts) that mean that members are unreachable. */
 const troubles = ['failed', 'hangs', 'cut-off', 'split', 'flaps']
 const maxTroubles = 6
 
-/** A Deployment's name, and the two random words without vowels that Kubernetes adds for a pod. */
+/**
+ * Matches a Kubernetes pod name: the Deployment's name, followed by two random suffixes without
+ * vowels.
+ */
 const podName = /^(.+)-[^\Waeiou]{6,10}-[^\Waeiou]{5}\b/
 
 const collator = new Intl.Collator('en', { numeric: true })
@@ -70,8 +77,8 @@ export function boardOf(view: View, members: Members, countText: (count: number)
   }
   const columns = grouped(names)
   if (names.length <= maxLines) return { rows: columns, columns, hasLines: true }
-  // In rows this large, a single member would be invisible, so unreachable members get their own
-  // rows.
+  // When a row summarizes this many members, a single member would be invisible. Unreachable
+  // members therefore get their own rows.
   const found = view.verdicts.filter(
     ({ code, members: its }) => troubles.includes(code) && its.length > 0,
   )
@@ -93,8 +100,8 @@ function memberRow(name: string, members: Members): BoardRow {
 }
 
 /**
- * Builds the row for the members of one verdict. It is named after metadata that only they share,
- * such as a rack.
+ * Builds the row for the members that one diagnosed fault (verdict) affects. The row is named after
+ * metadata that only these members share, such as a rack.
  */
 function troubleRow(
   { members: names }: Verdict,

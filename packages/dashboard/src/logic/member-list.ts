@@ -19,7 +19,7 @@ export interface MemberOrder {
 }
 
 export interface MemberFilter {
-  /** A member must contain all of these words. */
+  /** The search words. A member is shown only if it matches all of them. */
   readonly search: string
   /** The states to show. An empty set shows all states. */
   readonly states: ReadonlySet<MemberState>
@@ -41,7 +41,8 @@ const comparisons: Readonly<Record<MemberColumn, Compare>> = {
   // Sorts the most recently changed member first.
   since: (a, b) => Date.parse(b.since ?? '') - Date.parse(a.since ?? '') || 0,
   meta: (a, b) => collator.compare(shownBytes(a.meta), shownBytes(b.meta)),
-  // Sort by state as an approximation: few members can reach one that is failed or suspect.
+  // Approximate how many peers can reach a member by its state, because few peers can reach a
+  // failed or suspect member.
   heard: (a, b) => urgency[a.state] - urgency[b.state],
 }
 

@@ -46,12 +46,13 @@ export class Past {
    */
   private readonly recorders = new Set<string>()
   private readonly startedAt: number
-  /** The bands of each member, computed on demand. */
+  /** A cache of each member's periods of unchanged state (bands), computed on demand. */
   private readonly known = new Map<string, readonly Band[]>()
 
   /**
    * @param now when the view was made, by the agent's clock
-   * @param eyes the single observer whose view to use. If it is undefined, the majority decides
+   * @param onlyObserver the member whose observations to use. If it is undefined, the majority of
+   * the reporting members decides
    */
   constructor(view: View, { changes, startedAt }: Changes, now: number, onlyObserver?: string) {
     this.view = view
@@ -82,8 +83,8 @@ export class Past {
   }
 
   /**
-   * Whether an observer's past view is known. If no observer has recorded a change, nothing has
-   * happened, so it is.
+   * Whether we know how this member saw the others in the past. If no member has recorded a change,
+   * then nothing has changed, so the past is known for all of them.
    */
   remembers(observer: string): boolean {
     return this.recorders.size === 0 || this.recorders.has(observer)
@@ -166,8 +167,9 @@ export class Past {
 }
 
 /**
- * Combines the observers' views of a member. It is lost if a majority of those that know it say
- * failed, and doubted if any says failed or suspect.
+ * Combines the states in which the reporting members see one member. The result is `lost` if a
+ * majority of those that know the member consider it failed, and `doubted` if any considers it
+ * failed or suspect.
  */
 function kindOf(seen: readonly ObservedState[]): Band['kind'] {
   const knowing = seen.filter((each) => each !== 'never' && each !== 'unknown')

@@ -36,7 +36,7 @@ export function virtualWindow(input: WindowInput): Segment[] {
   return segments
 }
 
-/** The smallest scroll that makes a row fully visible. */
+/** Returns the scroll position nearest to the current one at which the row is fully visible. */
 export function scrollToShow(
   index: number,
   { rowHeight, scrollTop, viewportHeight }: Omit<WindowInput, 'count' | 'overscan' | 'pinned'>,

@@ -5,8 +5,9 @@
 const unseen = /(?![\t\n\r\u200c\u200d])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu
 
 /**
- * Names, metadata and keys come from the network. We show invisible characters as escapes, and also
- * those that reverse the text, so that `txt.exe` cannot look like `exe.txt`.
+ * Replaces invisible characters with escapes, because names, metadata and keys come from the
+ * network. This includes characters that reverse the text direction, so that `txt.exe` cannot look
+ * like `exe.txt`.
  */
 export function visible(text: string): string {
   return text.replace(unseen, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`)

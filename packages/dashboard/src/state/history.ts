@@ -8,7 +8,10 @@ export const history = signal<History | undefined>(undefined)
 
 const newest = computed(() => history.value?.columns.time.at(-1))
 
-/** Reads new rows, or all of them at first and after the agent restarted. */
+/**
+ * Fetches the new rows of the metric history. It gets all rows on the first call and after the
+ * agent has restarted.
+ */
 export async function pollHistory(signal: AbortSignal): Promise<void> {
   const since = newest.value
   const query = since === undefined ? '' : `?since=${since}`

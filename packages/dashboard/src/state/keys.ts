@@ -8,7 +8,7 @@ import { client } from './session.ts'
 import { followWrite } from './spread.ts'
 
 const pageSize = 200
-/** The most keys that the agent lists in one answer. */
+/** The maximum number of keys that the agent lists in one response. */
 const maxPageSize = 1_000
 /** The maximum number of keys in the list. To see further keys, the reader enters a prefix. */
 const maxListed = 5_000
@@ -16,7 +16,7 @@ const foldersAtOnce = 50
 
 export const keyApi = new KeyApi(client)
 
-/** Writes a key, and follows how it spreads. */
+/** Writes a key, and tracks how the write replicates to the other members. */
 export async function writeKey(...write: Parameters<KeyApi['write']>): Promise<void> {
   void followWrite(await keyApi.write(...write))
 }

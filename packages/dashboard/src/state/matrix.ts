@@ -20,11 +20,14 @@ export const matrixAt = signal(0)
 const changes = signal<Changes | undefined>(undefined)
 
 /**
- * The member whose view the reader chose for the board. If it is undefined, the board shows the
- * majority's view.
+ * The member from whose point of view the user chose to see the member states. If it is undefined,
+ * the page shows the majority's view.
  */
 const chosenObserver = signal<string | undefined>(undefined)
-/** The chosen observer, or undefined if that member no longer reports its view. */
+/**
+ * The member whose point of view the user chose, or undefined if that member no longer reports its
+ * view.
+ */
 export const activeObserver = computed(() => {
   const name = chosenObserver.value
   return name !== undefined && matrix.value?.sees[name] !== undefined ? name : undefined
@@ -46,7 +49,7 @@ export const past = computed(() =>
 /** When the agent started to record changes. */
 export const startedAt = computed(() => Date.parse(changes.value?.startedAt ?? '') || 0)
 
-/** Whether our agent is probably the one that is cut off. */
+/** Whether the agent that serves this page is probably cut off from the other members. */
 export const isCutOff = computed(() => {
   const name = localMember.value?.name
   const verdicts = matrix.value?.verdicts ?? []

@@ -25,8 +25,8 @@ export const suspects = computed(() => allMembers.value.filter(({ state }) => st
  */
 const visitorName = /^visitor-[0-9a-f]{8}$/
 /**
- * The members that are suspect or failed. The agent has no verdict on a newly failed member until
- * it has probed its port.
+ * The members that are suspect or failed. They may not appear in the agent's diagnosis yet, because
+ * the agent first probes a newly failed member's port.
  */
 export const doubted = computed(() =>
   allMembers.value.filter(
@@ -43,7 +43,8 @@ export function replaceMembers(list: readonly Member[], now: number): void {
 }
 
 /**
- * Updates the members in the list of suspects. The end of a suspicion arrives as an event instead.
+ * Merges freshly polled suspect members into the member list. The end of a suspicion is not in that
+ * poll, but arrives as an event.
  */
 export function refreshMembers(list: readonly Member[], now: number): void {
   if (members.value === undefined) return

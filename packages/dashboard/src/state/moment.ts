@@ -7,8 +7,8 @@ export const ranges = [2, 10, 60] as const
 type Minutes = (typeof ranges)[number]
 const chosenMinutes = signal<Minutes | undefined>(undefined)
 /**
- * How many minutes the board shows. The default is 2 for a newly started agent, whose history would
- * barely show at 10.
+ * How many minutes the member state chart shows. The default is 10, or 2 for a newly started agent,
+ * whose short history would otherwise be barely visible.
  */
 export const minutesShown = computed<Minutes>(
   () => chosenMinutes.value ?? (end.value - startedAt.value < youngMs ? 2 : 10),
@@ -20,15 +20,15 @@ export function showMinutes(minutes: number): void {
 }
 
 /**
- * The right end of the board, by the agent's clock. It stands still while the agent does not
- * answer.
+ * The time at the right edge of the member state chart, by the agent's clock. It stops advancing
+ * while the agent does not answer.
  */
 export const end = computed(() =>
   isLive.value ? Math.max(matrixAt.value, nowSeconds.value + clockAhead.value) : matrixAt.value,
 )
 export const begin = computed(() => end.value - minutesShown.value * 60_000)
 
-/** The moment in the past that the reader looks at. */
+/** The past moment that the user has selected. */
 const chosen = signal<number | undefined>(undefined)
 export const moment = computed(() => {
   const at = chosen.value
@@ -44,7 +44,9 @@ export function isKept(at: number): boolean {
   return at > end.value - 3_600_000
 }
 
-/** Selects a past moment, and widens the board's time range to include it if necessary. */
+/**
+ * Selects a past moment, and widens the member state chart's time range to include it if necessary.
+ */
 export function goBackTo(at: number): void {
   const ageMs = end.value - at
   const wide = ranges.find((minutes) => ageMs < minutes * 60_000 * 0.95) ?? 60
@@ -52,7 +54,7 @@ export function goBackTo(at: number): void {
   lookAt(at)
 }
 
-/** Returns a moment's horizontal position on the board, as a CSS percentage. */
+/** Returns a moment's horizontal position on the member state chart, as a CSS percentage. */
 export function placeOf(at: number): string {
   const part = (at - begin.value) / (end.value - begin.value)
   return `${(Math.min(1, Math.max(0, part)) * 100).toFixed(2)}%`

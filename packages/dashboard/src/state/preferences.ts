@@ -7,7 +7,9 @@ export type Theme = (typeof themes)[number]
 /** The reader's choices, which the browser remembers. */
 export const theme = signal<Theme>(themes.find((each) => each === read('theme')) ?? 'system')
 export const language = signal<Language>(languageOf([read('language'), ...navigator.languages]))
-/** Whether single keys are shortcuts. People who use speech input may want to turn them off. */
+/**
+ * Whether single-key shortcuts are enabled. People who use speech input may want to turn them off.
+ */
 export const singleKeys = signal(read('keys') !== 'off')
 
 /** Applies the reader's preferences to the page, now and whenever they change. */

@@ -45,7 +45,9 @@ export function go(to: View, toDetail?: string): void {
   location.hash = routeHash(to, toDetail)
 }
 
-/** Opens an item without a new history entry, so that going back leaves the view. */
+/**
+ * Opens an item without adding a browser history entry, so that the Back button leaves the view.
+ */
 export function look(toDetail: string | undefined): void {
   const { view } = route.value
   history.replaceState(null, '', routeHash(view, toDetail))

@@ -3,7 +3,10 @@ import { Client } from '../api/client.ts'
 
 const tokenKey = 'hearsay.token'
 
-/** `asked`: the agent wants a token. `wrong`: it refused the one we sent. */
+/**
+ * The sign-in state. `asked` means that the agent requires a token, and `wrong` that it rejected
+ * the token that we sent.
+ */
 export type SignIn = 'none' | 'asked' | 'wrong'
 export const signIn = signal<SignIn>('none')
 /** Whether a token is stored, so that the reader can sign out. */

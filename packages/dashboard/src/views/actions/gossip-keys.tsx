@@ -6,7 +6,7 @@ import { gossipKeys, keysProblem, readGossipKeys } from '../../state/gossip-keys
 import { openDialog } from '../../state/open-dialog.ts'
 import { KeyAddDialog, KeyRemoveDialog, KeyUseDialog } from './gossip-key-dialogs.tsx'
 
-/** The gossip keys, and how to rotate them without losing a member. */
+/** Lists the gossip keys, and explains how to rotate them without disconnecting a member. */
 export function GossipKeys() {
   useSignalEffect(() => {
     if (isLive.value) void readGossipKeys()

@@ -9,10 +9,13 @@ import { MemberName, shortestName } from '../../parts/member-name.tsx'
 const maxNames = 10
 /** With more members than this, the cells are too narrow to show names. */
 const maxNamed = 12
-/** How long a slow replay takes. */
+/** The duration of the slow-motion replay of a write's replication. */
 const replayMs = 4_000
 
-/** Shows how a write spreads: a band fills one cell for each member that gets it. */
+/**
+ * Shows how a write replicates, as a strip with one cell for each member. A cell fills when its
+ * member has received the write.
+ */
 export function HeldBy({ spread }: { readonly spread: Spread | undefined }) {
   const round = useSignal(0)
   if (spread === undefined) return <p class="hint">{t('heldHint')}</p>
