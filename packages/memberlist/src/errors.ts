@@ -8,13 +8,16 @@ export const errorCodes = [
   'ERR_KEY',
   /** An address cannot be parsed or does not resolve. */
   'ERR_ADDRESS',
-  /** The address to bind to is taken. */
+  /** The address to bind to is already in use. */
   'ERR_ADDRESS_IN_USE',
   /** The address to bind to does not belong to this machine, or may not be used. */
   'ERR_BIND',
   /** None of the join addresses answered. `data.outcomes` has the reason for each. */
   'ERR_JOIN',
-  /** Another process has this member's name: `data` has its `host` and `port`, and `outcomes`. */
+  /**
+   * Another process has this member's name. `data` has that process's `host` and `port`, and the
+   * `outcomes` of the join.
+   */
   'ERR_NAME_TAKEN',
   /** A peer could not be reached, or broke the connection. */
   'ERR_UNREACHABLE',
@@ -30,7 +33,7 @@ export const errorCodes = [
   'ERR_UNKNOWN_MEMBER',
   /** The member has left or was shut down. */
   'ERR_CLOSED',
-  /** A delegate of the application threw or refused. */
+  /** One of the application's delegate hooks threw an error or refused the operation. */
   'ERR_DELEGATE',
   /** The caller's AbortSignal fired. */
   'ERR_ABORTED',

@@ -43,7 +43,10 @@ export const limits = {
    * another stream is closed to make room. See `shell/streams/stream-limiter.ts`.
    */
   streamBytes: 128 * 1024 * 1024,
-  /** This many streams from the hosts of known members count as one stream towards `maxStreams`. */
+  /**
+   * This many streams from the hosts of known members count as a single stream towards
+   * `maxStreams`.
+   */
   streamsPerPlace: 16,
   /**
    * How many streams beyond `maxStreams` may be open while they are being closed. Further streams
@@ -54,13 +57,19 @@ export const limits = {
   concurrentPushPulls: 127,
   /** The maximum length of the label. */
   labelBytes: 255,
-  /** The maximum number of messages in a compound message. Go's v0.1.5 and v0.2.2 misread more. */
+  /**
+   * The maximum number of messages in a compound message. Go's memberlist v0.1.5 and v0.2.2 misread
+   * a compound message that has more.
+   */
   compoundParts: 127,
   /** How many pings relayed for other members may wait for an ack. Further requests are ignored. */
   relayedPings: 4_096,
-  /** How many new members each queue of liveness checks holds. The oldest entry is dropped. */
+  /**
+   * New members wait in queues for a ping that shows that they exist. This is the maximum length of
+   * each queue. When a queue is full, its oldest entry is dropped.
+   */
   candidates: 1_024,
-  /** How many new members from each queue of liveness checks are pinged at the same time. */
+  /** How many new members from each queue (see `candidates`) are pinged at the same time. */
   candidatesPinged: 32,
   /**
    * How many name conflicts (a known name at another address) are remembered. The oldest is
@@ -68,24 +77,29 @@ export const limits = {
    */
   conflicts: 1_024,
   /**
-   * How many members that we were the first to suspect are sent the accusation again at each probe.
-   * Further suspects wait for a later probe.
+   * In each probe interval, we resend the suspect message to members that we were the first to
+   * suspect. This is the maximum number of such members per interval. The rest wait for a later
+   * one.
    */
   accusationsAgain: 8,
-  /** How many members may keep a crash watch on this member. The oldest watch is released. */
+  /**
+   * How many members may keep an idle connection to this member to detect its crash. Beyond that,
+   * the oldest connection is released.
+   */
   watchers: 16,
-  /** How many members a watcher notifies directly of a crash. The rest learn of it by gossip. */
+  /** How many members we notify directly when we detect a crash. The rest learn of it by gossip. */
   toldDirectly: 100,
   /**
-   * How many crash verdicts at a time are resent to the accused members. Further verdicts are only
+   * A member that was declared dead early is sent the dead message repeatedly, so that it can
+   * refute. This is the maximum number of such members at a time. Further dead messages are only
    * gossiped.
    */
   provisionalVerdicts: 64,
   /** How many `ping` calls may wait for an answer. Further calls fail with ERR_OVERLOAD. */
   pingsUnderWay: 4_096,
   /**
-   * How many user messages may be unfinished on streams to one member. The limit for all members
-   * together is twice as high. Further messages fail with ERR_OVERLOAD.
+   * How many user messages to one member may be queued or in progress on streams. The limit for all
+   * members together is twice as high. Further messages fail with ERR_OVERLOAD.
    */
   userStreams: 1_024,
   /**

@@ -1,2 +1,5 @@
-/** Like `Partial`, but `undefined` counts as absent also under `exactOptionalPropertyTypes`. */
+/**
+ * Like `Partial`, but a property may also be set to `undefined`, even under
+ * `exactOptionalPropertyTypes`.
+ */
 export type Optional<Values> = { readonly [Name in keyof Values]?: Values[Name] | undefined }

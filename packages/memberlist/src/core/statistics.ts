@@ -1,4 +1,4 @@
-/** The engine's counters, which only increase. The shell adds the transport's counters. */
+/** The engine's counters, which only increase. `Memberlist.stats` adds the transport's counters. */
 export class Counters {
   packetsReceived = 0
   bytesReceived = 0

@@ -27,7 +27,8 @@ const unlimited: Budget = {
 export const noBudgets: LinkBudgets = { log: unlimited, subscriptions: unlimited }
 
 /**
- * The approximate heap size of a published topic, a peer's subscription, and a `Progress` record.
+ * The approximate heap size of a published topic, of a peer's subscription, and of a `Progress`
+ * record (the last message number that we received on one topic from one publisher).
  */
 export const TOPIC_BYTES = 450
 export const PEER_SUBSCRIPTION_BYTES = 200

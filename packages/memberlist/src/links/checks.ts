@@ -21,8 +21,8 @@ export function checkRequest(
   checkSize('Headers', headers, limits.headersBytes)
   if (typeof data === 'string') checkSize('A request', data, limits.requestBytes)
   else if (data.length > limits.requestBytes) {
-    // Bytes may exceed `requestBytes` as long as they fit into a frame, because the replicated map
-    // adds a prefix to its largest value.
+    // A binary payload may exceed `requestBytes` as long as it fits into a frame, because the
+    // toolkit's replicated map adds a prefix to values that may already have the maximum size.
     const names = Buffer.byteLength(handler) + Buffer.byteLength(key)
     checkSize('A request', data, limits.frameBytes - HEAD_BYTES - names)
   }

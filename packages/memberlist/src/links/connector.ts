@@ -9,12 +9,16 @@ import { Connection, type DialAttempt, Link, Peer } from './link.ts'
  */
 const VERSION = 5
 /**
- * If both sides dial at once, the smaller name's dial wins for this long after its first attempt.
+ * If both sides dial at once, the member with the smaller name has priority, but only for this long
+ * after its first attempt.
  */
 const OUR_TURN_MS = 1_000
 /** If the periodic check runs this late, we assume that our thread was blocked. */
 const BLOCKED_MS = 100
-/** Connecting, encrypting and greeting take a busy process fewer event loop turns than this. */
+/**
+ * A busy process needs fewer event loop turns than this to connect, set up TLS and complete the
+ * link's handshake.
+ */
 const DIAL_STEPS = 7
 /** We warn after this many stalled links in a row, each within `apartMs` of the previous one. */
 const STALLS = { count: 3, apartMs: 300_000 }
@@ -46,7 +50,10 @@ export interface ConnectorHooks {
   exited(peer: Peer, instanceId: string): void
   /** Reports a peer that has no link, and that gossip lists as failed or left. */
   lost(now: number, peer: Peer): void
-  /** Reports, once, that there are more peers than `limits.links`, so that they now take turns. */
+  /**
+   * Reports, once, that there are more peers than `limits.links`. Each new link then closes the
+   * least recently used one.
+   */
   crowded(): void
   /**
    * Reports that links to this peer keep stalling although new ones open. Called once per episode.
@@ -70,23 +77,29 @@ export interface ConnectorHooks {
  * connection. That replaces the link only if the peer answers on it while the old link stays
  * silent. A peer whose thread was merely blocked answers on both.
  *
- * A process that works in long steps reads one answer in each, so a link to it takes several steps
- * to open. The peer's dial may time out first, after 5 s. The busy process's own dial gets more
- * time: for six blocks its timeout starts again, and it keeps precedence if its name is smaller. A
- * peer that has the preamble waits a minute for TLS, and another for the greeting.
+ * A busy process, whose event loop is blocked for long stretches, reads only one reply between two
+ * blocks. A link to it therefore takes several blocks to open, and the peer's dial may time out
+ * first, after 5 s. The busy process's own dial gets more time: its timeout restarts after each of
+ * up to six blocks, and it keeps priority if that process has the smaller name. Once the peer has
+ * received the connection's first bytes (the preamble), it waits a minute for TLS, and another
+ * minute for the greeting.
  */
 export class Connector {
   readonly peers = new Map<string, Peer>()
   isLeaving = false
   /** Whether our `bye` asks the peers to wait for this process to exit. */
   isExiting = false
-  /** The connections that `awaitExit` keeps open, with their deadlines. At most `limits.links`. */
+  /**
+   * The connections to exiting peers, which `awaitExit` keeps open, with their deadlines. The map
+   * holds at most `limits.links` entries.
+   */
   readonly exiting = new Map<Connection, number>()
   private isCrowded = false
   private readonly options: ConnectorOptions
   private readonly hooks: ConnectorHooks
   /**
-   * The incoming connections that have not finished the greeting. The listener limits their number.
+   * The incoming connections that have not finished the link's handshake. The listener limits their
+   * number.
    */
   private readonly greeting = new Set<Connection>()
 
@@ -127,7 +140,10 @@ export class Connector {
     this.hooks.dial(peer.attempt)
   }
 
-  /** Handles a frame on the peer's existing link, which makes a replacement link unnecessary. */
+  /**
+   * Records that a frame has arrived on the peer's existing link. That link works, so no
+   * replacement is needed.
+   */
   answered(now: number, peer: Peer): void {
     peer.answered()
     peer.attempt?.connection?.pipe.close()
@@ -246,7 +262,7 @@ export class Connector {
     }
   }
 
-  /** Ends greetings and dials that have timed out, and starts the dials that are due. */
+  /** Ends the handshakes and dials that have timed out, and starts the dials that are due. */
   tick(now: number): void {
     const { greetingMs, slowGreetingMs } = this.options.limits
     for (const connection of this.greeting) {
@@ -267,7 +283,8 @@ export class Connector {
   }
 
   /**
-   * A failing peer is dialled even with nothing to send, since only a dial shows that it is back.
+   * Whether to dial the peer. A peer whose connections have been failing is dialled even if we have
+   * nothing to send, since only a dial shows that it is reachable again.
    */
   private needsConnection(peer: Peer): boolean {
     if (peer.link !== undefined) return peer.isOverdue
@@ -284,8 +301,8 @@ export class Connector {
     const { attempt } = peer
     if (attempt !== undefined && name < peer.name) {
       if (this.isOurTurn(now, attempt)) return false
-      // The peer's dial gets through and ours does not, so give up ours. The peer may be busy, or
-      // behind a firewall that blocks incoming connections.
+      // The peer's dial has reached us while ours has not succeeded, so abandon our dial. The peer
+      // may be busy, or behind a firewall that blocks incoming connections.
       this.endAttempt(now, peer)
       attempt.connection?.pipe.close()
     }
@@ -297,8 +314,9 @@ export class Connector {
   }
 
   /**
-   * Whether our dial wins over the peer's simultaneous one. It also wins while our process is busy,
-   * because the peer's dial would time out before we could complete it.
+   * Whether our dial has priority over the peer's simultaneous dial. Ours keeps its priority while
+   * this process is busy, because the peer's dial would time out before we could complete the
+   * handshake.
    */
   private isOurTurn(now: number, { peer, since, blocks, opensAt }: DialAttempt): boolean {
     const isBusy = blocks > 0 && blocks < DIAL_STEPS
@@ -306,8 +324,8 @@ export class Connector {
   }
 
   private open(now: number, connection: Connection, peer: Peer): void {
-    // This process has already said goodbye. A replacement link that was still in its greeting at
-    // that time would deliver its whole log again.
+    // The peer's process has already sent `bye`. If a replacement connection was still in its
+    // handshake at that time, opening it would make the peer deliver its whole message log again.
     if (connection.instanceId === peer.departedInstanceId) {
       this.close(now, connection)
       return
@@ -325,7 +343,8 @@ export class Connector {
     peer.retryAt = now
     peer.link = new Link(connection, peer, now, this.options.limits)
     if (former?.instanceId === connection.instanceId) {
-      // Keep the old round-trip time, since a replacement's greeting includes a deliberate wait.
+      // Keep the old round-trip time, since the handshake of a replacement link includes a
+      // deliberate wait.
       peer.link.roundTripMs = former.roundTripMs
       this.countStall(now, peer)
     }
@@ -335,7 +354,7 @@ export class Connector {
 
   /**
    * Counts links that were replaced after stalling. If a network drops only large packets, every
-   * greeting succeeds, so the peer would otherwise never be reported.
+   * handshake succeeds, so we would otherwise never warn about the peer.
    */
   private countStall(now: number, peer: Peer): void {
     const { count, at } = peer.stalls

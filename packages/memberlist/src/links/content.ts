@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer'
 
-/** A payload in bytes. `form` is a number that tells the application how they are encoded. */
+/** A binary payload. `form` is a number that tells the application how the bytes are encoded. */
 export interface Bytes {
   readonly form: number
   readonly data: Uint8Array

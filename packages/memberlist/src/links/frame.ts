@@ -30,7 +30,8 @@ export interface Announcement {
   /** The subscription's id. A later subscription to the same topic has a different id. */
   readonly id: number
   /**
-   * The number of the last message received from this process of the publisher, if there was one.
+   * The number of the last message received from the publisher's current process, or undefined if
+   * none was received.
    */
   readonly have: number | undefined
   /** The age of the subscription. */
@@ -41,7 +42,7 @@ export interface Announcement {
 interface Bodies {
   hello: { from: string; to: string; instanceId: string; version: number }
   welcome: { instanceId: string; version: number }
-  /** The first frame that each side sends after the greeting. */
+  /** The first frame that each side sends after `hello` and `welcome`. */
   subscriptions: { announcements: readonly Announcement[]; hasMore: boolean }
   subscribe: { announcement: Announcement }
   unsubscribe: { subscriptionId: number }
@@ -56,8 +57,8 @@ interface Bodies {
     ageMs: number | undefined
   }
   /**
-   * Up to version 2, each run, request and response has its own frame. Probes use single request
-   * and response frames in every version.
+   * Up to version 2, each run (a batch of one topic's messages), request and response has its own
+   * frame. Liveness probes use single request and response frames in every version.
    */
   run: Run
   request: Request
@@ -71,15 +72,22 @@ interface Bodies {
   direct: { data: Uint8Array }
   /** A piece of a large frame. */
   part: {
-    /** The lane that carries the large frame. The parts in one lane arrive in order. */
+    /**
+     * The lane, which is one of the link's queues for large frames. The parts in one lane arrive in
+     * order.
+     */
     lane: number
     /**
-     * How many bytes of the large frame are still to come. 0 without any data cancels the frame.
+     * How many bytes of the large frame are still to come. A part with `left: 0` and no data
+     * cancels the frame.
      */
     left: number
     data: Uint8Array
   }
-  /** Acknowledges `bytes` of parts, so that the peer may send as many more in that lane. */
+  /**
+   * Acknowledges `bytes` bytes of large-frame parts, so that the peer may send that many more bytes
+   * in the same lane.
+   */
   taken: { lane: number; bytes: number }
   ping: object
   /**

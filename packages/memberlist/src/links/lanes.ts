@@ -1,7 +1,7 @@
 import { encodeFrame } from './frame.ts'
 import type { LinkLimits } from './limits.ts'
 
-/** A connection, as the driver of the links provides it. */
+/** A connection to a peer. The code that does the I/O for the links implements this interface. */
 export interface Pipe {
   /** The number of written bytes that the socket has not accepted yet. */
   readonly waitingBytes: number
@@ -144,8 +144,8 @@ export class Lanes {
   }
 
   /**
-   * The bytes queued in the lanes for requests and responses. The log's limit covers the topic
-   * lane.
+   * The bytes queued in the lanes for requests and responses. The topic lane is not counted,
+   * because the limit on the publisher's message log covers it.
    */
   get waitingBytes(): number {
     return this.others.reduce((sum, lane) => sum + lane.waitingBytes, 0)

@@ -13,10 +13,13 @@ export const linkLimits = {
    */
   logHeapBytes: 32 * 1024 * 1024,
   /**
-   * The size at which a run (a batch of one topic's messages) is closed. A frame holds twice this.
+   * A run (a batch of one topic's messages) accepts no more messages once it has this size. A frame
+   * holds twice this size.
    */
   runBytes: 32 * 1024,
-  /** A peer is sent no more of the log while this many bytes are queued in its socket. */
+  /**
+   * We stop sending published messages to a peer while this many bytes are queued in its socket.
+   */
   waitingBytes: 256 * 1024,
   /** The maximum size of a published message. A larger one is refused with ERR_TOO_LARGE. */
   publicationBytes: 16 * 1024 * 1024,
@@ -31,9 +34,15 @@ export const linkLimits = {
    * frames.
    */
   partBytes: 64 * 1024,
-  /** The maximum of unacknowledged bytes in one lane. A peer that sends more loses its link. */
+  /**
+   * The maximum number of unacknowledged bytes in one lane (a queue of large frames). If a peer
+   * sends more, its link is closed.
+   */
   windowBytes: 256 * 1024,
-  /** How many large frames a link can carry at once. Topics use one lane, to keep their order. */
+  /**
+   * How many large frames a link can carry at once, each in its own queue (a lane). All topics
+   * share one lane, to keep their order.
+   */
   lanes: 4,
   /**
    * The memory for reassembling large frames, for all peers. When it is full, senders have to wait.
@@ -45,7 +54,9 @@ export const linkLimits = {
   nameBytes: 255,
   /** How many topics a publisher tracks before it forgets idle ones. A small heap lowers this. */
   topics: 65_536,
-  /** How many topics one process may subscribe to. One more is refused with ERR_TOO_LARGE. */
+  /**
+   * How many topics one process may subscribe to. Further subscriptions fail with ERR_TOO_LARGE.
+   */
   subscriptions: 1_000_000,
   /** How many subscriptions we announce to a peer of protocol version 1. */
   firstVersionSubscriptions: 65_536,
@@ -60,11 +71,15 @@ export const linkLimits = {
   /** How many instance ids of forgotten peers we keep, in case those processes come back. */
   forgottenPeers: 1_024,
   /**
-   * If we had no room for some of a peer's subscriptions, we reopen its link this long after we may
-   * need them, so that it announces them again.
+   * We may drop some of a peer's subscriptions for lack of memory. If we then publish on a new
+   * topic, we reopen the peer's link after this delay, so that the peer announces its subscriptions
+   * again.
    */
   announceAgainMs: 10_000,
-  /** After this long without a byte from a peer, the link closes and subscribers get a gap. */
+  /**
+   * After this long without a byte from a peer, the link closes, and subscribers are notified that
+   * they may have missed messages.
+   */
   silenceMs: 15_000,
   /** How long we keep the connection to an exiting process open, to see when that process ends. */
   exitMs: 60_000,
@@ -80,41 +95,55 @@ export const linkLimits = {
   unansweredMs: 3_000,
   /** We warn about a peer that has been unreachable for this long. */
   reportMs: 8_000,
-  /** How long an overdue link still has to answer, once a replacement connection is ready. */
+  /**
+   * How long we still wait for an unresponsive link to answer, once a replacement connection is
+   * ready.
+   */
   replaceAfterMs: 150,
-  /** The timeout for a dial, including its greeting. It restarts if our own thread was blocked. */
+  /**
+   * The timeout for a dial, including the link's handshake. It restarts if our own thread was
+   * blocked.
+   */
   greetingMs: 5_000,
   /**
-   * How long an incoming connection gets for TLS after its preamble, and again for the greeting. It
-   * is generous because a busy dialling process needs one slow event loop turn for each reply.
+   * How long an incoming connection may take for TLS after its first bytes (the preamble), and
+   * again for the link's own handshake. It is generous because a busy dialling process needs one
+   * slow event loop turn for each reply.
    */
   slowGreetingMs: 60_000,
   /** The timeout for the preamble, the first bytes of a connection, which prove the gossip key. */
   preambleMs: 5_000,
   /**
-   * The maximum number of connections that have sent no preamble yet. Another closes the oldest.
+   * The maximum number of incoming connections that have not yet proved the gossip key with their
+   * first bytes. A further connection closes the oldest.
    */
   unproven: 1_024,
   /** The maximum number of dials in progress. Further dials wait. */
   attempts: 64,
-  /** The maximum number of TLS handshakes in progress. Another closes the oldest. */
+  /** The maximum number of TLS handshakes in progress. A further handshake closes the oldest. */
   handshakes: 64,
   /**
    * The first delay before redialling a lost link. It doubles each time, up to `longestRetryMs`.
    */
   retryMs: 100,
   longestRetryMs: 5_000,
-  /** A new process stops waiting for a peer that has refused connections for this long. */
+  /**
+   * A peer that has refused connections for this long counts as lost. A starting process, for
+   * example, then stops waiting for that peer.
+   */
   lostMs: 1_000,
-  /** Requests to a failed peer end after this delay, so that arrived responses are read first. */
+  /**
+   * Requests to a failed peer end after this delay, so that responses which have already arrived
+   * are read first.
+   */
   lastResponsesMs: 100,
   /** A one-way message waits this long for a link, and is then dropped. */
   oneWayMs: 1_000,
   /** The maximum number of requests in flight to or from one peer. More are refused. */
   inFlightRequests: 16_384,
   /**
-   * The maximum total size of the requests in flight to one peer. More are refused. A peer that
-   * leaves more than this many bytes of our responses unread loses its link.
+   * The maximum total size of the requests in flight to one peer. Further requests are refused. If
+   * a peer leaves more than this many bytes of our responses unread, its link is closed.
    */
   inFlightBytes: 64 * 1024 * 1024,
   /** A slow peer may delay the result of a publish by this long. */

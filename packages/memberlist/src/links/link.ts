@@ -13,7 +13,7 @@ const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'response', outcome: 'no-hand
 
 /** Another member, whether or not there is a link to it. */
 export class Peer {
-  /** The instance id of the last process with this name that said goodbye. */
+  /** The instance id of the last process with this name that announced its departure with `bye`. */
   departedInstanceId: string | undefined
   readonly name: string
   /** Whether gossip lists the peer as a current member that accepts links. */
@@ -24,7 +24,10 @@ export class Peer {
   attempt: DialAttempt | undefined
   retryAt = 0
   retries = 0
-  /** The time since which every dial has failed or every link has broken early, if that is so. */
+  /**
+   * The time since which every dial has failed or every link has broken early. It is undefined
+   * while the peer is not failing.
+   */
   failingSince: number | undefined
   /** When we dialled or probed the peer, if it has not answered since. */
   awaitedSince: number | undefined
@@ -39,7 +42,10 @@ export class Peer {
   /** The peer's process that has published on topics that we subscribe to, if there is one. */
   publisher: { readonly instanceId: string; isSilent: boolean } | undefined
   lastReceivedAt = 0
-  /** When the peer was last seen lagging, if it has ever delayed a publish; see `Receipts`. */
+  /**
+   * When the peer was last seen lagging, or undefined if it has never delayed a publish. A publish
+   * does not wait for a peer that lagged recently; see `Receipts`.
+   */
   excusedAt: number | undefined
 
   constructor(name: string) {
@@ -71,17 +77,20 @@ export interface DialAttempt {
   /** How many times our own thread was blocked during this attempt. */
   blocks: number
   connection: Connection | undefined
-  /** When this connection replaces the overdue link, unless that link answers first. */
+  /**
+   * The time at which this connection replaces the existing, unresponsive link, unless that link
+   * answers first.
+   */
   opensAt?: number
 }
 
-/** A TCP connection to a peer, both during the greeting and after it has become a link. */
+/** A TCP connection to a peer, both during the handshake and after it has become a link. */
 export class Connection {
   readonly pipe: Pipe
   readonly since: number
   /** The peer that we dialled, or the peer that introduced itself in `hello`. */
   peer: Peer | undefined
-  /** The id of the peer's process. It is empty until the greeting has provided it. */
+  /** The id of the peer's process. It is empty until the peer has sent `hello` or `welcome`. */
   instanceId = ''
   /** The protocol version in use, which is the highest that both sides support. */
   version = 1
@@ -100,7 +109,7 @@ export class Connection {
 export interface LinkState {
   readonly member: string
   readonly openMs: number
-  /** How long the peer took to answer the greeting. */
+  /** How long the peer took to answer the link's handshake. */
   readonly roundTripMs: number
   /** The bytes that were written to the link but have not been sent yet. */
   readonly waitingBytes: number
@@ -113,12 +122,18 @@ export class Link {
   readonly lanes: Lanes
   /** The id of the process at the other end. */
   readonly instanceId: string
-  /** How long the peer took to answer the greeting: an upper bound for a frame's travel time. */
+  /**
+   * How long the peer took to answer the handshake. This is an upper bound for a frame's travel
+   * time.
+   */
   roundTripMs: number
   readonly openedAt: number
   /** The offset of the next entry in our log to send to this peer. */
   cursor = Number.POSITIVE_INFINITY
-  /** The `serial` of the latest run of messages that we have sent to this peer. */
+  /**
+   * The `serial` of the latest batch of messages that we have sent to this peer. Serials order the
+   * batches across topics.
+   */
   lastSerial = 0
   /** When we close the link, so that the peer reannounces the subscriptions we had no room for. */
   reopensAt = Number.POSITIVE_INFINITY
@@ -137,7 +152,8 @@ export class Link {
   sentBacklog = false
   probesAnswered = 0
   /**
-   * The total bytes passed to `sendInOrder`. Length prefixes are excluded, as they are in lanes.
+   * The total bytes passed to `sendInOrder`. Length prefixes are not counted, because `Lanes` does
+   * not count them either.
    */
   givenBytes = 0
   private probesSent = 0
@@ -185,7 +201,10 @@ export class Link {
     return this.lanes.write(frame)
   }
 
-  /** Sends a topic's position or messages, which must not overtake each other. */
+  /**
+   * Sends a topic frame, which is either a `position` or a batch of messages. These frames must not
+   * overtake each other.
+   */
   sendInOrder(now: number, frame: Uint8Array): void {
     this.lastSentAt = now
     this.lastUsedAt = now
@@ -231,24 +250,25 @@ export class Link {
   }
 
   /**
-   * Whether the link keeps messages in order across topics. Peers before version 5 would rather get
-   * a late message than a gap.
+   * Whether the link keeps messages in order across topics. A peer before version 5 expects to get
+   * an older message out of order, instead of a notice that it missed the message.
    */
   get keepsOrder(): boolean {
     return this.version >= 5
   }
 
   /**
-   * Whether the link has worked for a while. One that opens and then goes silent counts as another
-   * failure, which happens when the network drops large packets.
+   * Whether the link has worked for a while. A link that opens and then goes silent counts as
+   * another failure. That happens when the network drops large packets.
    */
   get hasLasted(): boolean {
     return this.lastReceivedAt - this.openedAt >= this.limits.pingAfterMs
   }
 
   /**
-   * Counts received bytes, and sends a ping after many of them to show that we are alive. On a slow
-   * network, the peer's probe would be stuck behind its own data.
+   * Counts received bytes, and sends a ping after many of them to show that we are alive. The peer
+   * cannot rely on its own liveness probe, because on a slow network that probe is stuck behind the
+   * data that the peer is sending.
    */
   acknowledge(now: number, bytes: number): void {
     this.unacknowledgedBytes += bytes
@@ -258,7 +278,8 @@ export class Link {
   }
 
   /**
-   * Inserts probes between the data for peers of version 1, which do not acknowledge with pings.
+   * Inserts liveness probes into our outgoing data if the peer uses version 1. Such a peer sends no
+   * pings to show that it is still reading.
    */
   private count(now: number, frame: Uint8Array): void {
     if (this.version >= 2) return
@@ -267,8 +288,8 @@ export class Link {
   }
 
   /**
-   * Whether nothing has arrived for too long. If gossip lost the peer too, one missed ping is
-   * enough.
+   * Whether nothing has arrived for too long. If gossip also reports the peer as failed or left,
+   * one missed ping is enough.
    */
   isSilent(now: number): boolean {
     const { silenceMs, pingAfterMs } = this.limits

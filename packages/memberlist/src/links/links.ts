@@ -24,7 +24,10 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
   dial(attempt: DialAttempt): void
   /** Reports that connecting to a live peer has failed for 8 s. Called once per outage. */
   unreachable(peer: string): void
-  /** Reports, once, that there are more peers than `limits.links`, so that they now take turns. */
+  /**
+   * Reports, once, that there are more peers than `limits.links`. Each new link then closes the
+   * least recently used one.
+   */
   crowded(): void
   /** Reports that links to the peer keep stalling, although new ones open. */
   stalling(peer: string): void
@@ -206,8 +209,8 @@ export class Links {
   // The following methods receive the events of connections.
 
   /**
-   * Resumes sending when the socket has room again. Topics get their share however many requests
-   * wait.
+   * Resumes sending when the socket has room again. Published messages get their share of the
+   * socket, even if many requests are already queued in it.
    */
   drained(now: number, connection: Connection): void {
     const link = openLink(connection)
@@ -335,7 +338,8 @@ export class Links {
   private opened(now: number, link: Link): void {
     this.topics.opened(now, link)
     this.requests.opened(now, link)
-    // Report the restart last, since a listener for the gap may send on this link.
+    // Report the peer's restart last, because the application's listener for missed messages may
+    // send on this link.
     const { peer, instanceId } = link
     if (peer.publisher !== undefined && peer.publisher.instanceId !== instanceId) {
       this.topics.subscriber.lost(now, peer, 'restarted')

@@ -2,8 +2,8 @@ import type { LinkLimits } from './limits.ts'
 import type { Link, Peer } from './link.ts'
 
 /**
- * Stretches the probe interval of idle links in a large cluster, to about 50 probes a second in
- * all.
+ * The probe interval of an idle link grows by this much for each peer, so that a member of a large
+ * cluster sends about 50 probes a second in total.
  */
 const IDLE_MS_PER_PEER = 20
 

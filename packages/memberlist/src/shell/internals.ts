@@ -16,11 +16,17 @@ import type { MemberlistNode } from './node.ts'
  * They are not public API, and may change in any release.
  */
 export interface MemberlistInternals {
-  /** Sends the application's messages. The code that runs this member's links attaches them here. */
+  /**
+   * Sends the application's messages. The code that opens this member's links registers the links
+   * with this object.
+   */
   readonly messages: Messages
   /** The sink for warnings about bad arguments. */
   readonly mistakes: { warn(text: string): void }
-  /** A warning text with advice, set while other members cannot reach the advertised address. */
+  /**
+   * A warning message with advice. It is set while other members cannot reach the advertised
+   * address.
+   */
   readonly addressProblem: string | undefined
   /** Whether the transport uses a TLS certificate that has expired. */
   readonly isCertificateExpired: boolean
@@ -36,8 +42,9 @@ export interface MemberlistInternals {
    */
   joinListed(addresses: readonly string[]): Promise<JoinResult>
   /**
-   * Registers seeds for a caller that joins with `retry: false`. If the member at one of these
-   * endpoints leaves or fails within `durationMs`, its endpoint is retried like any other seed.
+   * Registers the resolved join addresses (seeds) of a caller that joins with `retry: false`. If
+   * the member at one of these endpoints leaves or fails within `durationMs`, its endpoint is
+   * retried like any other seed.
    */
   addSeeds(found: readonly JoinOutcome[], durationMs: number): void
   /**
@@ -57,7 +64,9 @@ export interface MemberlistInternals {
    * @param answerMs how long to wait for the addresses to answer. Default: one second
    */
   search(doubted?: readonly Member[], answerMs?: number): Promise<void>
-  /** Stops looking for a Go member that has left for good. That member may still join us. */
+  /**
+   * Stops trying to reconnect to a Go member that has left for good. That member may still join us.
+   */
   dismiss(name: string): void
   /** Looks for proof that a join has failed because of the key or the label. Never rejects. */
   findMismatch(outcome: JoinOutcome): Promise<Mismatch | undefined>
@@ -70,7 +79,10 @@ export interface MemberlistInternals {
    * methods of this member.
    */
   echo(to: Endpoint, answered: () => void): void
-  /** Registers a task that runs after the `beforeLeave` tasks, so a store can send their writes. */
+  /**
+   * Registers a task that runs after the `beforeLeave` tasks, so that a store can send the writes
+   * which those tasks have made.
+   */
   afterLeaveTasks(task: (timeoutMs: number) => Promise<unknown>): () => void
   /**
    * Closes the UDP socket before the member's worker thread is terminated without `shutdown`.

@@ -208,7 +208,7 @@ export class Memberlist implements AsyncDisposable {
     return this.node.prepared.settings
   }
 
-  /** The address and port that this member listens on. `local` has those that it advertises. */
+  /** The address and port that this member listens on. See `local` for the advertised address. */
   get bound(): Endpoint {
     return this.node.transport.local
   }
@@ -262,7 +262,7 @@ export class Memberlist implements AsyncDisposable {
    *
    * As in Go, receivers do not pass the message on, so a member may get it several times or never.
    * To spread it further, have each member broadcast a message that it sees for the first time. The
-   * delegate's `localState` can bring the rest up to date.
+   * delegate's `localState` can update the members that still missed the message.
    * @example
    * ```ts
    * list.broadcast('load=0.7', { name: 'load' })
@@ -351,9 +351,9 @@ export class Memberlist implements AsyncDisposable {
    * resolves when the receiver confirms it. Otherwise it gets its own connection, and the call
    * resolves when the receiver closes that, which a member does once it has read the message.
    *
-   * A closed connection is no proof of delivery. A member with another label closes it too, and so
-   * may a proxy, a process that is killed, or one that stops while it uses TLS. If you must be
-   * sure, have the receiver answer.
+   * A closed connection is no proof of delivery. A member with another label closes the connection
+   * too. So may a proxy, a process that is killed, or a process that stops while it uses TLS. If
+   * you must be sure, have the receiver answer.
    * @example
    * ```ts
    * await list.sendReliable('web-2', 'reload', { signal: AbortSignal.timeout(2_000) })
@@ -460,10 +460,10 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Tells the others that this member is leaving, so that they report `leave` instead of `fail`.
-   * Resolves when it has finished gossiping that, or has nobody to tell. The member cannot join
-   * again, and its sockets stay open until `shutdown`. A second call waits for the first. Go:
-   * `Leave`.
+   * Tells the other members that this member is leaving, so that they report `leave` instead of
+   * `fail`. Resolves when it has finished gossiping that, or when no other member remains. The
+   * member cannot join again, and its sockets stay open until `shutdown`. A second call waits for
+   * the first. Go: `Leave`.
    *
    * The tasks of `beforeLeave` run first. Then queued broadcasts and messages get up to half of the
    * remaining time. The warning `overload` says how many broadcasts are left after that.
@@ -472,8 +472,8 @@ export class Memberlist implements AsyncDisposable {
    * await list.leave({ timeoutMs: 2_000 }).finally(() => list.shutdown())
    * ```
    * @throws MemberlistError with the code
-   * - `ERR_TIMEOUT` after `timeoutMs` (5 s by default). The member has left, but some may take it
-   *   for failed
+   * - `ERR_TIMEOUT` after `timeoutMs` (5 s by default). The member has left, but some members may
+   *   report it as failed
    * - `ERR_ABORTED` if the signal fires. Leaving goes on, unless the signal had fired before the
    *   call
    * - `ERR_CONFIG` if `timeoutMs` is invalid

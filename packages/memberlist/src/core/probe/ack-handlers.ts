@@ -8,7 +8,10 @@ export abstract class AckHandler {
   isOver = false
   private readonly handlers: AckHandlers
 
-  /** Pass the `sequence` of a handler that has just ended to receive the acks for its pings. */
+  /**
+   * To keep receiving the acks for the pings of a handler that has just ended, pass that handler's
+   * `sequence`.
+   */
   constructor(handlers: AckHandlers, sequence?: number) {
     this.handlers = handlers
     this.sequence = handlers.add(this, sequence)
@@ -64,7 +67,8 @@ export class AckHandlers {
   }
 
   /**
-   * Passes a nack to its handler, which keeps waiting for the ack. Returns false if there is none.
+   * Passes a nack to its handler, which keeps waiting for the ack. Returns false if no handler has
+   * this sequence number.
    */
   nack(sequence: number): boolean {
     const handler = this.waiting.get(sequence)

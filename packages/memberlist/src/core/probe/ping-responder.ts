@@ -129,7 +129,7 @@ export class PingResponder {
     return host === '' ? undefined : { host, port: sourcePort }
   }
 
-  /** The member with this name, if we know it at exactly this address. */
+  /** Returns the member with this name, if our table lists it at exactly this address. */
   private memberAt(address: Span, port: number, name: Span): NodeRecord | undefined {
     const { members } = this.core
     const slot = members.find(name.bytes, name.start, name.end)
@@ -199,7 +199,8 @@ class RelayedPing extends AckHandler {
 }
 
 /**
- * Whether the reply address is trustworthy: it is a known member's, or the ping came from there.
+ * Whether the reply address is trustworthy, because it belongs to a known member or is the ping's
+ * source address.
  */
 function isVerified(requester: Address, from: Address): boolean {
   return (

@@ -42,7 +42,8 @@ export function askToPing(
 }
 
 /**
- * Waits for the first ack with its sequence number. It has no timer, so its creator must end it.
+ * Waits for the first ack that has this handler's sequence number. The handler has no timer, so its
+ * creator must end it.
  */
 export class AwaitedAck extends AckHandler {
   readonly acked: () => void

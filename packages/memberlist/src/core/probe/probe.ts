@@ -95,8 +95,8 @@ class Probe extends AckHandler {
   }
 
   /**
-   * Notes that the target answered only over TCP. The first time, that suggests overload. The
-   * second time in a row, we report that UDP is blocked.
+   * Records that the target answered only over TCP. A single such probe suggests overload. After
+   * two in a row, we report that UDP is blocked.
    */
   private missedByPacket(): void {
     const { byStreamAlone, core, record } = this

@@ -31,9 +31,15 @@ export interface WatchStreams {
   open(stream: WatchStream): void
   /** Closes the stream, which may have ended already, and stops its reports. */
   close(stream: WatchStream): void
-  /** Releases the streams on which other members watch this member, so that they see no crash. */
+  /**
+   * Closes the idle connections through which other members watch this member for a crash. It sends
+   * a release message first, so that they do not mistake the close for a crash.
+   */
   release(): void
 }
 
-/** A watch stream is replaced after this time, before a NAT forgets the idle connection. */
+/**
+ * A watch stream (the idle TCP connection that detects a member's crash) is replaced after this
+ * time, before a NAT forgets the connection.
+ */
 export const WATCH_RENEWAL_MS = 180_000

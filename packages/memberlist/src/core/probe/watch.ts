@@ -108,8 +108,9 @@ export class Watch implements Task, WatchStream {
 }
 
 /**
- * Whether any member runs an old release whose lease vote treats a failure as proof that the
- * process has ended. Failed members count too, since they may be running behind a partition.
+ * Whether any member may run a toolkit release before 0.5. When such a member votes on a lease, it
+ * treats a failure report as proof that the process has ended, so a false report is unsafe. Failed
+ * members count too, since they may be running behind a partition.
  */
 function hasOldVoter({ members }: Core): boolean {
   let found = false

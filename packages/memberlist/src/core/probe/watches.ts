@@ -8,8 +8,9 @@ import { WATCH_RENEWAL_MS, type WatchStreams } from './watch-streams.ts'
 
 const WATCHED_BY_HASH = 4
 /**
- * A member with a lower incarnation is assumed to be a Go member, since Go starts at 1 and we start
- * from the clock. We do not watch it, because it would log an error and decline.
+ * A member with a lower incarnation is assumed to be a Go member, since Go's incarnations start at
+ * 1 and ours start from the clock. We open no crash-detection connection to a Go member, because it
+ * would log an error and decline.
  */
 const LOWEST_INCARNATION = 2 ** 24
 /**
@@ -18,16 +19,18 @@ const LOWEST_INCARNATION = 2 ** 24
  */
 const CHOICE_MS = 20
 /**
- * A watch that lasted this long counts as successful, so the next one is opened without a pause.
+ * A watch (an idle connection that detects a crash) counts as successful if it lasted this long.
+ * The next watch on that member is then opened without a pause.
  */
 const STABLE_MS = 10_000
 /**
- * The backoff after short-lived watches, so that a proxy that hangs up causes no connection flood.
+ * The backoff before reopening a crash-detection connection that was short-lived. Without it, a
+ * proxy that closes every connection would cause a flood of new ones.
  */
 const pauseMs = backoff(500, WATCH_RENEWAL_MS)
 /**
- * The pause after a member declines a watch, which it does if it runs an earlier release, has
- * `crashWatch` off, or is overloaded.
+ * The pause after a member declines our crash-detection connection. A member declines if it runs an
+ * earlier release, has `crashWatch` off, or is overloaded.
  */
 const DECLINED_MS = 10 * WATCH_RENEWAL_MS
 
@@ -92,7 +95,10 @@ export class Watches implements Task {
     }
   }
 
-  /** Ends all watches in both directions, so that no member mistakes our shutdown for a crash. */
+  /**
+   * Closes the crash-detection connections from and to this member, so that no other member
+   * mistakes our shutdown for a crash.
+   */
   end(): void {
     this.isOver = true
     for (const watch of this.watches.values()) watch.end()
@@ -119,8 +125,9 @@ export class Watches implements Task {
   }
 
   /**
-   * When to replace a watch. A new incarnation brings this forward, because the host may have lost
-   * power and restarted without ever closing the old stream.
+   * Returns the time at which to replace a crash-detection connection. It is replaced sooner if the
+   * member has a new incarnation, because its host may have lost power and restarted without ever
+   * closing the old connection.
    */
   private renewsAt({ record, incarnation, startedAt }: Watch, slot: number): number {
     const { members } = this.core

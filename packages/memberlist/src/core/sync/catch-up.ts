@@ -12,16 +12,24 @@ interface Cluster {
 }
 
 /**
- * This many new members trigger a catch-up. Fewer fit into one packet, so gossip is fast enough.
+ * This many new members trigger a catch-up, which is an extra push/pull. The alive messages of
+ * fewer members fit into one packet, so gossip delivers them fast enough.
  */
 const MANY_MEMBERS = 16
-/** The window in which new members are counted, as a multiple of the shortest pause. */
+/**
+ * The time window in which new members are counted, as a multiple of the shortest pause before an
+ * extra push/pull.
+ */
 const WINDOW_PAUSES = 4
 /**
- * The shortest pause before a catch-up, as a fraction of the push/pull interval (0.5 s on a LAN).
+ * The shortest pause before an extra push/pull, as a fraction of the push/pull interval (0.5 s on a
+ * LAN).
  */
 const PAUSE_SHARE = 1 / 60
-/** After any push/pull, the next catch-up waits for this multiple of that push/pull's duration. */
+/**
+ * After any push/pull, the next extra push/pull waits for this multiple of the first one's
+ * duration.
+ */
 const REST_PER_DURATION = 2
 const REMEMBERED_PARTNERS = 32
 

@@ -7,8 +7,8 @@ import { belongsInState } from './state-encoder.ts'
 /** Each part of a digest consists of two 32-bit sums, in little-endian order. */
 const PART_BYTES = 8
 /**
- * The target size of a part. Smaller parts lengthen the digest, and larger ones cost more to
- * resend.
+ * The target number of members in each part of the digest. Smaller parts make the digest longer,
+ * and larger parts cost more to resend when they differ.
  */
 const MEMBERS_IN_PART = 16
 

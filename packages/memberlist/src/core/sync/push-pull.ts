@@ -27,7 +27,7 @@ import type { StateMerge } from './state-merge.ts'
 export class PushPull {
   readonly request: StateEncoder
   private readonly core: Core
-  /** The digest that we sent, or undefined if no follow-up will be sent after the next reply. */
+  /** The digest that we sent. It is undefined if no second push/pull can follow the next reply. */
   private sentDigest: Uint8Array | undefined
   /** Whether our entry is newer than the peer's, for each member that the peer sent, by slot. */
   private readonly isOursNewer = new Map<number, boolean>()
@@ -54,7 +54,10 @@ export class PushPull {
     merge.answersUs(this.sentDigest === undefined ? undefined : this.compareEntry)
   }
 
-  /** Returns the follow-up to send after the merge, or undefined if the peer is missing nothing. */
+  /**
+   * Returns a second push/pull with the entries that the peer lacks, to be sent after the merge.
+   * Returns undefined if the peer lacks nothing.
+   */
   followUp(merge: StateMerge): StateEncoder | undefined {
     const { core, sentDigest, isOursNewer } = this
     if (sentDigest === undefined) return undefined
@@ -86,9 +89,9 @@ export class PushPull {
   }
 
   /**
-   * Records whether our entry is newer than the one that the peer sent. Different contents with the
-   * same incarnation count as newer too: one version is forged, and the member itself must find
-   * out.
+   * Records whether our entry is newer than the one that the peer sent. If the entries have the
+   * same incarnation but different contents, ours counts as newer too. One of the two is then
+   * forged, and the member that they describe must learn of the forgery.
    */
   private readonly compareEntry = (node: AliveView): void => {
     const { members } = this.core

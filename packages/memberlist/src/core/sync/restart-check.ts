@@ -7,8 +7,8 @@ interface Cluster {
 }
 
 /**
- * How long after startup a probe can indicate a restart. Members that still list us probe us within
- * a few intervals, even with WAN settings.
+ * For this long after startup, a probe from an unknown member suggests that this process has
+ * restarted. Members that still list us probe us within a few intervals, even with WAN settings.
  */
 const AFTER_START_MS = 60_000
 
@@ -43,7 +43,8 @@ export class RestartCheck {
   }
 
   /**
-   * Records the reply to one of our push/pulls. If we are still alone, we only reached ourselves.
+   * Records the reply to one of our push/pulls. If we still know no other member, the reply came
+   * from this process itself, so the restart check continues.
    */
   answered(): void {
     this.answerDueAt = LONG_AGO

@@ -47,7 +47,10 @@ export class StateMerge {
   readonly isMembersOnly: boolean
   /** The peer's user state, as a range of the bytes that were passed to the constructor. */
   readonly userState = new Span()
-  /** The digest of the peer's table. It is nil if the peer sent none, as Go members never do. */
+  /**
+   * The digest of the peer's table. It is nil if the peer sent no digest. Go members never send
+   * one.
+   */
   readonly digest: Span
   private onApplied: ((node: AliveView) => void) | undefined
   private readonly core: Core
@@ -152,8 +155,8 @@ export class StateMerge {
   }
 
   /**
-   * Whether we have connected to ourselves; valid after `apply`. Any other peer would have sent its
-   * own entry too.
+   * Whether this process has connected to itself, which shows in a message whose only entry is our
+   * own. Any other peer would have sent its own entry too. Read this only after `apply`.
    */
   get isFromSelf(): boolean {
     const { nodes, node } = this

@@ -39,7 +39,8 @@ interface FailedMember {
 const MAX_BACKOFF = 8
 
 /**
- * How many join addresses one attempt tries while we know other members. The addresses take turns.
+ * How many join addresses one attempt tries while we know other members. Successive attempts rotate
+ * through the list.
  */
 const ADDRESSES_PER_REJOIN = 3
 
@@ -163,8 +164,8 @@ export class Sync {
   joinTried(isStalled: boolean): void {
     if (!this.isAlone()) return
     const { now, random, settings } = this.core
-    // A slow seed may announce us before its reply arrives. Pings from the members that it informed
-    // do not mean that we have restarted.
+    // A slow seed may gossip our join before its reply reaches us. Other members then ping us, and
+    // we must not take those pings as a sign that we have restarted.
     if (isStalled && this.joinAttempts === 0) this.followPingAt = now + settings.tcpTimeoutMs
     const pauseMs = joinPauseMs(this.joinAttempts++)
     const drawnMs = Math.floor(pauseMs / 2) + random('stagger', pauseMs)
@@ -173,8 +174,8 @@ export class Sync {
   }
 
   /**
-   * Handles a ping with our name, whose sender must list us as a member. We join the sender if we
-   * have just restarted, or if our own joins find no member.
+   * Handles a ping that is addressed to our name, which shows that its sender lists us as a member.
+   * We join the sender if we have just restarted, or if our own joins find no member.
    */
   pingedBy({ host, port }: Address, name: Span): void {
     const { now, members, leaving } = this.core
@@ -198,7 +199,10 @@ export class Sync {
     this.failed.delete(oldest)
   }
 
-  /** Whether the member with this name has failed and not returned, even if the table forgot it. */
+  /**
+   * Whether the member with this name has failed and not returned, even if it has since been
+   * removed from the member table.
+   */
   misses(name: string): boolean {
     return this.failed.has(name)
   }

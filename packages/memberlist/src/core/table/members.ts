@@ -41,7 +41,10 @@ export class Members {
    * Increases with every change to the table, so that a cached result can be checked for staleness.
    */
   version = 0
-  /** The members whose entries have changed since `takeChanged`. Undefined: all may have changed. */
+  /**
+   * The members whose entries have changed since the last `takeChanged`. If this is undefined, any
+   * entry may have changed.
+   */
   private changed: Set<Name> | undefined
 
   constructor(registry: Registry, random: Random) {
@@ -109,15 +112,18 @@ export class Members {
     this.noteChanged(slot)
   }
 
-  /** Records a change of this member that the table does not store itself, such as of its suspicion. */
+  /**
+   * Marks the member as changed when data outside this table has changed, such as its suspicion.
+   */
   touch(slot: number): void {
     this.version++
     this.noteChanged(slot)
   }
 
   /**
-   * Returns the names of the members that have changed since the last call, so that the one caller
-   * can update its copy of the table. Undefined means that the caller must read the whole table.
+   * Returns the names of the members that have changed since the last call, so that the caller can
+   * update its copy of the table. Only one caller may use this method. Undefined means that the
+   * caller must read the whole table.
    */
   takeChanged(): ReadonlySet<Name> | undefined {
     const { changed } = this
@@ -144,9 +150,10 @@ export class Members {
   }
 
   /**
-   * Replaces this table by a copy of another one, with a probe order of its own. For the simulator:
-   * 4,000 members take 510 MB instead of 740, and start in 5 s of processor time instead of 8
-   * (`node bench/support/simulate.mjs '{"scenario":"steady","nodes":4000,"seed":1,"forMs":1000}'`).
+   * Replaces this table by a copy of another one, with a probe order of its own. The simulator uses
+   * this: 4,000 members then take 510 MB instead of 740, and start in 5 s of processor time instead
+   * of 8 (`node bench/support/simulate.mjs
+   * '{"scenario":"steady","nodes":4000,"seed":1,"forMs":1000}'`).
    */
   copyFrom(other: Members, now: number): void {
     this.clear()
@@ -291,7 +298,9 @@ export class Members {
     this.freeSlots.push(slot)
   }
 
-  /** Makes private copies of the shared columns before they are changed. */
+  /**
+   * Makes private copies of the arrays that are shared with other tables, before they are changed.
+   */
   private own(): void {
     if (!this.isShared) return
     this.records = this.records.slice()
@@ -330,8 +339,8 @@ const INITIAL = 16
 const MAX_CHANGED = 1_024
 
 /**
- * Grows the capacity by a quarter. A join sizes the columns exactly, so doubling them for the next
- * member would leave half unused.
+ * Grows the capacity by a quarter. A join sizes the table's arrays exactly, so doubling them for
+ * the next member would leave half of each unused.
  */
 function capacityAbove(index: number): number {
   return index + (index >> 2) + INITIAL

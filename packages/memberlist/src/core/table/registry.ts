@@ -175,7 +175,7 @@ export class NodeRecord {
    * All six are zero if the member sent none.
    */
   readonly versions: Uint8Array
-  /** Hashes of the name and of the whole record. 0 until a digest needs them (`digest.ts`). */
+  /** Hashes of the name and of the whole record. Both are 0 until `digest.ts` needs them. */
   nameHash = 0
   contentsHash = 0
   private cachedHost: string | undefined

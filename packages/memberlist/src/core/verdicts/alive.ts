@@ -84,7 +84,8 @@ export class AliveMessages {
   private receiveDuplicate(slot: number, claim: AliveView, source: Source): void {
     const { members, membership, sync } = this.core
     const record = members.record(slot)
-    // Any message queued about a live member is an alive message, so this one is a duplicate of it.
+    // Any message in the gossip queue about a live member is an alive message, so the received
+    // message duplicates the queued one.
     if (members.state(slot) === ALIVE && membership.length > 0) {
       membership.noteDuplicate(record.name, transmitsSavedByDuplicate(this.core, source))
     }
@@ -120,7 +121,8 @@ export class AliveMessages {
     if (incarnation === 0) core.reject('bad-member', source)
     else if (!isCredible) {
       core.reject('incarnation-jump', source)
-      // A packet is too easy to forge to be worth opening a connection, so verify only TCP reports.
+      // Check with the member itself only if the report came over TCP. A packet is too easy to
+      // forge to justify opening a connection.
       if (isProven(source)) core.sync.verify(record)
     } else if (members.size >= settings.maxMembers) core.reject('overload', source)
     else if (!rules.beyondGo || admission.admits(record, incarnation, source)) {
@@ -161,8 +163,8 @@ function acceptAboutSelf(
 }
 
 /**
- * Whether both records have the same port on addresses of this machine. One member may answer at
- * both addresses, which would otherwise look like a name conflict.
+ * Whether both records have the same port, and both addresses belong to this machine. One member
+ * may answer at both addresses, which would otherwise look like a name conflict.
  */
 function isSameSocket({ hooks }: Core, one: NodeRecord, other: NodeRecord): boolean {
   return one.port === other.port && [one, other].every(({ host }) => hooks.isOwnHost?.(host))
@@ -228,7 +230,8 @@ function isCredible(
 }
 
 /**
- * Whether a newer instance may take the name without a check, as the member left or died long ago.
+ * Whether a newer process may take this member's name without a conflict check, because the member
+ * has left, or has been dead for longer than `deadNodeReclaimMs`.
  */
 function isNameFree({ members, settings, now }: Core, slot: number): boolean {
   const state = members.state(slot)

@@ -33,8 +33,9 @@ export function receiveDead(
   const accuser = new Span()
   accuser.set(from.copy(), 0, from.length)
   const sender = { ...source }
-  // Compute now when the failure becomes final. A push/pull during the check may start a suspicion,
-  // from which we would compute too early a time.
+  // Compute the time at which the failure becomes final before we ping the member. A push/pull may
+  // start a suspicion while we wait for the ack, and that suspicion would make the result too
+  // early.
   const finalAt = core.now + provisionalMs(core, slot)
   // Send the accusation to the member, because only its refutation can correct the accuser.
   accuse(core, { record, incarnation })

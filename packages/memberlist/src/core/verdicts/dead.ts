@@ -40,7 +40,8 @@ export function declareDead(
   const { name } = record
   core.suspicions.delete(slot)
   if (slot === core.self && core.nameHolder !== undefined) {
-    // Another process holds our name and is staying, so do not announce that the name is leaving.
+    // Another running process uses our name. Do not gossip our leave message, since it would apply
+    // to that process too.
     finished?.('shed')
   } else {
     core.writer.reset()

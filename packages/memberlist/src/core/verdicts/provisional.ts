@@ -11,15 +11,16 @@ import type { NodeRecord } from '../table/registry.ts'
 import { ALIVE, DEAD } from '../table/state.ts'
 
 /**
- * How often the member that declared another member dead resends the dead message to it. All other
- * members resend it once per probe interval.
+ * The interval at which we resend a dead message to the accused member, if we declared that member
+ * dead ourselves. All other members resend the message once per probe interval.
  */
 const REPEAT_MS = 250
 
 /**
- * How long it stays provisional if we declare this member dead now, which is until probing and
- * suspicion could have reached the same result. We compute this from our own table. The dead
- * message cannot carry it, because Go members drop unknown fields when they forward a message.
+ * Returns how long the failure stays provisional if we declare this member dead now. A failure is
+ * provisional until normal probing and suspicion could have reached the same result. We compute the
+ * time from our own table. The dead message cannot carry it, because Go members drop unknown fields
+ * when they forward a message.
  */
 export function provisionalMs(core: Core, slot: number): number {
   const { settings, suspicions, clusterSize, now } = core
@@ -45,12 +46,15 @@ export class ProvisionalVerdict implements Task {
   private readonly recipients: readonly NodeRecord[] = []
   private ack: AwaitedAck | undefined
   /**
-   * The remaining time. It is counted down per repeat, so a pause of this process does not use it
-   * up.
+   * How much longer we resend the dead message. Each resend subtracts one interval, so a pause of
+   * this process does not use up the time.
    */
   private leftMs: number
 
-  /** Starts the repeats. Call this after the member has been marked as dead in the table. */
+  /**
+   * Starts resending the dead message to the member. Call this after the member has been marked as
+   * dead in the table.
+   */
   static start(core: Core, slot: number, forMs: number, isOurs: boolean): void {
     if (core.provisionalVerdicts >= limits.provisionalVerdicts) return
     core.provisionalVerdicts++

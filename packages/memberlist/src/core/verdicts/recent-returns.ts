@@ -9,9 +9,9 @@ interface Cluster {
 }
 
 /**
- * The members that recently refuted a suspect or dead message, and so may have been cut off. Each
- * is kept as long as a suspicion that it started before its return could still be running. Only the
- * newest `limits.reconnectTargets` are kept.
+ * The members that recently refuted a suspect or dead message, and so may have been cut off. Such a
+ * member may have started suspicions of its own while it was cut off, so we remember it for as long
+ * as those could still be running. Only the newest `limits.reconnectTargets` members are kept.
  */
 export class RecentReturns {
   private readonly core: Cluster

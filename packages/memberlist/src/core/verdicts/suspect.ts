@@ -79,7 +79,7 @@ function startSuspicion(core: Core, slot: number, incarnation: number, from: Spa
 /**
  * Sends a suspect message straight to the suspected member, so that it can refute at once. With
  * `ping`, the packet also carries a ping with that sequence number. Returns false if the packet
- * cannot arrive.
+ * could not be built or sent.
  */
 export function accuse(
   core: Core,

@@ -80,7 +80,8 @@ export class Responder {
   }
 
   /**
-   * Sends a response, unless the request needs none. Returns false if the peer has stopped reading.
+   * Sends a response, unless the request needs none. Returns false if the peer has left too many
+   * bytes of our responses unread.
    */
   respond(now: number, request: IncomingRequest, response: OutgoingResponse): boolean {
     if (!request.isOpen) return true

@@ -1,8 +1,8 @@
 import type { Content, OutgoingContent } from '../content.ts'
 
 /**
- * The outcomes of a request. With `value` the handler returned the payload, and with `threw` it
- * threw it. With the other outcomes, no handler ran.
+ * The outcomes of a request. `value` means that the handler returned the payload, and `threw` means
+ * that the payload is the error that the handler threw. With the other outcomes, no handler ran.
  */
 export const responseOutcomes = ['value', 'threw', 'no-handler', 'overload', 'not-owner'] as const
 export type ResponseOutcome = (typeof responseOutcomes)[number]
@@ -10,7 +10,10 @@ export type ResponseOutcome = (typeof responseOutcomes)[number]
 /** The id of a request that gets no response. */
 export const ONE_WAY_ID = 0
 
-/** The largest `headroom` that a request may have. */
+/**
+ * The largest `headroom` that a request may have. The headroom is the factor by which a request may
+ * exceed the limits on requests in flight.
+ */
 export const MOST_HEADROOM = 4
 
 export interface RequestHead {

@@ -45,7 +45,8 @@ export interface LinkSockets {
 /** One connection. Each `write` passes one whole frame, including its four-byte length prefix. */
 export interface LinkPipe extends Pipe {
   /**
-   * The hex id of the key that opened the connection. If it is absent, key changes never close it.
+   * The hex id of the key that opened the connection. A connection without this id is never closed
+   * because of a key change.
    */
   readonly keyId?: string
   start(handler: PipeHandler): void
@@ -53,7 +54,10 @@ export interface LinkPipe extends Pipe {
    * Flushes the queued frames as the process exits, or returns them if they can no longer be sent.
    */
   finish?(): Tail | undefined
-  /** Delivers the bytes that the peer's `finish` returned, if they belong to this connection. */
+  /**
+   * Delivers the unsent bytes that `finish` returned at the exiting peer, if they belong to this
+   * connection. They have reached us on a separate connection.
+   */
   append?(tail: Tail): void
   /** Sends the queued frames immediately. */
   writeNow?(): void

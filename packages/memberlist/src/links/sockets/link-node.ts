@@ -50,7 +50,10 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
    * Reports that a process which announced its exit has ended: its kernel closed the connection.
    */
   exited?(peer: string, instanceId: string): void
-  /** Reports that a link has closed; a new one may follow. The callback must not call the node. */
+  /**
+   * Reports that a link has closed. A new link may follow. The callback must not call methods of
+   * the `LinkNode`.
+   */
   unlinked?(peer: string): void
   /** Reports a problem and what to do about it, with the address if it concerns a single member. */
   warn(code: LinkWarning, text: string, host?: string, port?: number): void
@@ -60,7 +63,10 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
 export type LinkWarning =
   /** A member is in the cluster, but its link port is unreachable. */
   | 'links-blocked'
-  /** There are more members than links, or we have more subscriptions than an old peer accepts. */
+  /**
+   * There are more members than the link limit allows, or we have more subscriptions than a peer
+   * with an earlier release accepts.
+   */
   | 'links-crowded'
 
 /**
@@ -68,7 +74,10 @@ export type LinkWarning =
  */
 const PORT_RANGE = 100
 
-/** The ports to try for links: the given one, or else the default range and then any free one. */
+/**
+ * The ports to try for links: the configured port, or else the default range and then any free
+ * port.
+ */
 export function linkPorts(given: number | undefined, gossipPort: number): readonly number[] {
   if (given !== undefined) return [given]
   const range = Array.from({ length: PORT_RANGE }, (_, index) => gossipPort + 1_000 + index)
@@ -127,8 +136,8 @@ export class LinkNode {
       },
       {
         ...options,
-        // After `close`, we have ended the connections ourselves, which says nothing about the
-        // peer.
+        // After `close`, we have ended the connections ourselves, which is no evidence that the
+        // peer has exited.
         exited: (peer, theirs) => {
           if (this.phase !== 'closed') options.exited?.(peer, theirs)
         },
@@ -216,7 +225,10 @@ export class LinkNode {
     return this.links.liveness.hasSubscribed(name)
   }
 
-  /** Whether this member should answer a request promptly: it neither refuses us nor is overdue. */
+  /**
+   * Whether this member should answer a request promptly. That requires that it neither refuses our
+   * connections nor has left a probe or dial unanswered for too long.
+   */
   canReach(name: string): boolean {
     return this.links.liveness.canReach(name)
   }
@@ -227,8 +239,8 @@ export class LinkNode {
   }
 
   /**
-   * Explains why no encrypted link to a member can open, if its release or our runtime is the
-   * cause.
+   * Explains why no encrypted link to a member can open, if the cause is that member's release or
+   * our JavaScript runtime.
    */
   incompatibility(name: string): string | undefined {
     const address = this.addresses.get(name)
@@ -335,7 +347,7 @@ export class LinkNode {
 
   private dial(attempt: DialAttempt): void {
     const address = this.addresses.get(attempt.peer.name)
-    // Only present members are dialled, and each of them has an address.
+    // We dial only members that gossip lists as current, and each of them has an address.
     if (address === undefined) return
     const dialled = (pipe?: LinkPipe): void => {
       if (pipe === undefined) {

@@ -16,9 +16,11 @@ const BUSY_SHARE = 0.9
 
 /** Why connections were closed before they could become links. */
 export interface LinkPortCounters {
-  /** Connections whose first bytes were not a valid preamble of this cluster. */
+  /**
+   * Connections whose first bytes (the preamble) did not prove this cluster's gossip key and label.
+   */
   strangers: number
-  /** Connections that sent no preamble in time. */
+  /** Connections that did not send their first bytes (the preamble) in time. */
   silent: number
   /** Connections that were closed to make room for newer ones. */
   crowdedOut: number
@@ -35,7 +37,10 @@ export class LinkPort implements LinkSockets {
   private readonly nearServer = this.newServer()
   private readonly secrets: LinkSecrets
   private readonly limits: LinkLimits
-  /** The connections that have sent no preamble yet, oldest first. At most `limits.unproven`. */
+  /**
+   * The connections that have not yet proved the gossip key with their first bytes, oldest first.
+   * The set holds at most `limits.unproven`.
+   */
   private readonly unproven = new Set<Socket>()
   /** The connections that are in their TLS handshake. At most `limits.handshakes`. */
   private readonly handshakes = new Set<Socket>()
@@ -223,9 +228,9 @@ export class LinkPort implements LinkSockets {
 const PATH_LENGTH = 108
 
 /**
- * The name of the abstract Unix socket that reaches the same listener as this TCP address, in half
- * the time. Such names exist only on Linux, and are not files. They are invisible in other network
- * namespaces, just like our loopback address.
+ * Returns the name of the abstract Unix socket that reaches the same listener as this TCP address,
+ * but takes half the time of TCP. Such names exist only on Linux, and are not files. They are
+ * invisible in other network namespaces, just like our loopback address.
  */
 export function nearPath(host: string, port: number): string | undefined {
   if (process.platform !== 'linux') return undefined

@@ -20,7 +20,8 @@ const EMPTY = new Uint8Array(0)
 /** The secrets that a link derives from one gossip key. */
 export interface LinkSecret {
   /**
-   * Identifies the key to members that have it, and reveals nothing to others. Zero without a key.
+   * Identifies the key to members that have it, and reveals nothing to others. All its bytes are
+   * zero if the cluster has no key.
    */
   readonly keyId: Buffer
   readonly proofKey: Buffer
@@ -57,7 +58,10 @@ export function linkSecret(key: Uint8Array | undefined, label: Uint8Array): Link
   return { keyId, proofKey, credentials }
 }
 
-/** Builds a preamble. An unencrypted link names handshake 1, which every release accepts. */
+/**
+ * Builds a preamble, the first bytes of a connection. An unencrypted link always requests the
+ * `PRE_SHARED_KEY` handshake, which every release accepts.
+ */
 export function writePreamble(secret: LinkSecret, handshake = PRE_SHARED_KEY): Buffer {
   const named = secret.credentials === undefined ? PRE_SHARED_KEY : handshake
   const proven = Buffer.concat([MAGIC, Buffer.of(named), secret.keyId, randomBytes(16)])

@@ -11,7 +11,10 @@ export class SocketPipe implements LinkPipe {
   /** The id of the key with which the connection was opened. */
   readonly keyId: string
   private readonly socket: Socket
-  /** A secret name that only the two ends know, or undefined if the connection is not encrypted. */
+  /**
+   * A secret identifier of this connection, which only its two ends know. It is undefined if the
+   * connection is not encrypted.
+   */
   private readonly name: string | undefined
   private readonly reader: FrameReader
   /** The thread's total busy time at the last write. */
@@ -77,14 +80,16 @@ export class SocketPipe implements LinkPipe {
   }
 
   /**
-   * Sends the queued frames without reading the socket first, which can lose a peer's last frames.
+   * Sends the queued frames at once, without reading the socket first. If the peer has exited, the
+   * write fails, and the peer's last unread frames can be lost.
    */
   writeNow(): void {
     if (!this.isClosing) this.flush()
   }
 
   /**
-   * Flushes the queue as the process exits, or returns it if TLS accepts no more writes this turn.
+   * Flushes the queue as the process exits. If TLS accepts no more writes in this event loop turn,
+   * this returns the queued bytes instead, so that another thread can send them.
    */
   finish(): Tail | undefined {
     if (this.name === undefined || this.queuedBytes === 0 || this.socket.writableLength === 0) {
@@ -95,7 +100,8 @@ export class SocketPipe implements LinkPipe {
   }
 
   /**
-   * Accepts a tail that belongs to this connection. It is read once all earlier bytes have arrived.
+   * Accepts a tail: the last bytes of this connection, which the exiting peer had to send on a
+   * separate connection. The tail is read once all earlier bytes have arrived.
    */
   append(tail: Tail): void {
     if (tail.connection !== this.name || tail.bytes.length === 0) return
@@ -129,7 +135,8 @@ export class SocketPipe implements LinkPipe {
    */
   private flushUnlessStale(): void {
     if (!this.wasBusy() || !this.awaitsShortTurn) this.flush()
-    // Defer twice: only a task deferred from the end of this turn is sure to run after a poll.
+    // Defer twice. Only a task that is deferred from the end of this event loop turn is sure to run
+    // after Node has polled the sockets.
     else systemClock.defer(() => this.flushAfterPoll(MOST_POLLS))
   }
 
@@ -231,9 +238,9 @@ function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
 }
 
 /**
- * Whether every turn of the event loop is long, so that waiting for a short one would only delay
- * the writes. The flag applies to all connections at once, because a peer replaces a link that
- * stays silent while a new connection answers.
+ * Whether every turn of the event loop is long. Writes normally wait for a short turn, which would
+ * then only delay them. The flag applies to all connections at once, because a peer replaces a link
+ * that stays silent while a new connection answers.
  */
 let isAlwaysBusy = false
 
@@ -241,9 +248,9 @@ let isAlwaysBusy = false
 let longTurns: { count: number } | undefined
 
 /**
- * Starts counting long event loop turns during a connection's handshake. Its first write then need
- * not wait to find out that the process is always busy, which would take three more long turns.
- * Older connections still read before they write.
+ * Starts counting long event loop turns during a connection's handshake. If the process is always
+ * busy, the connection then knows that by its first write, which saves three more long turns of
+ * waiting. Older connections still read their socket before they write.
  */
 export function watchTurns(): void {
   if (longTurns === undefined) countLongTurn({ count: 0 })

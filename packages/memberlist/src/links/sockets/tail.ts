@@ -27,8 +27,8 @@ export interface AddressedTail extends Tail {
 }
 
 /**
- * Sends each tail on a new connection. Resolves when all have been read or have failed; never
- * rejects.
+ * Sends each tail (the bytes that a link could not send before its process exits) on a new
+ * connection. Resolves when all have been read or have failed. Never rejects.
  */
 export async function sendTails(
   security: LinkSecurity,

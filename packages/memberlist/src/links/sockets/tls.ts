@@ -30,8 +30,8 @@ const options = {
 const NAME_BYTES = 16
 
 /**
- * Receives a secret name for the connection, shared by both ends, or undefined if the peer is
- * refused.
+ * Receives a secret identifier of the connection, which both ends share, or undefined if the peer
+ * is refused.
  */
 type HandshakeCallback = (name: string | undefined) => void
 
@@ -107,7 +107,8 @@ function byPreSharedKey({ psk, identity }: Credentials): Handshake {
 
 /**
  * The handshake in which both ends present the same certificate, derived from the gossip key. Deno
- * cannot export keying material to name the connection, so the dialling side sends a name first.
+ * cannot export keying material from which to derive a secret identifier of the connection, so the
+ * dialling side first sends an identifier.
  */
 function byCertificate({ der, cert, key }: Certificate): Handshake {
   const both = { cert, key, ca: [cert], rejectUnauthorized: true }

@@ -32,7 +32,8 @@ export class Announcer {
   /** The pending probe, whose reply confirms the announcements up to `id`. */
   private confirming = { probe: 0, id: 0 }
   /**
-   * Whether the peer expects more of a list of subscriptions, such as the one that starts a link.
+   * Whether we are in the middle of sending a list of subscriptions, such as the initial list on a
+   * new link. The peer then expects the rest of the list.
    */
   private isListing = true
   private wasFull = false
@@ -45,7 +46,8 @@ export class Announcer {
   }
 
   /**
-   * The subscriptions that the peer may not know: unsent ones, and a batch that awaits its probe.
+   * The subscriptions that the peer may not know yet: those that we have not sent, and the last
+   * batch if the peer has not answered the probe that followed it.
    */
   get unannounced(): Subscription[] {
     const id = this.link.probesAnswered < this.awaitedProbe ? this.readId : this.sentId
@@ -69,11 +71,11 @@ export class Announcer {
     this.sentId = next.at(-1)?.id ?? this.sentId
     this.sentCount += next.length
     const hasMore = this.sentCount < this.subscriptions.size
-    // A peer of version 1 measures the round trip by each `subscriptions` frame, so it gets only
-    // one.
+    // A peer of version 1 takes a round-trip sample from each `subscriptions` frame, so we send it
+    // only one such frame.
     if (this.isListing || (!isFirstVersion && (announcements.length > 1 || hasMore))) {
-      // Bypass the lanes, since an `unsubscribe` could overtake this frame if it were sent in
-      // parts.
+      // Write straight to the connection. `link.send` would split a large frame into parts, and an
+      // `unsubscribe` could then overtake it.
       link.connection.send({ type: 'subscriptions', announcements, hasMore })
     } else
       for (const announcement of announcements) link.send(now, { type: 'subscribe', announcement })
@@ -89,8 +91,8 @@ export class Announcer {
   }
 
   /**
-   * Returns the id up to which the peer knows our subscriptions. Probes if that is below
-   * `wantedId`.
+   * Returns the id up to which the peer knows our subscriptions. If that id is below `wantedId`,
+   * this sends a probe, whose reply confirms the announcements sent before it.
    */
   confirm(now: number, wantedId: number): number {
     const { link, confirming } = this
@@ -111,8 +113,9 @@ export class Announcer {
   }
 
   /**
-   * Informs the peer that more subscriptions will follow, so that its new messages do not overtake
-   * the ones that it will replay for them.
+   * Informs the peer that more subscriptions will follow. The peer then holds back its new
+   * messages, so that they do not overtake the older messages that it will replay for those
+   * subscriptions.
    */
   private beginList(): void {
     if (this.isListing || !this.link.keepsOrder || this.sentCount >= this.subscriptions.size) return

@@ -20,7 +20,10 @@ export const RUNS_TYPE = 16
 const LENGTH_BYTES = 4
 /** The position of the byte "is JSON", after the length and the type. */
 const IS_JSON_OFFSET = LENGTH_BYTES + 1
-/** The smallest possible run has one byte for each of its head's six fields, and a separator. */
+/**
+ * The minimum size of a run (a batch of one topic's messages) in a frame: one byte for each of its
+ * six header fields, and a separator.
+ */
 const MIN_RUN_BYTES = 7
 const [OPEN, COMMA, CLOSE] = Buffer.from('[,]')
 
@@ -47,18 +50,21 @@ export interface Run extends Messages {
   readonly data: Uint8Array
 }
 
-/** The topic of an outgoing run, and the sequence number of its last message. */
+/** The topic of an outgoing batch of messages, and the sequence number of its last message. */
 interface NumberedRun {
   readonly topic: { readonly id: number }
   readonly last: number
 }
 
-/** A `runs` frame, with an index for copying single runs out of it. */
+/**
+ * An encoded `runs` frame, with an index for copying single runs (batches of one topic's messages)
+ * out of it.
+ */
 export interface EncodedRuns {
   readonly frame: Buffer
   /**
-   * Where each piece of the frame starts: first the heads, then the payloads, each with the "[" or
-   * "," before it, and finally the "]". Each piece ends where the next one starts.
+   * The offset of each piece of the frame: first the header of each run, then the payloads, each
+   * with the "[" or "," before it, and finally the "]". Each piece ends where the next one starts.
    */
   readonly offsets: readonly number[]
 }
@@ -173,7 +179,10 @@ class Body {
   }
 }
 
-/** A run whose view of `data` is created on demand, since most are read through `parsed`. */
+/**
+ * A received batch of messages. Its view of `data` is created on demand, since most batches are
+ * read through `parsed`.
+ */
 class ReceivedRun implements Run {
   readonly topicId: number
   readonly first: number

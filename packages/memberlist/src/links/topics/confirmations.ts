@@ -6,8 +6,8 @@ import type { Subscription } from './subscriptions.ts'
 interface PendingConfirmation {
   readonly subscription: Subscription
   /**
-   * The id of our newest subscription when the wait began. Waiting for that id keeps the list
-   * sorted.
+   * The id of our newest subscription when the wait began. We wait for that id, and not for the
+   * subscription's own, so that the list of waits stays sorted by id.
    */
   readonly id: number
   readonly deadline: number
@@ -42,8 +42,8 @@ export class Confirmations {
       done()
       return
     }
-    // Only a new subscription suppresses gaps. An older one is in use, and must learn of missed
-    // messages.
+    // Suppress reports of missed messages only for a new subscription. An older subscription is
+    // already in use, and must learn of missed messages.
     subscription.isAwaited = now - subscription.since < confirmMs
     this.waiting.push({ subscription, id: subscriptions.lastId, deadline: now + confirmMs, done })
     this.settle(now)

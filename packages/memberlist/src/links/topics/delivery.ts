@@ -4,7 +4,9 @@ import { decodeRuns, selectRuns } from './codec.ts'
 import type { LogEntry } from './log.ts'
 import type { LoggedRun, PeerSubscription } from './topic.ts'
 
-/** Sends a peer the runs of a log entry that it subscribes to and does not have yet. */
+/**
+ * Sends a peer those message batches of a log entry that it subscribes to and does not have yet.
+ */
 export function sendEntry(now: number, link: Link, entry: LogEntry): void {
   if (link.version < 3) {
     sendRunByRun(now, link, entry)
@@ -25,7 +27,8 @@ export function sendEntry(now: number, link: Link, entry: LogEntry): void {
 }
 
 /**
- * Sends a `position`: the number after which the topic's messages continue, and that message's age.
+ * Sends a `position` frame. It has the number of the message after which the topic continues for
+ * this subscriber, and that message's age.
  */
 export function sendPosition(
   now: number,
@@ -44,8 +47,8 @@ export function sendPosition(
 }
 
 /**
- * Returns the peer's subscription if it needs this run, after sending a `position` if none was
- * sent.
+ * Returns the peer's subscription if the peer needs this batch of messages. It first sends a
+ * `position` frame, if the subscription has not had one yet.
  */
 function prepare(now: number, link: Link, run: LoggedRun): PeerSubscription | undefined {
   const subscription = run.topic.subscriptions.get(link)

@@ -5,7 +5,10 @@ import { type EncodedRuns, encodeRuns, type Messages } from './codec.ts'
 import { Ring, type Segment } from './ring.ts'
 import type { LoggedRun } from './topic.ts'
 
-/** The approximate heap size of a log entry, and of each of its runs. */
+/**
+ * The approximate heap size of a log entry, and of each of its runs (batches of one topic's
+ * messages).
+ */
 const ENTRY_HEAP_BYTES = 200
 const RUN_HEAP_BYTES = 100
 const NO_OFFSETS: readonly number[] = []
@@ -57,7 +60,8 @@ export class Log {
 
   append(now: number, runs: readonly LoggedRun[], messages: readonly Messages[]): void {
     const { frame, offsets } = encodeRuns(runs, messages, this.ring.allocate)
-    // A single run is sent whole or not at all, so its offsets would only take up memory.
+    // The offsets serve to copy single runs (message batches) out of the frame. A frame with only
+    // one run is sent whole or not at all, so it does not need them.
     const kept = runs.length > 1 ? offsets : NO_OFFSETS
     this.entries.push({ runs, frame, offsets: kept, segment: this.ring.current })
     this.end++

@@ -49,7 +49,7 @@ export class Publisher {
   private lastTopicId = 0
   /** The number of messages that this process has published. */
   private published = 0
-  /** When the latest message on any forgotten topic was published. */
+  /** The time of the latest message on any topic that we have since removed for being idle. */
   private forgottenAt: number | undefined
 
   constructor(
@@ -73,7 +73,7 @@ export class Publisher {
     return this.published > 0
   }
 
-  /** Appends one entry to the log. Returns a run for each publication. */
+  /** Appends one entry to the log. Returns the log's index record for each publication. */
   publish(now: number, publications: readonly Publication[]): LoggedRun[] {
     const runs = publications.map(({ topic: name, count, unbatch, isIndependent = false }) => {
       const topic = this.topic(name)
@@ -109,8 +109,8 @@ export class Publisher {
     )
     // Messages that the peer received on an earlier link also count for the order across topics.
     if (isOrdered && have !== undefined) link.lastSerial = Math.max(lastSerial, beginning.serial)
-    // A peer of version 1 gets its messages one by one, so it may have stopped in the middle of a
-    // run.
+    // A peer of version 1 gets its messages one by one, so it may have received only a part of a
+    // batch.
     const after = Math.max(beginning.after, Math.min(have ?? 0, topic.number))
     const { byId, overrun } = this.subscriptionsOf(link)
     const missed = after === have ? 0 : after
@@ -120,7 +120,8 @@ export class Publisher {
     this.subscriptionTotal++
     if (topic.hasPublished) sendPosition(now, subscription, beginning.publishedAt)
     link.cursor = Math.min(link.cursor, beginning.offset)
-    // The peers' subscriptions may use three quarters of the budget. The rest is for our own.
+    // The peers' subscriptions may use three quarters of the memory budget. The rest is for our own
+    // subscriptions.
     if (topic.isUsed || this.bytes < 3 * this.budget.room) return
     this.budget.refuse()
     this.incomplete.add(link)
@@ -169,8 +170,8 @@ export class Publisher {
   trim(now: number): void {
     this.log.trim(now)
     this.log.ring.shrink()
-    // Advance the iterator, since an idle one keeps alive every hash table that its map has
-    // outgrown.
+    // Advance the iterator. When a Map grows, V8 replaces its hash table, and an iterator that is
+    // not advanced keeps all the old tables alive.
     this.sweep?.next()
     this.forgetIdle(Math.min(SWEEP_PER_TRIM, this.topics.size))
   }

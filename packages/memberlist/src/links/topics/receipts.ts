@@ -2,7 +2,7 @@ import type { LinkLimits } from '../limits.ts'
 import type { Peer } from '../link.ts'
 import type { LoggedRun, Publication } from './topic.ts'
 
-/** The publications of one log entry, and the run that each of them became. */
+/** The publications of one log entry, and the log's index record (`LoggedRun`) for each of them. */
 interface Receipt {
   readonly runs: readonly LoggedRun[]
   readonly publications: readonly Publication[]
@@ -58,7 +58,10 @@ export class Receipts {
     return false
   }
 
-  /** Whether we have stopped waiting for this lagging peer. If so, its `keptUpMs` start again. */
+  /**
+   * Whether we have stopped waiting for this lagging peer. If so, this restarts the period
+   * (`keptUpMs`) for which the peer must keep up before we wait for it again.
+   */
   private isExcused(now: number, peer: Peer): boolean {
     const { excusedAt } = peer
     if (excusedAt === undefined || now - excusedAt >= this.limits.keptUpMs) return false
@@ -73,7 +76,10 @@ function wasWrittenTo({ link }: Peer, offset: number): boolean {
   )
 }
 
-/** Counts a run's receivers. A lagging subscriber counts as long as the log still has the run. */
+/**
+ * Counts the subscribers that receive a batch of messages. A lagging subscriber counts as long as
+ * the batch is still in the log.
+ */
 function receivers({ topic, last }: LoggedRun): number {
   let count = 0
   for (const { after, missed, link } of topic.subscriptions.values()) {

@@ -4,7 +4,10 @@ const LEAST_SEGMENT_BYTES = 512
 /** A full log has this many segments. */
 const SEGMENTS = 16
 
-/** A link, which is given views of segments and sends them in order. */
+/**
+ * A link, as the log's allocator sees it. The link is given views of the log's buffers (segments),
+ * and sends them in order.
+ */
 export interface Sender {
   /** The total number of bytes that the sender has been given. */
   readonly givenBytes: number
@@ -80,7 +83,10 @@ export class Ring {
     return current.buffer.subarray(current.usedBytes - bytes, current.usedBytes)
   }
 
-  /** Releases a frame's memory. Frames must be released in order, and the latest one never. */
+  /**
+   * Releases a frame's memory. Frames must be released in order, and the latest frame must never be
+   * released.
+   */
   release(segment: Segment, frameBytes: number): void {
     this.bytes -= frameBytes
     if (--segment.frames > 0) return

@@ -49,21 +49,24 @@ export class Subscriber {
   private readonly loops: SlicedLoops
   readonly subscriptions = new Subscriptions()
   /**
-   * Our progress on each topic with each peer's process (`peer.publisher`). It survives reconnects.
+   * The last message number that we received on each topic from each peer's process
+   * (`peer.publisher`). These records survive reconnects.
    */
   private readonly progress = new Map<Peer, SegmentedMap<Subscription, Progress>>()
   /** The same progress records for each open link, indexed by the peer's topic id. */
   private readonly incoming = new Map<Link, SegmentedMap<number, Progress>>()
   /**
-   * The announcer of each open link. If a peer could not accept all our subscriptions, its
-   * announcer outlives the link, so that we can report gaps for the rest when the peer fails.
+   * The `Announcer` that sends our subscriptions on each open link. If a peer could not accept all
+   * our subscriptions, its announcer outlives the link. When that peer fails, we can then report
+   * possibly missed messages on the topics that it never learned of.
    */
   private readonly announcers = new WeakMap<Peer, Announcer>()
   /** The peers that cannot accept all our subscriptions. */
   private readonly outgrown = new WeakSet<Peer>()
   /**
-   * The processes whose progress we have dropped, by instance id, and when each reconnected. We ask
-   * such a process for no older messages, because we may already have received them.
+   * The publishing processes whose message numbers we have forgotten, by instance id, with the time
+   * at which each reconnected. We do not ask such a process for messages from before that time,
+   * because we may already have received them.
    */
   private readonly forgotten = new Map<string, number | undefined>()
 
@@ -93,8 +96,8 @@ export class Subscriber {
   }
 
   /**
-   * Returns the id up to which all linked peers know our subscriptions, and probes the lagging
-   * ones.
+   * Returns the id up to which all linked peers know our subscriptions. It probes the peers that
+   * have not confirmed `wantedId` yet.
    */
   confirm(now: number, wantedId: number): number {
     let id = wantedId
@@ -141,7 +144,10 @@ export class Subscriber {
     if (!this.outgrown.has(link.peer)) this.announcers.delete(link.peer)
   }
 
-  /** Handles a `position` frame, and reports a gap if it shows that we have missed messages. */
+  /**
+   * Handles a `position` frame, in which a publisher states the message number after which a topic
+   * continues. Reports a gap if that number shows that we have missed messages.
+   */
   positioned(
     now: number,
     link: Link,
@@ -171,7 +177,7 @@ export class Subscriber {
     const byTopicId = this.incoming.get(link)
     for (const run of runs) {
       const progress = byTopicId?.get(run.topicId)
-      // The run was already in flight when we unsubscribed.
+      // These messages were already in flight when we unsubscribed.
       if (progress?.subscription.isActive !== true) continue
       if (run.first !== progress.number + 1 || run.count === 0) return false
       progress.number += run.count
@@ -180,28 +186,31 @@ export class Subscriber {
     return true
   }
 
-  /** Reports a gap on every topic that the peer has published on. */
+  /** Reports a gap (possibly missed messages) on every topic that the peer has published on. */
   lost(now: number, peer: Peer, reason: GapReason): void {
     this.reportGaps(now, peer, this.progress.get(peer)?.keys(), reason)
     if (peer.link === undefined) this.reportUnannounced(now, peer)
   }
 
   /**
-   * Handles a peer's goodbye. The peer has sent all its messages, but only on the topics that we
-   * had announced, so the other topics get a gap.
+   * Handles a peer's `bye`. The peer has sent all its messages, but only on the topics that we had
+   * announced to it. On our other topics, we report that messages may be missing.
    */
   receivedBye(now: number, peer: Peer): void {
     this.reportUnannounced(now, peer)
     this.forget(peer)
   }
 
-  /** Drops our progress records for a peer that has restarted or is gone for good. */
+  /** Forgets the message numbers of a peer that has restarted or is gone for good. */
   forget(peer: Peer): void {
     peer.publisher = undefined
     this.progress.delete(peer)
   }
 
-  /** Drops our progress records for a peer that has been gone for long, but may still come back. */
+  /**
+   * Forgets the message numbers of a peer that has been gone for a long time, but may still come
+   * back.
+   */
   forgetAbsent(peer: Peer): void {
     const { forgotten } = this
     if (peer.publisher !== undefined) forgotten.set(peer.publisher.instanceId, undefined)

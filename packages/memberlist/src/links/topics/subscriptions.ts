@@ -8,8 +8,9 @@ export interface Subscription {
   readonly since: number
   isActive: boolean
   /**
-   * Whether the application is waiting for the peers to confirm this subscription. It then expects
-   * only messages published after that, so earlier ones cause no gap.
+   * Whether the application is waiting for the peers to confirm this subscription. The application
+   * then expects only messages published after the confirmation, so earlier messages are not
+   * reported as missed.
    */
   isAwaited: boolean
 }

@@ -40,7 +40,8 @@ export interface PeerSubscription {
   readonly topic: LinkTopic
   readonly link: Link
   /**
-   * The link's subscriptions whose next message has already left the log. They all share this set.
+   * The link's subscriptions whose next message has already been dropped from the log. All
+   * subscriptions of one link share this set.
    */
   readonly overrun: Set<PeerSubscription>
   readonly id: number
@@ -86,7 +87,8 @@ export class LinkTopic {
   private newest: LoggedRun | undefined
 
   /**
-   * @param lastDroppedAt the latest time at which a forgotten topic of this name may have had a message
+   * @param lastDroppedAt an upper bound for the time of the last message on an earlier topic of
+   * this name, which we may have removed for being idle
    */
   constructor(name: string, id: number, number: number, lastDroppedAt: number | undefined) {
     this.name = name
@@ -114,7 +116,8 @@ export class LinkTopic {
   }
 
   /**
-   * Records that the log has dropped this topic's oldest run, and marks the peers that missed it.
+   * Records that the log has dropped this topic's oldest batch of messages, and marks the peers
+   * that missed it.
    */
   dropped(run: LoggedRun): void {
     this.lastDropped = run.last
@@ -127,7 +130,10 @@ export class LinkTopic {
     }
   }
 
-  /** Finds the start for a subscriber that needs all runs from the first that passes `isNeeded`. */
+  /**
+   * Finds the place at which a new subscriber starts: the first batch of messages in the log that
+   * passes `isNeeded`.
+   */
   begin(isNeeded: (run: LoggedRun) => boolean): Beginning {
     let after = this.lastDropped
     let publishedAt = this.lastDroppedAt

@@ -102,8 +102,8 @@ export class LinkTopics {
         return this.isWithinLimit(link)
       case 'subscribe':
         this.publisher.subscribe(now, link, frame.announcement)
-        // Subscriptions often arrive in a burst. Delay the replay a moment, to serve them all in
-        // log order.
+        // Subscriptions often arrive in a burst. Wait a moment before replaying older messages, so
+        // that the messages for all these subscriptions are sent in the order of publishing.
         if (link.cursor < this.publisher.log.end) this.alarm.watchAfter(now, REPLAY_DELAY_MS)
         return this.isWithinLimit(link)
       case 'unsubscribe':
@@ -148,7 +148,9 @@ export class LinkTopics {
     if (againMs !== undefined) this.alarm.watchAfter(now, againMs)
   }
 
-  /** Reports a gap, once, when a publisher has been silent for too long. */
+  /**
+   * Reports a gap (possibly missed messages), once, when a publisher has been silent for too long.
+   */
   watch(now: number, peer: Peer): void {
     const { publisher } = peer
     if (publisher === undefined || publisher.isSilent || !peer.isPresent) return

@@ -15,15 +15,18 @@ export type MemberlistEvent =
   | { readonly type: 'suspect'; readonly member: Member; readonly from: string }
   /** A suspected member has refuted the suspicion. */
   | { readonly type: 'alive'; readonly member: Member }
-  /** A member failed: its suspicion ran out, or its process was found to have crashed. */
+  /**
+   * A member failed: it did not refute a suspicion in time, or its process was found to have
+   * crashed.
+   */
   | {
       readonly type: 'fail'
       readonly member: Member
       readonly from: string
       /**
-       * Present if the member was declared failed sooner than a suspicion could have timed out
-       * here. A one-second outage can cause that, so wait this long for `join` before relying on
-       * the event.
+       * Present if the member was declared failed sooner than a suspicion could have timed out on
+       * this member. A one-second outage can cause that, so wait this long for a `join` event
+       * before you rely on the failure.
        */
       readonly provisionalMs?: number
     }
@@ -49,7 +52,10 @@ export type MemberlistEvent =
   | { readonly type: 'joined'; readonly result: JoinResult }
   /** Another process uses the name of a member, at another address. */
   | { readonly type: 'conflict'; readonly existing: Member; readonly other: Member }
-  /** The local health score has changed. 0 is healthy, and each point delays our suspicions. */
+  /**
+   * The local health score has changed. 0 is healthy, and each point makes this member wait longer
+   * before it suspects others.
+   */
   | { readonly type: 'health'; readonly score: number }
   /** This process was paused, or its event loop was blocked, for `pausedMs`. */
   | { readonly type: 'pause'; readonly pausedMs: number }
@@ -71,7 +77,10 @@ export type WarningCode =
   | 'udp-blocked'
   /** A member's port for links cannot be reached. */
   | 'links-blocked'
-  /** There are more members than links allowed, so the members take turns using a link. */
+  /**
+   * There are more members than the link limit allows, so each new link closes the least recently
+   * used one.
+   */
   | 'links-crowded'
   /** A delegate or listener of the application threw an error. The member continues. */
   | 'callback-failed'
@@ -82,8 +91,8 @@ export type WarningCode =
   /** The transport reports a problem, such as a TLS certificate that was refused. */
   | 'transport'
   /**
-   * A peer that may be a Go program sees the link record that we append to our metadata. Reported
-   * once.
+   * A peer that may be a Go program sees the capability record that we append to our metadata, and
+   * may mistake it for application data. This is reported once.
    */
   | 'metadata-record'
   /** A push/pull, join or reconnection failed. */

@@ -192,7 +192,8 @@ export class Snapshots {
       const { host } = record
       if (!isSelf) hosts.set(host, hosts.has(host) || host === ownHost ? undefined : record)
     }
-    // A local process may connect from any address of this machine, so local members are ambiguous.
+    // A local process may connect from any address of this machine, so a source address cannot
+    // distinguish several local members.
     const local = [...hosts.keys()].filter(localHosts())
     if (local.length > 1) for (const host of local) hosts.set(host, undefined)
     return hosts

@@ -133,7 +133,10 @@ export class Warnings {
     this.report({ type: 'warning', code: 'callback-failed', text }, error, isEmitted)
   }
 
-  /** Reports a mistake of the application. Without a logger or a listener, it goes to stderr. */
+  /**
+   * Warns about a mistake in the application's code. Without a logger or a listener, the warning
+   * goes to stderr.
+   */
   report(warning: MemberlistWarning, error?: unknown, isEmitted = true): void {
     if (isEmitted) this.events.emit(warning)
     const isLogged = this.log(warning, error)

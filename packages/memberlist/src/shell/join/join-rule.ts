@@ -9,7 +9,10 @@ import type { Seeds } from './seeds.ts'
 
 export type FormerMember = Pick<Member, 'name' | 'host' | 'port'>
 
-/** The ping timeout for checking whether the member that saved our addresses is still running. */
+/**
+ * The ping timeout for checking whether the member that saved our list of peer addresses is still
+ * running. If it is, this process was started from a copy of its data.
+ */
 const ORIGINAL_ANSWER_MS = 2_000
 
 /**
@@ -46,8 +49,8 @@ export class JoinRule {
   }
 
   /**
-   * Whether the target can be joined without `allows`, which saves an exchange. `allows` would
-   * refuse such a target only if its member is leaving.
+   * Whether the target can be joined without calling `allows`, which would first fetch the target's
+   * member list. `allows` would refuse such a target only if its member is leaving.
    */
   trusts(target: Target): boolean {
     if (this.seeds.isOnlySaved(target) || this.seeds.isDismissed(target.resolved)) return false
@@ -55,15 +58,16 @@ export class JoinRule {
   }
 
   /**
-   * Whether to skip the target, because it is a saved address and our data was copied from another
-   * member.
+   * Whether to skip the target, because its address comes only from saved data, and that data was
+   * copied from another member that is still running.
    */
   ignores(target: Target): boolean {
     return this.isCopy && this.seeds.isOnlySaved(target)
   }
 
   /**
-   * Decides whether to join a join address or a saved address.
+   * Decides whether to join a target that comes from a join address, or from the addresses saved
+   * before a restart.
    * @param joinsEnded resolves when the attempts on the join addresses have ended or timed out
    * @throws MemberlistError ERR_ADDRESS if another cluster is there or the member has left for
    * good, and the errors of `Exchanges.pushPull`
@@ -91,7 +95,8 @@ export class JoinRule {
       const mayHaveChanged = isRenamed || saved.includes('other address')
       if (!mayHaveChanged || seeds.hasListedMember) throw this.refuse(to, former ?? target.name)
     }
-    // Seeds that were re-created under new names know only each other.
+    // If the members at the join addresses (the seeds) were re-created under new names, they know
+    // only each other. We may join such a group.
     const areSeeds = present.length <= 1 || present.every(({ record }) => seeds.at(record))
     if (former === undefined || this.trustsJoinAddresses || areSeeds) return true
     throw this.refuse(to, former)
@@ -118,8 +123,9 @@ export class JoinRule {
   }
 
   /**
-   * Sets `isCopy` if the member that saved our addresses is still running. A killed member stays
-   * listed as alive for some seconds, so only its answer to a ping counts.
+   * Sets `isCopy` if the member that saved our list of peer addresses is still running, which means
+   * that this process was started from a copy of its data. A killed member stays listed as alive
+   * for some seconds, so only its answer to a ping counts.
    */
   private async lookForOriginal(present: PeerEntry[], signal: AbortSignal): Promise<void> {
     const { engine, exchanges } = this.node

@@ -21,13 +21,13 @@ export interface JoinOptions {
    */
   readonly timeoutMs?: number | undefined
   /**
-   * Keep trying in the background while nobody else is known, even if this call fails. The event
-   * `joined` tells the outcome. Default: true, unless `reconnectIntervalMs` is 0.
+   * Keeps trying in the background while no other member is known, even if this call fails. The
+   * event `joined` reports the outcome. Default: true, unless `reconnectIntervalMs` is 0.
    */
   readonly retry?: boolean | undefined
 }
 
-/** The outcome for one address. A name with several addresses has one for each. */
+/** The outcome for one address. A DNS name with several IP addresses has one outcome for each. */
 export interface JoinOutcome {
   /** The address as it was passed to `join`. */
   readonly address: string

@@ -33,7 +33,10 @@ const MERGE_MS = 2_000
 const FOR_GOOD = Number.POSITIVE_INFINITY
 
 interface Attempt {
-  /** Until when the resolved endpoints count as seeds. If undefined, they do not become seeds. */
+  /**
+   * Until this time, the resolved endpoints count as seeds, which are retried if their member fails
+   * or leaves. If this is undefined, they do not become seeds.
+   */
   readonly listedUntil: number | undefined
   readonly signals?: readonly (AbortSignal | undefined)[]
   readonly lookUp: (signal: AbortSignal) => Promise<JoinOutcome[]>[]
@@ -138,7 +141,9 @@ export class Joiner {
     return found
   }
 
-  /** Makes the endpoints seeds for `durationMs`, so that each is retried if its member departs. */
+  /**
+   * Makes the endpoints seeds for `durationMs`. A seed is retried if its member fails or leaves.
+   */
   addSeeds(found: readonly JoinOutcome[], durationMs: number): void {
     if (!this.node.isClosed) this.seeds.add(found, this.node.clock.now() + durationMs)
   }
@@ -191,8 +196,8 @@ export class Joiner {
   }
 
   /**
-   * Waits for the running attempts, then closes. Their peers may already know this member, and must
-   * learn that it is leaving.
+   * Waits for the running join attempts, then closes. The peers of those attempts may already know
+   * this member, and must learn that it is leaving.
    */
   async finish(timeoutMs: number): Promise<void> {
     this.node.rejoin = () => undefined
@@ -311,8 +316,8 @@ export class Joiner {
   }
 
   /**
-   * Schedules the next attempt on the seeds that have lost their member and are expected to
-   * restart.
+   * Schedules the next attempt to join the seeds (resolved join addresses) whose member has failed
+   * or left and is expected to restart.
    */
   private watchSeeds(): void {
     const { clock, prepared } = this.node

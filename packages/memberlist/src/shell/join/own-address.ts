@@ -17,7 +17,10 @@ const TESTS = 3
  * Chooses the address that this member advertises, and notices if other members cannot reach it.
  */
 export class OwnAddress {
-  /** A warning text with advice, set while other members cannot reach the advertised address. */
+  /**
+   * A warning message with advice. It is set while other members cannot reach the advertised
+   * address.
+   */
   problem: string | undefined
   readonly isAutomatic: boolean
   private readonly parts: Parts

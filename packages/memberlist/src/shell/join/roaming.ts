@@ -35,7 +35,8 @@ export class Roaming {
   }
 
   readonly isOwnHost = (host: string): boolean => {
-    // Another process may have noticed a new address first.
+    // Another member on this machine may have noticed a new address before we did, so read the
+    // interfaces again.
     if (this.hosts.size > 0 && !this.hosts.has(host)) this.readInterfaces()
     return this.hosts.has(host)
   }
@@ -51,7 +52,8 @@ export class Roaming {
     const local = present.filter(({ host }) => host === self.host || this.hosts.has(host))
     const preferred = this.lost ?? self.host
     const host = advertiseHost(transport.local.host, preferred, interfaces) ?? LOOPBACK
-    // Finish a move back to the network, so that a temporary address such as Docker's is not kept.
+    // Finish a move back to the network even if a member on another machine is known. Otherwise we
+    // could keep a temporary address, such as Docker's.
     const isReturning = this.lost !== undefined && host !== self.host && host !== LOOPBACK
     if (local.length < present.length && self.host !== LOOPBACK && !isReturning) {
       this.hosts.clear()

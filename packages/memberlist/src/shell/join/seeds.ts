@@ -8,7 +8,10 @@ import type { Member } from '../member.ts'
 import type { MemberlistNode } from '../node.ts'
 import type { JoinOutcome, Target } from './join.ts'
 
-/** How long after a seed's member has departed we expect a process to restart at that address. */
+/**
+ * A seed is an endpoint to which a join address resolves. After a seed's member has failed or left,
+ * we expect a process to restart at that address for this long.
+ */
 const AWAITED_MS = 600_000
 /** The interval between attempts to join a seed that is expected to restart. */
 const INTERVAL_MS = 2_000
@@ -18,9 +21,15 @@ const INTERVAL_MS = 2_000
  */
 const SOON_MS = 60_000
 const SOON_INTERVAL_MS = 500
-/** Roughly how many members of the cluster try a departed seed in each interval. */
+/**
+ * Roughly how many members of the cluster try, in each interval, to join a seed whose member has
+ * failed or left.
+ */
 export const WATCHERS = 3
-/** The delay before the next attempt, after a Go seed has answered without rejoining. */
+/**
+ * The delay before the next join attempt, after a Go program has answered at a departed seed's
+ * address without rejoining.
+ */
 const answeredPauseMs = backoff(1_000, 30_000)
 
 const MAX_DEPARTED = 64
@@ -28,11 +37,14 @@ const LONG_AGO = Number.NEGATIVE_INFINITY
 
 type Change = { readonly member: Member; readonly previous?: Member }
 
-/** The member that saved addresses before a restart. */
+/** The member that saved a list of peer addresses before a restart. */
 export interface SavedBy {
   /** The name of that member, or undefined if it is not known. */
   readonly name?: string | undefined
-  /** Called once if the member that saved the addresses is still running, so that we are a copy. */
+  /**
+   * Called once if the member that saved the addresses is still running, which means that this
+   * process was started from a copy of its data.
+   */
   readonly onCopy?: (original: string) => void
 }
 
@@ -41,11 +53,16 @@ interface Seed {
   readonly address: string
   /** The name of the member that was at this endpoint and has failed or left. */
   former: string | undefined
-  /** When the seed lost its member. `LONG_AGO` if no restart is expected. */
+  /**
+   * When the member at this endpoint failed or left. It is `LONG_AGO` if no restart is expected.
+   */
   vacatedAt: number
   /** The time at which this endpoint stops counting as a seed. */
   listedUntil: number
-  /** Whether a join address has resolved to this endpoint, and not only a saved address. */
+  /**
+   * Whether a join address has resolved to this endpoint. Otherwise we know the endpoint only from
+   * the addresses that were saved before a restart.
+   */
   isListed?: boolean
   /** The state of retries, set while the departed member is a Go program. */
   go?: GoVacancy | undefined
@@ -81,7 +98,7 @@ export class Seeds {
   /** The members from before our restart: their addresses as given, and their endpoints by name. */
   private readonly saved = { addresses: new Set<string>(), byName: new Map<string, string>() }
 
-  /** @param vacated called when a seed has lost its member */
+  /** @param vacated called when the member at a seed's endpoint has failed or left */
   constructor(node: MemberlistNode, vacated: () => void) {
     this.node = node
     this.vacated = vacated
@@ -180,10 +197,10 @@ export class Seeds {
   }
 
   /**
-   * Records that a process has answered at a seed that lost its member. A Go member may keep
-   * running long after it has left, and sends its whole state each time, so we back off. A hearsay
-   * seed gets no backoff, because after a restart it waits only briefly to be found before it
-   * serves alone.
+   * Records that a process has answered at a seed whose member had failed or left. A Go member may
+   * keep running long after it has left, and sends its whole state each time, so we back off. A
+   * hearsay seed gets no backoff, because after a restart it waits only briefly for the cluster to
+   * contact it, and then starts to serve on its own.
    */
   answered(endpoint: Endpoint): void {
     const { clock, engine } = this.node
@@ -288,9 +305,9 @@ export class Seeds {
   }
 
   /**
-   * Listens for new members only while a seed has no member. A `join` listener costs a snapshot of
-   * every new member, which is a third of the time of a large join. The `alive` listener covers a
-   * member that was suspected before we began to listen.
+   * Listens for new members only while a seed has no member. A `join` listener makes us create a
+   * `Member` object for every new member, which accounts for a third of the time of a large join.
+   * The `alive` listener covers a member that was suspected before we began to listen.
    */
   private listenWhileVacant(): void {
     const { emitter } = this.node.events

@@ -11,7 +11,10 @@ const PAUSE_MS = 10
 export class Flush {
   private readonly parts: Parts
   private readonly tunnel: Tunnel
-  /** The running burst. All callers share it, so that more callers do not send faster. */
+  /**
+   * The batch of packets that is being sent. All callers share it, so that concurrent calls do not
+   * raise the sending rate.
+   */
   private burst: Promise<void> | undefined
 
   constructor(parts: Parts, tunnel: Tunnel) {

@@ -17,7 +17,10 @@ import type { Memberlist } from '../memberlist.ts'
 const CLOSE_MS = 1_000
 
 export interface MemberLinksOptions {
-  /** TCP port. Default: gossip port + 1000, or any free one if that is taken. */
+  /**
+   * The TCP port. Default: the first free port from the gossip port + 1000 upwards, or any free
+   * port if 100 in a row are in use.
+   */
   readonly port?: number | undefined
 }
 
@@ -66,7 +69,8 @@ export class MemberLinks implements AsyncDisposable {
    * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_TOO_LARGE (metadata), ERR_CLOSED
    */
   static async open(list: Memberlist, { port }: MemberLinksOptions = {}): Promise<MemberLinks> {
-    // Node accepts a port as a string of digits too. Its error for other values would print them.
+    // Node also accepts a port that is a string of digits. Reject non-numeric values here, because
+    // Node's own error message would print the value.
     if (Number.isNaN(Number((port as unknown) ?? 0))) throw badSetting('port', port, 'a number')
     calls.check('MemberLinks.open', arguments, list.internal.mistakes)
     const answers = new Map<string, LinkAnswer>()
@@ -131,7 +135,7 @@ export class MemberLinks implements AsyncDisposable {
     })
   }
 
-  /** Says goodbye to the peers and closes the port. */
+  /** Notifies the peers that these links are closing, and closes the port. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.list.off('event', this.onEvent)
     await this.node.close(CLOSE_MS)

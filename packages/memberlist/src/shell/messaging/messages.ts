@@ -128,8 +128,9 @@ export class Messages {
         cancel?.()
         end('aborted')
       }
-      // A sent message is confirmed, or lost with its connection. An unsent message could wait for
-      // a connection forever, so give up when the link can no longer deliver.
+      // A message that was sent always ends: the peer confirms it, or its connection breaks. An
+      // unsent message could wait for a connection forever, so give up when the link can no longer
+      // deliver.
       const linkCheck = setInterval(() => {
         if (!links.mayDeliver(member)) end(cancel?.() === true ? 'unsent' : 'lost')
       }, LINK_CHECK_MS)

@@ -9,8 +9,9 @@ import type { Tunnelled } from '../../wire/tunnel.ts'
 import type { Parts } from '../setup/parts.ts'
 
 /**
- * The time between UDP checks of a route, and the silence that casts doubt on UDP, in probe
- * intervals.
+ * Both values are in probe intervals. `RECHECK_AFTER` is the time between UDP pings to a member
+ * whose packets go over TCP. After `SILENT_AFTER` without any datagram, we suspect that UDP is
+ * blocked.
  */
 const RECHECK_AFTER = 5
 const SILENT_AFTER = 3
@@ -48,7 +49,10 @@ interface Route {
 export class Tunnel {
   private readonly parts: Parts
   private readonly hooks: TunnelHooks
-  /** The routes by address. Beyond `maxMembers` routes, the oldest is dropped. */
+  /**
+   * The members whose packets go over TCP, by address. Beyond `maxMembers` entries, the oldest is
+   * dropped.
+   */
   private readonly routes = new Map<string, Route>()
   /** The packets being sent over TCP, at most `limits.tunnelledPackets`. */
   private readonly inFlight = new Set<Promise<void>>()
@@ -57,8 +61,8 @@ export class Tunnel {
   /** The protocol that delivered the packet which the engine is currently handling. */
   private arrivedBy: 'udp' | 'tcp' | undefined
   /**
-   * If set, the packet that the engine is sending goes to this callback and over UDP, ignoring
-   * routes.
+   * If this callback is set, an outgoing packet is passed to it and is also sent over UDP, even if
+   * the recipient's packets normally go over TCP.
    */
   private divert: ((packet: Uint8Array) => void) | undefined
 
@@ -140,8 +144,8 @@ export class Tunnel {
 
   /**
    * Sends the packet over TCP if necessary. Returns true if it need not be sent over UDP as well.
-   * @param askedBy for an ack, the protocol of its ping. The ack uses the same protocol, so that a
-   * ping can test it
+   * @param askedBy if the packet is an ack, the protocol by which its ping arrived. The ack uses
+   * the same protocol, so that a ping tests that protocol in both directions
    */
   private tunnel(
     packet: Uint8Array,
@@ -162,13 +166,14 @@ export class Tunnel {
   }
 
   /**
-   * Whether to tunnel to members without a route too, because no datagram has arrived for a while.
-   * Leaving and checking our name cannot wait for a probe to find out that UDP is blocked.
+   * Whether to send packets over TCP to all members, and not only to those known to need it,
+   * because no datagram has arrived for a while. While this member is leaving, or is checking for a
+   * name conflict, it cannot wait for a probe to find out that UDP is blocked.
    */
   private isUdpInDoubt(): boolean {
     const { clock, engine, delegate } = this.parts
-    // `disableTcpPingsFor` needs the member's name, which we do not know for an address without a
-    // route.
+    // `disableTcpPingsFor` needs the member's name, which we know only for the addresses in
+    // `routes`.
     if (delegate.disableTcpPingsFor !== undefined) return false
     if (this.routes.size === 0 && !this.isLeaving && !engine.isCheckingName) return false
     return clock.now() - this.datagramAt > SILENT_AFTER * this.settings.probeIntervalMs
@@ -191,7 +196,8 @@ export class Tunnel {
   }
 
   /**
-   * Pings over UDP, even if the member has a route. Never settles once this member is shut down.
+   * Pings over UDP, even if the member's packets normally go over TCP. The promise never settles
+   * once this member is shut down.
    */
   private echo(to: Endpoint, divert: (packet: Uint8Array) => void): Promise<boolean> {
     const { clock, engine } = this.parts

@@ -30,7 +30,8 @@ export function engineHooks(parts: Parts): Hooks {
   /** The number of pending `alive` hook calls, at most `handoffQueueDepth`. */
   let judging = 0
   const judgeAlive: Hooks['judgeAlive'] = (record, incarnation, source) => {
-    // The hook is not called, because each pending call may hold the application's memory and work.
+    // Beyond the limit, the hook is not called, because each pending call may tie up memory and
+    // work in the application.
     if (judging >= settings.handoffQueueDepth) return 'overload'
     const member = parts.snapshots.ofRecord(record, incarnation, ALIVE)
     const answer = warnings.guarded('alive', () => delegate.alive?.(member), false)

@@ -9,20 +9,27 @@ import type { Member } from '../member.ts'
 export type PartnerChoice = Choice<Member>
 
 /**
- * Hooks of the application. Most correspond to one of Go's delegates, and each may be left out. Where
- * Go's may block, these may return a promise. A hook that throws or rejects counts as a refusal, if
- * it can refuse something. It is reported as a `callback-failed` warning and never stops the
- * engine.
+ * The application's hooks. Most correspond to one of Go's delegates, and each is optional. Where a
+ * Go delegate may block, the hook may return a promise. If a hook that can refuse something throws
+ * or rejects, that counts as a refusal. Any such error is reported as a `callback-failed` warning,
+ * and never stops the member.
  */
 export interface Delegate {
-  /** Go `Delegate.LocalState`: what we add to a push/pull. At most 20 MiB. */
+  /**
+   * Returns the application state to send with a push/pull, at most 20 MiB. Go:
+   * `Delegate.LocalState`.
+   */
   localState?(join: boolean): Uint8Array | Promise<Uint8Array>
-  /** Go `Delegate.MergeRemoteState`: what a peer has added. Not called if that is empty. */
+  /**
+   * Receives the application state that a peer sent with a push/pull. It is not called if that
+   * state is empty. Go: `Delegate.MergeRemoteState`.
+   */
   mergeRemoteState?(state: Uint8Array, join: boolean): void | Promise<void>
   /**
-   * Go `MergeDelegate.NotifyMerge`: return true to accept the push/pull, or false to refuse all of it.
-   * Returning nothing refuses it too, with a warning. When joining, `members` are all that the peer
-   * knows. Otherwise they are those that it has sent, which may be none.
+   * Return true to accept the push/pull, or false to refuse all of it. Returning nothing refuses it
+   * too, with a warning. When joining, `members` lists every member that the peer knows. Otherwise
+   * it lists only the members that the peer has sent, and may be empty. Go:
+   * `MergeDelegate.NotifyMerge`.
    */
   merge?(members: readonly Member[], join: boolean): boolean | Promise<boolean>
   /** Whether `merge` is called only when joining (as in Go, the default), or always. */
@@ -33,18 +40,30 @@ export interface Delegate {
    * async. Other values refuse it.
    */
   alive?(member: Member): boolean | Promise<boolean>
-  /** Go `PingDelegate.AckPayload`: bytes to add to our acks, which cannot wait. */
+  /**
+   * Returns bytes to add to this member's acks. The hook must be synchronous. Go:
+   * `PingDelegate.AckPayload`.
+   */
   ackPayload?(): Uint8Array | undefined
-  /** Go `PingDelegate.NotifyPingComplete`. */
+  /**
+   * Called when a member answers a probe directly, with the round-trip time and the payload of its
+   * ack. Go: `PingDelegate.NotifyPingComplete`.
+   */
   pingComplete?(member: Member, roundTripMs: number, payload: Uint8Array): void
-  /** Go `Delegate.NodeMeta`: the metadata at the start, unless `meta` is given. */
+  /**
+   * Returns the member's initial metadata. It is not used if the option `meta` is given. Go:
+   * `Delegate.NodeMeta`.
+   */
   nodeMeta?(limit: number): Uint8Array | Promise<Uint8Array>
-  /** Go `Config.DisableTcpPingsForNode`: true for members never to ping by stream. */
+  /**
+   * Return true for a member that must never be pinged over TCP. Go:
+   * `Config.DisableTcpPingsForNode`.
+   */
   disableTcpPingsFor?(name: string): boolean
   /**
-   * Chooses the partners for one round of gossip or for the periodic push/pull, and cannot wait.
-   * Return any number of the candidates, or undefined to have them drawn at random. See
-   * `preferOwnZone`.
+   * Chooses the partners for one round of gossip or for the periodic push/pull. The hook must be
+   * synchronous. Return any number of the candidates, or undefined to have them drawn at random.
+   * See `preferOwnZone`.
    */
   choosePartners?(choice: PartnerChoice): readonly Member[] | undefined
 }
@@ -132,8 +151,8 @@ export interface CreateOptions extends Optional<Settings> {
   /** Looks up the DNS names among the join addresses. Default: this machine's resolver. */
   readonly resolver?: Resolver | undefined
   /**
-   * A network of your own, already bound, so `bind` is ignored. The member starts the transport,
-   * and closes it when it shuts down or cannot start. Default: UDP and TCP.
+   * A custom transport, which must already be bound, so `bind` is ignored. The member starts the
+   * transport, and closes it when the member shuts down or fails to start. Default: UDP and TCP.
    */
   readonly transport?: Transport | undefined
 }
