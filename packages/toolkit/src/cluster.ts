@@ -79,8 +79,8 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * The duration of the main thread's current or most recent block, in ms. It is 0 while the thread
-   * keeps up.
+   * How long the main thread has been blocked, or how long it was last blocked, in ms. It is 0
+   * while the event loop runs on time.
    */
   get lagMs(): number {
     return this.node.lag.ms
@@ -205,9 +205,10 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Runs something once: the first process that claims the key gets true, and all others get false
-   * until `ttlMs` is over. While the cluster cannot decide, the call waits. In a long partition
-   * each side can get true once, unless `minimum` or a coordinator prevents it.
+   * Lets you run something only once: the first process that claims the key gets true, and all
+   * others get false until `ttlMs` has passed. The call waits while the cluster cannot determine a
+   * winner. In a long partition each side can get true once, unless `minimum` or a coordinator
+   * prevents it.
    * @throws HearsayError ERR_CONFIG
    */
   claim(key: string, options: ClaimOptions): Promise<boolean> {
@@ -283,13 +284,19 @@ export class Cluster implements AsyncDisposable {
     return this.node.use(Presences).get(name, options)
   }
 
-  /** A rate limit for each key, counted over all processes. The same name gives the same object. */
+  /**
+   * Returns a rate limiter that counts each key across all processes. The same name returns the
+   * same object.
+   */
   limiter(name: string, options: LimiterOptions): Limiter {
     checkName(name)
     return this.node.use(Limiters).get(name, options)
   }
 
-  /** Shared state that every process has in memory. The same name gives the same object. */
+  /**
+   * Returns a replicated map, of which every process keeps a copy in memory. The same name returns
+   * the same object.
+   */
   map<Value = unknown>(name: string): ReplicatedMap<Value> {
     checkName(name)
     return this.node.use(Maps).get(name) as ReplicatedMap<Value>

@@ -9,7 +9,8 @@ import { type CacheHandler, useCache } from './next/use-cache.ts'
  * module.exports = { cacheHandler: require.resolve('hearsay/next') }
  * ```
  *
- * `cacheHandler` takes a class and `cacheHandlers` an object; this is both.
+ * The option `cacheHandler` expects a class, and `cacheHandlers` expects an object. This export
+ * works as both.
  */
 const handler: typeof Host.default & CacheHandler = Object.assign(Pages, useCache)
 

@@ -30,8 +30,8 @@ export interface RunCoordinator {
 
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/
 /**
- * Time limit for answering a background task, whose process skips the run if it has no answer after
- * 5 s.
+ * The time limit for answering `shouldRun` for a background task. The task's child process skips
+ * the run if it gets no answer within 5 s.
  */
 const BACKGROUND_ANSWER_MS = 4_500
 /**
@@ -41,7 +41,8 @@ const BACKGROUND_ANSWER_MS = 4_500
 const RUN_BYTES = 6_144
 
 /**
- * A coordinator with options. node-cron does not tell it a task's `noOverlap`, so it has its own.
+ * Creates a run coordinator with options. node-cron does not pass a task's `noOverlap` to the
+ * coordinator, so set that option here.
  *
  * ```ts
  * const runCoordinator = createCoordinator({ noOverlap: true })
@@ -62,7 +63,8 @@ export function createCoordinator(options: CronOptions = {}): RunCoordinator {
     const job = key.replace(DUE_TIME, '')
     const tasks = await tasksNamed(job)
     const isBackground = tasks.some(({ taskPath }) => taskPath !== undefined)
-    // A claim that is won too late would keep the other processes from running the job.
+    // Limit the wait for a background task's claim. If we won it after the child process had given
+    // up, no process would run the job.
     const limit = (): { timeoutMs?: number } =>
       isBackground
         ? { timeoutMs: Math.max(1, askedAt + BACKGROUND_ANSWER_MS - systemClock.now()) }
@@ -112,7 +114,7 @@ export function createCoordinator(options: CronOptions = {}): RunCoordinator {
 }
 
 /**
- * Lets each run of a job happen at one process of the cluster.
+ * A run coordinator that executes each run of a job in only one process of the cluster.
  *
  * ```ts
  * cron.setRunCoordinator(coordinator)

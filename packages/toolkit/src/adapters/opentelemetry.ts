@@ -18,8 +18,9 @@ export interface InstrumentOptions {
    */
   readonly meterProvider?: MeterProvider | undefined
   /**
-   * For topics with an id in their name, such as `['user:{id}']`. Their spans are named after the
-   * first template that fits, so that there is not a span name for each user. Default: none.
+   * Templates for topics with an id in their name, such as `['user:{id}']`. A topic's spans are
+   * named after the first template that matches, which avoids a separate span name for each user.
+   * Default: none.
    */
   readonly topicTemplates?: readonly string[] | undefined
 }

@@ -13,7 +13,7 @@ interface Client {
 }
 
 /**
- * Counts for express-rate-limit over all processes.
+ * A store for express-rate-limit that counts requests across all processes.
  *
  * ```ts
  * app.use(rateLimit({ windowMs: 60_000, limit: 100, store: new ExpressStore('api') }))
@@ -27,7 +27,7 @@ export class ExpressStore {
   private windowMs = 60_000
   private limit: unknown
 
-  /** @param name stores with the same name count together, at all processes */
+  /** @param name stores with the same name share their counts, across all processes */
   constructor(name: string, options: RateLimitOptions = {}) {
     checkHost('express-rate-limit')
     if (typeof name !== 'string') {

@@ -10,7 +10,10 @@ checkHost('rate-limiter-flexible')
 type Options = Omit<ConstructorParameters<typeof RateLimiterStoreAbstract>[0], 'storeClient'> &
   RateLimitOptions
 
-/** The annotation makes our declarations refer to a module that has types. */
+/**
+ * The type annotation makes our generated declarations refer to the package's main entry point,
+ * which has types.
+ */
 const Store: typeof RateLimiterStoreAbstract = StoreAbstract
 const HOST_OPTIONS = [
   'keyPrefix',
@@ -27,7 +30,8 @@ const HOST_OPTIONS = [
 const FOREVER_MS = Number.MAX_SAFE_INTEGER
 
 /**
- * Counts for rate-limiter-flexible over all processes. Limiters of one `keyPrefix` count together.
+ * A limiter for rate-limiter-flexible that counts points across all processes. Limiters with the
+ * same `keyPrefix` share their counts.
  *
  * ```ts
  * const logins = new RateLimiterHearsay({ keyPrefix: 'logins', points: 5, duration: 60 })

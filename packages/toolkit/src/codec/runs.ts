@@ -33,8 +33,8 @@ export class RunBuilder implements Messages {
   }
 
   /**
-   * Whether the message can be added to this run. A large message gets its own run, because a frame
-   * is only slightly larger than the largest message.
+   * Whether the message can be added to this batch. A large message gets its own batch, because the
+   * maximum frame is only slightly larger than the maximum message.
    */
   takes(piece: Piece): boolean {
     const { length } = 'text' in piece ? piece.text : piece.data

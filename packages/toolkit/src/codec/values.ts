@@ -4,18 +4,21 @@ import { type Content, type Messages, PARSED } from '@hearsay/memberlist/links'
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import { HearsayError, messageOf } from '../common/errors.ts'
 
-// How values of the application are encoded. The `form` of a run of messages is one of these:
+// How the application's values are encoded. Each batch of messages has one of these forms:
 //
 //   0  a JSON array of `count` values
 //   1  one Uint8Array
-//   2  JSON text | count uint | so many bytes, each with its length. What JSON lacks stands in the text
-//      as a string: "\0" and a number for these bytes, "\0d" and the milliseconds for a Date, "\0n" and
-//      the digits for a bigint, "\0f" and the name of a number that is not finite (releases up to 0.6
-//      read that as undefined). A string of the application that begins with \0 gets one more.
+//   2  one value: JSON text, then the number of attached byte arrays as a uint, then each array
+//      with its length. In the text, a marker string replaces each value that JSON cannot represent:
+//        "\0" and an index            an attached byte array
+//        "\0d" and milliseconds       a Date
+//        "\0n" and digits             a bigint
+//        "\0f" and the number's name  NaN or an infinity (releases up to 0.6 read it as undefined)
+//      An application's string that begins with \0 is escaped with a second \0.
 //   3  `count` Uint8Arrays, each with its length
 //   4  a JSON array of `count` values, marked as in form 2, but without bytes
 //
-// Forms 3 and 4 go only to peers that speak version 2 of the links.
+// Forms 3 and 4 go only to peers that speak version 2 of the link protocol.
 
 export const JSON_VALUES = 0
 export const BYTES = 1
@@ -29,7 +32,7 @@ export type Encoded =
   | { readonly form: typeof BYTES | typeof MARKED_JSON; readonly data: Uint8Array }
 
 /**
- * An encoded value that can be added to a run of messages. In the form `BYTES`, `data` is the
+ * An encoded value that can be added to a batch of messages. In the form `BYTES`, `data` is the
  * application's own array, not a copy.
  */
 export type Piece = Encoded | { readonly form: typeof MARKED_VALUES; readonly text: string }
@@ -70,7 +73,9 @@ function withAttachments(text: string, attached: readonly Uint8Array[]): Encoded
   return { form: MARKED_JSON, data: writer.take() }
 }
 
-/** Decodes the values of a run, in order. Returns undefined if the data is malformed. */
+/**
+ * Decodes the values of a batch of messages, in order. Returns undefined if the data is malformed.
+ */
 export function decodeValues(messages: Messages): unknown[] | undefined {
   const { form, count } = messages
   if (form === JSON_VALUES || form === MARKED_VALUES) return decodeJson(messages)

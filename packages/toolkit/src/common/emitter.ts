@@ -16,11 +16,14 @@ export function checkEvent(event: string, ...known: readonly string[]): void {
 export type Stop = (() => void) & Disposable
 
 export interface ListenerOptions {
-  /** Removes the listener when it aborts. Default: none. */
+  /** The listener is removed when this signal aborts. Default: none. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** @param signal also calls `end` when it aborts */
+/**
+ * Wraps `end` in a `Stop` function.
+ * @param signal `end` is also called when this signal aborts
+ */
 export function stopOf(end: () => unknown, signal?: AbortSignal): Stop {
   const stop = (): void => {
     stopWatching?.()

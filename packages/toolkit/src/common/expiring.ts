@@ -7,7 +7,9 @@ import type { Budget } from '@hearsay/memberlist/links'
 const CHECKED_PER_INSERT = 3
 const EVICTION_SAMPLE = 8
 /**
- * The map may always hold this many entries, even if other users have exhausted its memory budget.
+ * Below this many entries, an exhausted memory budget does not make the map count as full, since
+ * other users of the budget may have exhausted it. The map still evicts when it reaches `bound`, or
+ * when an entry's extra bytes grow while the budget is exhausted.
  */
 const LEAST_ENTRIES = 256
 

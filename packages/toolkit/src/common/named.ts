@@ -25,7 +25,8 @@ export class Named<Item extends { readonly isInUse: boolean }> {
   private idleNames = this.idle.keys()
   private sweepAt = MAX_IDLE
   /**
-   * The sweep in progress. `left` makes it stop before the entries that were added after it began.
+   * The sweep in progress. `left` counts the entries still to check, so that the sweep stops before
+   * those that were added after it began.
    */
   private sweep: { readonly names: Iterator<string, undefined>; left: number } | undefined
   private readonly sweepLater: () => void

@@ -15,8 +15,8 @@ export interface App {
    */
   readonly checkout: string
   /**
-   * The error from an unreadable package.json on the way up. If it is set, `name` may belong to
-   * another program.
+   * The error from a package.json that could not be read while searching the parent folders. If it
+   * is set, `name` may belong to another program.
    */
   readonly problem?: string | undefined
 }

@@ -54,9 +54,9 @@ export interface JoinClusterOptions {
    */
   readonly meta?: object | undefined
   /**
-   * How many processes, including this one, must be present before it owns, claims or runs
-   * anything. If you set this to more than half of all processes, the smaller side of a partition
-   * stops once it notices the partition. Agents do not count. Default 1.
+   * How many processes, including this one, must be in the cluster before this process owns, claims
+   * or runs anything. If you set this to more than half of all processes, the smaller side of a
+   * partition stops once it notices the partition. Agents do not count. Default 1.
    */
   readonly minimum?: number | undefined
   /** Allows running without a key on a network that others can reach. Default: false. */
@@ -119,7 +119,10 @@ export interface JoinClusterOptions {
    * overrides this one.
    */
   readonly leaseMs?: number | undefined
-  /** Settings of the protocol, as in `Memberlist.create`. Default: those of `lan()`. */
+  /**
+   * Settings of the gossip protocol, as in `Memberlist.create`. Default: the settings that `lan()`
+   * returns.
+   */
   readonly settings?: Optional<Settings> | undefined
   /**
    * The logger, or `false` for no logging. Default: one line at startup, and all warnings, on the
@@ -214,8 +217,8 @@ export function clusterSettings(
   return {
     app,
     ...(discovery.by === 'machine' && { neighbours: new Neighbours(app, found.checkout) }),
-    // A test process belongs to no checkout, so it avoids the ports on which any checkout still
-    // expects a crashed process.
+    // A test process belongs to no checkout of the application. So it avoids every port on which
+    // the processes of any checkout are still trying to reach a crashed peer.
     ...(discovery.by === 'nobody' && discovery.isTest && { neighbours: new Neighbours(app, '') }),
     name: given.name ?? environment['HEARSAY_NAME'],
     discovery,

@@ -12,14 +12,14 @@ import { FailureLog } from './failure-log.ts'
 const WAIT_MS = 250
 
 /**
- * The pause between attempts during an outage. It stays a small fraction of the outage, because a
- * lease can survive a short one.
+ * The pause between attempts during an outage. It stays a small fraction of the outage's duration
+ * so far, because a lease can survive a short outage.
  */
 const outagePauseMs = (lastedMs: number): number => Math.min(Math.max(50, lastedMs / 20), 2_000)
 
 /**
- * The pause between attempts after a refused login. It doubles, because MySQL bans a host after 100
- * broken logins in a row.
+ * The pause between attempts after a refused login. It doubles each time, because MySQL bans a host
+ * after 100 aborted logins in a row.
  */
 export const refusalPauseMs = (lastedMs: number): number =>
   Math.min(Math.max(500, lastedMs), 60_000)
@@ -81,8 +81,8 @@ export class CircuitBreaker {
     } catch (error) {
       const explained = parts.explain(error)
       this.log.add(explained.message)
-      // A timeout starts no pause: the call has already waited long enough, or its caller gave it
-      // little time.
+      // Do not pause after a timeout. Either the call has already waited long enough, or its caller
+      // set a short time limit.
       if (!(error instanceof NoAnswerError) && !parts.isHarmless(error)) this.pause(explained)
       throw explained
     }

@@ -5,9 +5,12 @@ import { type LeaseStoreFixture, Trial } from './conformance/trial.ts'
 export type { LeaseStoreFixture } from './conformance/trial.ts'
 
 export interface LeaseStoreCheck {
-  /** A sentence, such as `one of many contenders wins a claim`. */
+  /** The check's name, which is a sentence such as `one of many contenders wins a claim`. */
   readonly name: string
-  /** Runs the check, and rejects if the store fails it. It lets up to five times `leaseMs` pass. */
+  /**
+   * Runs the check, and rejects if the store fails it. A check waits for up to five times
+   * `leaseMs`.
+   */
   readonly run: () => Promise<void>
 }
 

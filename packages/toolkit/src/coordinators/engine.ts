@@ -17,7 +17,7 @@ export class SetupError extends HearsayError {
 export interface Engine extends CoordinatorConnection {
   /** Checks the credentials and permissions. */
   verify(signal: AbortSignal): Promise<unknown>
-  /** Deletes the records that no decision depends on any more. */
+  /** Deletes expired records that can no longer affect any claim or lease. */
   sweep(signal: AbortSignal): Promise<void>
 }
 

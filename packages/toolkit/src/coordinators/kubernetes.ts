@@ -27,8 +27,8 @@ export interface KubernetesOptions extends AccessOptions {
 }
 
 /**
- * Lets Kubernetes decide on claims, locks and singletons with Leases, and finds the other pods in
- * EndpointSlices. In a pod it needs no options.
+ * Creates a coordinator that grants claims, locks and singletons through Kubernetes Lease objects,
+ * and finds the other pods in EndpointSlices. In a pod it needs no options.
  * @throws HearsayError ERR_CONFIG
  */
 export function kubernetes(options: KubernetesOptions = {}): Coordinator {

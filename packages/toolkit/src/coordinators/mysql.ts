@@ -8,16 +8,18 @@ export { type FenceOptions, fence, type Transaction } from './mysql/fence.ts'
 export { schemaSql } from './mysql/schema.ts'
 
 /**
- * Lets MySQL or MariaDB decide on claims, locks and singletons, and list the processes.
- * @param connection A URL, or the options of mysql2's `createConnection`. hearsay opens connections of
- * its own.
+ * Creates a coordinator that uses MySQL or MariaDB to grant claims, locks and singletons, and to
+ * list the processes.
+ * @param connection A URL, or the options of mysql2's `createConnection`. hearsay opens its own
+ * connections.
  * @throws HearsayError ERR_CONFIG, also if `connection` is undefined
  */
 export function mysql(
   connection: string | object | undefined,
   options: MysqlOptions = {},
 ): Coordinator {
-  // Only this entry point names mysql2 in a way that makes a bundler include it.
+  // This is the only import of mysql2 that bundlers can see, so they include the driver only if the
+  // application uses this entry point.
   const coordinator = mysqlCoordinator(
     connection,
     options,

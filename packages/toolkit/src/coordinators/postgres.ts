@@ -8,15 +8,17 @@ export { type FenceOptions, fence, type Transaction } from './postgres/fence.ts'
 export { schemaSql } from './postgres/schema.ts'
 
 /**
- * Lets PostgreSQL decide on claims, locks and singletons, and list the processes.
- * @param connection A URL, or the options of a `pg.Client`. hearsay opens connections of its own.
+ * Creates a coordinator that uses PostgreSQL to grant claims, locks and singletons, and to list the
+ * processes.
+ * @param connection A URL, or the options of a `pg.Client`. hearsay opens its own connections.
  * @throws HearsayError ERR_CONFIG, also if `connection` is undefined
  */
 export function postgres(
   connection: string | object | undefined,
   options: PostgresOptions = {},
 ): Coordinator {
-  // Only this entry point names pg in a way that makes a bundler include it.
+  // This is the only import of pg that bundlers can see, so they include the driver only if the
+  // application uses this entry point.
   const coordinator = postgresCoordinator(
     connection,
     options,

@@ -51,7 +51,9 @@ interface RunRecord extends DueRun {
 export const jobOutcomes = ['running', 'done', 'failed', 'undecided', 'lost'] as const
 export const jobLimits = {
   runs: 10,
-  /** The maximum number of runs of all jobs together. Beyond it, a new run replaces the oldest. */
+  /**
+   * The maximum number of stored runs, across all jobs. Beyond it, a new run replaces the oldest.
+   */
   records: 10_000,
   retentionMs: 100 * 86_400_000,
   nameLength: 256,
@@ -61,7 +63,7 @@ export const jobLimits = {
  * survives if the job crashes this process.
  */
 const CONFIRM_MS = 250
-/** How many of the oldest runs one scan of a full history selects for dropping. */
+/** When the history is full, one scan selects this many of the oldest runs to be dropped. */
 const DROPS_PER_SCAN = 1_000
 
 /**
@@ -204,7 +206,8 @@ export class JobRuns {
       }
       const next = this.oldest.pop()
       if (next === undefined) return
-      // Since the scan, any process may have dropped the run, or given its key to a new one.
+      // Since the scan, another process or this one may have dropped the run, or reused its key for
+      // a new run.
       if (!map.has(next.key) || timeOf(map.get(next.key)) !== next.at) continue
       await map.delete(next.key, { acks: 0 })
       return

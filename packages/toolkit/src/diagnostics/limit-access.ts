@@ -60,8 +60,8 @@ const isState = fields<LimitState>({
 const isAnswer = fields({ state: optional(isState), known: list(text) })
 
 /**
- * Lets an operator read and reset a rate limiter's key. All processes are asked, because only those
- * that use a limiter know its rule.
+ * Lets an operator read and reset a rate limiter's key. All processes are asked, because only the
+ * processes that use a limiter know its limit and window.
  */
 export class LimitAccess {
   private readonly node: ClusterNode

@@ -43,7 +43,10 @@ const MAP = 'hearsay:map-access'
 const MAP_STATUS = 'hearsay:map-standing'
 const MAX_ENTRIES = 5_000
 const MAX_OTHER_MAPS = 20
-/** The size limit of a listing. The value that exceeds it is the last one included. */
+/**
+ * The maximum size of a list of map entries. The entry that crosses this limit is the last one
+ * included.
+ */
 const MAX_LIST_BYTES = 1_048_576
 const isRequest = fields<MapRequest>({
   action: oneOf('list', 'get', 'set', 'delete'),
@@ -96,7 +99,7 @@ export class MapAccess {
   }
 
   /**
-   * Whether the cluster has an application's processes. Without them, the store contains no maps.
+   * Whether any application process has joined the cluster. Without one, the cluster has no maps.
    */
   get hasProcesses(): boolean {
     return this.node.view.joined.length > 0

@@ -28,11 +28,12 @@ export interface LockOverview {
 
 export interface SingletonOverview {
   readonly name: string
-  /** The process that runs the singleton. Undefined if none is known to. */
+  /** The process that runs the singleton. Undefined if no process is known to run it. */
   readonly holder: string | undefined
   readonly heldMs: number
   /**
-   * How many starts in a row have thrown in the holder. It returns to 0 once a start has lasted.
+   * How many times in a row the singleton's function has thrown in the process that runs it. The
+   * count returns to 0 once the function has run for a while without throwing (30 s to 5 minutes).
    */
   readonly failedStarts: number
 }
@@ -58,8 +59,8 @@ export const listNames = ['locks', 'singletons', 'objects', 'jobs'] as const
 export type ListName = (typeof listNames)[number]
 
 /**
- * The locks, singletons, objects and jobs of all processes. The longest held or running come first,
- * and jobs are sorted by name.
+ * The locks, singletons, objects and jobs of all processes. Jobs are sorted by name. In the other
+ * lists, the rows that have been held or running longest come first.
  */
 export interface Overview {
   readonly locks: readonly LockOverview[]

@@ -23,9 +23,9 @@ export type { LinkState }
  * grow.
  */
 export interface ClusterStats extends RequestStats {
-  /** The number of present members, this one included. */
+  /** The number of current members, including this process. */
   readonly members: number
-  /** How long the main thread has been blocked, or how long its last block lasted. */
+  /** How long the main thread has been blocked, or how long it was last blocked. */
   readonly lagMs: number
   /** The open connections with other processes. */
   readonly links: readonly LinkState[]

@@ -33,8 +33,9 @@ export function isConclusive({ failure, outcomes }: Round): boolean {
 }
 
 /**
- * Whether a process that starts later will find this one: directly, or through a listed member.
- * Loopback addresses count too, so that a start on one machine never waits.
+ * Whether a process that starts later will find this process, either directly or through a member
+ * that the source lists. A list of only loopback addresses counts too, so that startup on a single
+ * machine never waits.
  */
 export function isListed({ outcomes }: Round): boolean {
   if (outcomes.some(({ result }) => result === 'self' || result === 'joined')) return true
@@ -83,8 +84,8 @@ export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): 
   }
   if (!isInDoubt) return []
   if (unsettled.length > 0) {
-    // A registry lists advertised addresses, and a process that advertises an unreachable address
-    // never finds out. So point the user to that setting.
+    // A registry lists the addresses that processes advertise, and a process cannot tell that its
+    // own advertised address is unreachable. So point the user to HEARSAY_ADVERTISE.
     const suspect =
       source.withdraw === undefined ? description : 'the HEARSAY_ADVERTISE of those processes'
     const message = `Some addresses could not be joined: ${problemsOf(unsettled)} If their processes have ended, this warning ends when ${description} stops listing them. If they run, check ${suspect} and the firewall.`

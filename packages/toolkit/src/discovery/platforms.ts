@@ -43,8 +43,8 @@ export function discover(
   if (flyApp !== undefined) {
     return { by: 'addresses', addresses: [`${flyApp}.internal`], why: 'this is Fly.io' }
   }
-  // Check these platforms before Kubernetes, because they may be built on it and pass its variables
-  // on.
+  // Check these platforms before Kubernetes, because they may run on Kubernetes and expose its
+  // environment variables.
   for (const { platform, marker, nameVariable } of replicaPlatforms) {
     if (environment[marker] === undefined) continue
     const name = nameVariable && environment[nameVariable]
@@ -87,7 +87,10 @@ interface ReplicaPlatform {
   readonly nameVariable?: string
 }
 
-/** On these platforms a single replica has to start without any setting. */
+/**
+ * Platforms that run replicas, and may offer a DNS name that lists them. A single replica must
+ * still start without any setting.
+ */
 const replicaPlatforms: readonly ReplicaPlatform[] = [
   { platform: 'Railway', marker: 'RAILWAY_REPLICA_ID', nameVariable: 'RAILWAY_PRIVATE_DOMAIN' },
   { platform: 'Render', marker: 'RENDER', nameVariable: 'RENDER_DISCOVERY_SERVICE' },

@@ -40,7 +40,8 @@ const JOINING_INTERVAL_MS = 1_000
 const INTERVAL_MS = 5_000
 const LOOKUP_TIMEOUT_MS = 10_000
 /**
- * How long a round waits for suggested addresses. They are usually dead, and would delay startup.
+ * How long to wait when joining the unlikely addresses that a source reports through `suggest`.
+ * They are usually dead, and would delay startup.
  */
 const SUGGESTED_MS = 1_000
 /**
@@ -50,8 +51,8 @@ const SUGGESTED_MS = 1_000
  */
 const REDUNDANT_MS = 6_000
 /**
- * How long addresses must refuse connections before we believe that no process is there. Jobs must
- * run only once through an outage of under 5 s, and the extra time allows for fast clocks.
+ * How long addresses must refuse connections before we believe that no process is there. A network
+ * outage of under 5 s must not make a job run twice, and the extra time allows for fast clocks.
  */
 const OUTAGE_MS = 5_500
 /**
@@ -66,13 +67,19 @@ const USUAL_JOIN_MS = 15_000
 
 interface Poll {
   readonly source: Discovery
-  /** Rounds are numbered, so that a slow one cannot replace the result of a later one. */
+  /**
+   * The number of the latest round (a lookup and its join attempts). Rounds are numbered, so that a
+   * slow round cannot replace the result of a later one.
+   */
   started: number
   finished: number
   round?: Round
   /** When the round stored in `round` began. */
   roundAt: number
-  /** The time since which every round has been conclusive but has included refused connections. */
+  /**
+   * The time since which, in every round, all listed addresses gave a definite result and some
+   * non-loopback address refused the connection.
+   */
   refusedSince?: number | undefined
   /** The start time of the last round that reached every listed address. */
   reachedAllAt?: number
@@ -123,8 +130,9 @@ export class Search {
       isEarly || !this.isRedundant(source) || round === undefined || isConclusive(round)
     const rounds = this.polls.filter(counts).map(({ round }) => round)
     if (!rounds.every((round) => round !== undefined)) return false
-    // Being alone proves nothing yet if a member answered but then seemed to fail, as happens when
-    // it advertises a wrong address, or if we may be a restarted seed.
+    // Being alone proves nothing yet in two cases. A member may have answered and then seemed to
+    // fail, as happens when it advertises a wrong address. Or this process may be a restarted seed
+    // that the other members are about to contact.
     if ((this.hasFoundOthers || this.mayBeRestartedSeed) && this.isAlone) return false
     return rounds.length === 0 || (rounds.every(isConclusive) && rounds.some(isListed))
   }
@@ -136,7 +144,10 @@ export class Search {
     return this.polls.some(({ refusedSince }) => refusedSince !== undefined)
   }
 
-  /** Whether the refusals, if there are any, have lasted for longer than a short outage. */
+  /**
+   * Whether listed addresses have been refusing connections for longer than a short network outage
+   * would explain. Also true if no address refuses connections.
+   */
   get hasOutlastedOutage(): boolean {
     return this.polls.every(
       ({ roundAt, refusedSince }) =>
@@ -150,8 +161,8 @@ export class Search {
   }
 
   /**
-   * Used before leaving. Polls the sources now, and then every second until all addresses are
-   * reached or the deadline passes.
+   * Looks for other processes one last time before leaving. Polls the sources now, and then every
+   * second until all addresses are reached or the deadline passes.
    */
   refresh(until: number): void {
     if (this.isStopped) return
@@ -310,7 +321,8 @@ export class Search {
   }
 
   private report(): void {
-    // Address problems are left out here, because the member logs its own warning about them.
+    // Leave out `address-unreachable` here, because the gossip member logs its own warning about
+    // that problem.
     const reasons = this.sourceReasons().filter(
       ({ code }) => code !== 'seeds-unreachable' || !this.isAboutToJoin,
     )

@@ -20,20 +20,25 @@ interface Latest {
   readonly cacheId: string
   readonly stamp: number
   /**
-   * Changes with a stamp up to this value cannot be ordered against an unstamped or forgotten
-   * change, so they delete the key.
+   * A change with a stamp up to this value deletes the key. Such a change cannot be ordered against
+   * an earlier change that had no stamp, or whose record has been discarded.
    */
   readonly unsureUpTo: number
   /** Whether several caches have changed the key. */
   readonly isShared: boolean
 }
 
-/** Stamps count microseconds, so that a burst does not run ahead of the clock. */
+/**
+ * Stamps count microseconds, so that a burst of changes does not push them ahead of the wall clock.
+ */
 const PER_MS = 1_000
 /** We assume that the clocks of other processes are at most this far ahead of ours. */
 const SKEW_MS = 1_000
 const GENERATION_MS = 30_000
-/** One generation of records may use this fraction of the adapters' memory budget. */
+/**
+ * The latest stamps are kept in two generations, a recent and an older one. Each generation may use
+ * this fraction of the adapters' memory budget.
+ */
 const GENERATION_PART = 1 / 8
 const RECORD_BYTES = 160
 

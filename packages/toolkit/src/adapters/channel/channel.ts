@@ -31,14 +31,17 @@ export interface SubscribeOptions {
    */
   readonly isRepaired?: boolean
   /**
-   * Returns true if the messages lost in this gap cannot have been needed, which suppresses the
-   * warning.
+   * Returns true if no listener can have needed the messages that were lost. The warning about the
+   * loss is then suppressed.
    */
   readonly isHarmless?: (gap: Gap) => boolean
 }
 
 const RETRY_MS = 1_000
-/** A server that shuts down may send a message for each of its clients, and one warning is enough. */
+/**
+ * The clusters for which we have warned about a send after leaving. A server that shuts down may
+ * send a message for each of its clients, and one warning is enough.
+ */
 const warnedOfLeaving = new WeakSet<Cluster>()
 
 /**
@@ -117,8 +120,8 @@ export class Channel<Message extends object> {
     if (isHarmless !== undefined) {
       stops.push(topic.on('gap', (gap) => isHarmless(gap) || topic.warnOfGap(gap)))
     }
-    // Calling `ready` now prevents a gap for messages that are published before the other processes
-    // confirm the subscription.
+    // Call `ready` now. Otherwise a message that is published before the other processes confirm
+    // the subscription would be reported as missed.
     void this.ready()
     return stopOf(() => {
       for (const stop of stops) stop()

@@ -4,8 +4,8 @@
  */
 export abstract class ClusterJobs {
   /**
-   * Returns an `onTick` that lets each scheduled run happen at one process. The name is the job's in
-   * the registry.
+   * Returns an `onTick` that executes each scheduled run in only one process. `name` must be the
+   * job's name in the `SchedulerRegistry`.
    *
    * ```ts
    * const onTick = jobs.oncePerCluster('report', () => this.send())

@@ -16,7 +16,7 @@ interface CronOptions {
   readonly context?: unknown
 }
 
-/** Nest gives a random UUID as the name to a `@Cron` job that has none. */
+/** Matches the random UUID that Nest uses as the name of an unnamed `@Cron` job. */
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
 /** A tick older than this is assumed to have been skipped, as happens with `waitForCompletion`. */
 const TICK_AGE_MS = 60_000
@@ -72,8 +72,8 @@ export class CronJobs {
     const fired = jobs.filter((job) => {
       const tick = job.lastDate()
       if (!tick || this.usedTicks.has(tick) || now - tick.getTime() > TICK_AGE_MS) return false
-      // A timer that has missed its next time fires twice in a row with the same date, so the date
-      // is marked as used only afterwards.
+      // A timer that has missed its next time fires twice in a row with the same date. So mark the
+      // date as used in a microtask, after both calls.
       realTimers.queueMicrotask(() => this.usedTicks.add(tick))
       return true
     })

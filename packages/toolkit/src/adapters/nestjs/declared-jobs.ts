@@ -9,7 +9,7 @@ export const INTERVAL = 'SCHEDULE_INTERVAL_OPTIONS'
 export interface Job {
   readonly key: string | symbol
   readonly name: string | ((instance: never) => string) | undefined
-  /** Undefined for `@Cron`. */
+  /** The period of an `@Interval` job. Undefined for a `@Cron` job. */
   readonly intervalMs: number | undefined
   readonly isScheduled: boolean
 }

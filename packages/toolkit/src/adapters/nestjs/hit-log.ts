@@ -4,13 +4,16 @@ import type { KeyState, Tally } from '../../limiter/seen/tally.ts'
 import type { Share } from '../../node/load/memory.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
-/** One request, with the rule of its throttler. */
+/** One request to count, with the limit and durations of its throttler. */
 export interface Hit {
   readonly key: string
   readonly ttlMs: number
   readonly limit: number
   readonly blockMs: number
-  /** How many more hits to reserve, if they fit. */
+  /**
+   * How many extra hits the calling process wants to reserve for later requests. They are granted
+   * only if they fit within the limit.
+   */
   readonly reserve: number
 }
 
@@ -26,8 +29,8 @@ export interface Recorded extends ThrottlerRecord {
   /** How many of `totalHits` were reserved for later requests. */
   reserved?: number
   /**
-   * The time until the block ends or, without a block, until the oldest hit expires. Releases up to
-   * 0.5 do not send it.
+   * The time until the key is unblocked or, if it is not blocked, until its oldest hit expires.
+   * Releases up to 0.5 do not send this field.
    */
   lastsMs?: number
 }
@@ -50,7 +53,10 @@ export interface Entry {
   endsAt: number
   /** Grows with each hit, so an entry always wins over an earlier copy of itself. */
   version: number
-  /** The limit given with this process's last hit of the key. It is not sent to a new owner. */
+  /**
+   * The limit that came with the key's latest hit in this process. It is not copied when the key
+   * moves to another process.
+   */
   limit?: number
 }
 
@@ -70,8 +76,9 @@ const MAX_RESTORED = 50_000
 export const MAX_RESERVE = 1_000
 
 /**
- * How long reserved hits can be used. They count against the limit for this much longer than the
- * ttl. A reserve must not outlast a block, because the end of a block clears the count.
+ * How long a process may use the hits that it has reserved in advance. They count against the limit
+ * for this much longer than the ttl. They must expire no later than a block of the key would,
+ * because the end of a block clears the count.
  */
 export function reserveMs({ ttlMs, blockMs }: Hit): number {
   return Math.min(ttlMs / 10, blockMs > 0 ? blockMs : ttlMs)
@@ -79,8 +86,8 @@ export function reserveMs({ ttlMs, blockMs }: Hit): number {
 
 /**
  * Counts hits as Nest's own storage does: each hit counts for `ttlMs`, exceeding the limit blocks
- * the key, and the end of a block clears the count. The fixed windows of `limiter` would let twice
- * the limit through.
+ * the key, and the end of a block clears the count. We cannot use `cluster.limiter` for this,
+ * because its fixed windows would let twice the limit through.
  */
 export class HitLog {
   /** Called for each key that gets an entry. */
@@ -110,7 +117,8 @@ export class HitLog {
     entry.limit = limit
     entry.version++
     if (entry.resetsAt <= now) entry.resetsAt = now + ttlMs
-    // Without a block, a request is refused only until the oldest hit stops counting.
+    // If the throttler has no block duration, requests are refused only until the oldest hit
+    // expires.
     const isFull = blockMs <= 0 && hits.length >= limit
     const isCounted = !isFull && entry.blockedUntil === undefined
     if (isCounted) {

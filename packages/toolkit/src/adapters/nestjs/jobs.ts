@@ -45,8 +45,8 @@ export class Jobs implements ClusterJobs {
   private readonly cronJobs = new CronJobs()
   private names = new Map<object, Map<Job, string>>()
   /**
-   * The job names passed to `oncePerCluster`. Undefined once we stop looking for jobs that do not
-   * use it.
+   * The names of the jobs that are wrapped in `oncePerCluster`. Undefined once we have warned about
+   * an unwrapped job, and stopped looking for more.
    */
   private guarded: Set<string> | undefined = new Set()
   private stopWatching: CancelTimer | undefined
@@ -118,8 +118,8 @@ export class Jobs implements ClusterJobs {
   }
 
   /**
-   * Runs the work if this process wins the run. `claim` resolves with the run's scheduled time, or
-   * with undefined if the claim was lost.
+   * Runs the work if this process wins the claim for this run. `claim` resolves with the run's
+   * scheduled time, or with undefined if another process won.
    */
   private async runIfOurs(
     name: string,
@@ -146,7 +146,8 @@ export class Jobs implements ClusterJobs {
 
   private async claimTick(name: string, find: () => CronJob[]): Promise<number | undefined> {
     const now = Date.now()
-    // A job that is due while Nest creates it fires just before it is in the registry.
+    // Wait for a microtask. A job that is due while Nest creates it fires just before Nest adds it
+    // to the registry.
     await Promise.resolve()
     const found = find()
     if (found.length === 0) {

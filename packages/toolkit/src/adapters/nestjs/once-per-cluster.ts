@@ -7,8 +7,9 @@ import { jobsByInstance } from './jobs.ts'
 
 export interface OncePerClusterOptions {
   /**
-   * Names the job across processes and releases. Default: its class and method, as `Reports.send`. A
-   * class with several instances needs a function, which gets each instance at the start.
+   * The name that identifies the job across processes and releases. Default: its class and method,
+   * such as `Reports.send`. If the class has several instances, pass a function, which is called
+   * with each instance at startup and returns its job's name.
    */
   readonly name?: string | ((instance: never) => string) | undefined
 }
@@ -17,8 +18,8 @@ type Method = (...given: unknown[]) => unknown
 type Methods = Record<string | symbol, Method>
 
 /**
- * Lets each run of a `@Cron` or `@Interval` method happen at one process of the cluster. Calling the
- * method by hand just runs it.
+ * Executes each scheduled run of a `@Cron` or `@Interval` method in only one process of the
+ * cluster. A direct call of the method runs it as usual.
  *
  * ```ts
  * @Cron('0 3 * * *') @OncePerCluster()
@@ -35,7 +36,10 @@ export function OncePerCluster(options: OncePerClusterOptions = {}): MethodDecor
   return (prototype, key) => queueMicrotask(() => reschedule(prototype as Methods, key, name))
 }
 
-/** Moves the schedule to a second method, which claims the run and then calls the first. */
+/**
+ * Moves the schedule from the decorated method to a new wrapper method. The wrapper claims the run,
+ * and then calls the decorated method.
+ */
 function reschedule(prototype: Methods, key: string | symbol, name: Job['name']): void {
   const method = prototype[key]
   const cron = Reflect.getMetadata(CRON, method) as object | undefined

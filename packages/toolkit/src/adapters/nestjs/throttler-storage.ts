@@ -11,7 +11,8 @@ import { hitKey, modulesByCluster } from './throttler-access.ts'
 import { type Throttling, throttlingOf } from './throttling.ts'
 
 /**
- * Counts for @nestjs/throttler over all processes, by the rules of its built-in storage.
+ * A storage for @nestjs/throttler that counts requests across all processes. It follows the same
+ * rules as the built-in storage.
  *
  * ```ts
  * ThrottlerModule.forRoot({ throttlers, storage: new HearsayThrottlerStorage() })

@@ -26,7 +26,10 @@ const HANDLER = 'hearsay:throttler:hit'
 
 const byCluster = new WeakMap<Internals, Throttling>()
 
-/** All storages of one cluster count in the same table. */
+/**
+ * Returns the cluster's single `Throttling`, so that all its throttler storages share one table of
+ * counts.
+ */
 export function throttlingOf(internals: Internals): Throttling {
   const throttling = byCluster.get(internals) ?? internals.node.add(new Throttling(internals))
   byCluster.set(internals, throttling)
@@ -43,7 +46,7 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
   protected readonly caches
   /**
    * Counts hits locally, against this process's share of the limit, when a key's owner does not
-   * reply. It uses a sliding window too.
+   * reply. Like the main table, it uses a sliding window.
    */
   private readonly fallback: HitLog
   private readonly reserves: Reserves
@@ -78,8 +81,8 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
       return { totalHits: spent.count, timeToExpire, isBlocked: false, timeToBlockExpire: 0 }
     }
     const reserves = !isExact && ttlMs > 0 && this.peers.otherOwner(key) !== undefined
-    // Unused reserved hits count for the whole ttl, during which each process can let several
-    // reserves expire.
+    // Estimate how many reservations can count against the limit at once. Unused reserved hits
+    // count for the whole ttl, and in that time each process can let several reservations expire.
     const holders = this.peers.owners.length * (ttlMs / wanted.windowMs + 2)
     const refill = reserves ? this.reserves.refill(wanted, holders, MAX_RESERVE) : undefined
     const recorded = await new Promise<Recorded>((resolve) => {
@@ -122,7 +125,8 @@ function stateAfter(
   { blockMs, limit }: Hit,
   { totalHits, isBlocked, lastsMs = 0 }: Recorded,
 ): KeyState {
-  // Without a block, a refused hit is in `totalHits`, but not in the log.
+  // If the throttler has no block duration, a refused hit is included in `totalHits`, but is not
+  // stored in the log.
   const isFull = isBlocked && blockMs <= 0
   const count = isFull ? totalHits - 1 : totalHits
   return {

@@ -12,8 +12,9 @@ interface Context {
 }
 
 // Next.js also bundles this module into middleware and Edge routes, which have no files and no
-// sockets. Its bundlers drop a branch only if the test of NEXT_RUNTIME is written out in place. The
-// paths are written out, too, so that Next.js finds the files for `output: 'standalone'`.
+// sockets. Its bundlers drop a branch only if the condition compares `process.env.NEXT_RUNTIME`
+// directly. The module paths are string literals, so that Next.js finds the files for `output:
+// 'standalone'`.
 
 const FileSystemCache: typeof Host.default =
   process.env.NEXT_RUNTIME === 'edge'

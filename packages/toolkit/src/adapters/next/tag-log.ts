@@ -26,7 +26,10 @@ interface Revalidation {
   readonly at: number
   /** The id of the process that revalidated the tag. That process ignores the record. */
   readonly by: string
-  /** How often this key has been written. 0 marks a record for processes that start later. */
+  /**
+   * How often this key has been written. 0 marks a record that running processes ignore, and that
+   * only processes which start later apply.
+   */
   readonly writes?: number
   /** The value of `writes` when the key was assigned to this tag. */
   readonly since?: number
@@ -41,8 +44,8 @@ interface Slot {
 
 const MAX_RECORDS = 10_000
 /**
- * The memory budget needed for each record. A record uses about a tenth of it, which leaves most of
- * the budget for other kinds of records.
+ * The memory budget is divided by this number to get the maximum number of records. A record uses
+ * only about a tenth as many bytes, which leaves most of the budget for other kinds of records.
  */
 const SHARE_BYTES_PER_RECORD = 8_192
 
@@ -128,8 +131,8 @@ export class TagLog {
    */
   async add(tags: readonly string[], durations: Durations | undefined): Promise<void> {
     const { ring, map, maxRecords } = this
-    // Running processes share half of the records. The other half is for processes that have
-    // exited.
+    // Running processes divide half of the record limit among themselves. The other half is for the
+    // records of processes that have exited.
     const size = Math.ceil(maxRecords / 2 / (this.node.membership.peers.length + 1))
     if (tags.length > size) return await this.revalidateEverything()
     const writes = tags.map((tag) => this.write(ring.slotOf(tag, size), durations))
@@ -187,7 +190,7 @@ export class TagLog {
   }
 
   /**
-   * Revalidates everything in all processes. That includes this one, because `fold` may delete
+   * Revalidates everything in all processes. That includes this process, because `fold` may delete
    * records that have not arrived here yet.
    */
   private async revalidateEverything(): Promise<void> {

@@ -14,7 +14,7 @@ const STOPS = ['task:stopped', 'task:destroyed']
  */
 export class RunWatch {
   isOver = false
-  /** Undefined until a task has reported the end of the run. */
+  /** How the run ended. Undefined until a task has reported that. */
   outcome: 'done' | 'failed' | undefined
   private readonly dueAt: number
   private readonly over: () => void

@@ -15,8 +15,9 @@ const MAX_NAME_BYTES = 1_024
 
 export interface RateLimitOptions extends AdapterOptions {
   /**
-   * With `false`, each process reserves part of what a client has left, and spends it without asking
-   * the others. The limit still holds, but a client may be refused early. Default: true.
+   * With `false`, each process reserves part of a client's remaining allowance, and uses it without
+   * asking the other processes. The limit still holds, but a client may be refused early. Default:
+   * true.
    */
   readonly exact?: boolean | undefined
 }

@@ -5,8 +5,8 @@ import { Serving } from './serving.ts'
 
 export interface FastifyStoreOptions extends RateLimitOptions {
   /**
-   * Registrations of the plugin with the same name count together, at all processes. Default: a
-   * name that is derived from the registration's limit and time window.
+   * Registrations of the plugin with the same name share their counts, across all processes.
+   * Default: a name that is derived from the registration's limit and time window.
    */
   readonly name?: string | undefined
 }
@@ -40,7 +40,7 @@ const servingByOptions = new WeakMap<FastifyStoreOptions, Serving>()
 let firstRule: string | undefined
 
 /**
- * Counts for @fastify/rate-limit over all processes.
+ * A store for @fastify/rate-limit that counts requests across all processes.
  *
  * ```ts
  * await app.register(rateLimit, { max: 100, timeWindow: '1 minute', store: FastifyStore })
@@ -93,7 +93,10 @@ export class FastifyStore {
     this.label = this.name.replace(/^fastify:"([^"\\]*)"/, '$1')
   }
 
-  /** Version 9 passes `max` and `ban` where later ones pass `timeWindow` and `max`. */
+  /**
+   * Counts one request. Version 9 of the plugin passes `max` and `ban` as the last two arguments,
+   * whereas later versions pass `timeWindow` and `max`.
+   */
   incr(key: string, callback: Callback, third: number, fourth?: number): void {
     const { timeWindow, max } = this.settings
     const windowMs = typeof timeWindow === 'number' ? timeWindow : third

@@ -4,7 +4,8 @@ import type { ServerResponse } from 'node:http'
 const REQUEST_START = 'http.server.request.start'
 
 /**
- * The number of plugin registrations that have not counted a request yet. They share one listener.
+ * The number of plugin registrations that have not counted a request yet. They share one listener
+ * for the start of HTTP requests.
  */
 let watching = 0
 let requestsStarted = 0
@@ -20,9 +21,9 @@ function onRequest(message: unknown): void {
 
 /**
  * Detects whether a registration of @fastify/rate-limit has begun to serve requests. A store has no
- * access to its application. So serving has begun once the store has counted a request, or while
- * the process is handling an HTTP request. Finished requests are ignored, because another server
- * may answer health checks during startup.
+ * access to its Fastify application. We therefore assume that serving has begun once the store has
+ * counted a request, or while the process is handling an HTTP request. Finished requests are
+ * ignored, because another server may answer health checks during startup.
  */
 export class Serving {
   private readonly requestsBefore = requestsStarted

@@ -63,7 +63,10 @@ const warnings = new WeakMap<Cluster, WarningInterval>()
 /** The built-in adapter's methods, which act only on this server's sockets. */
 const local = Adapter.prototype
 const DONE = Promise.resolve()
-/** The cluster knows which processes have the namespace, so no heartbeats are needed. */
+/**
+ * Options that turn off Socket.IO's heartbeats. They are not needed, because the cluster knows
+ * which processes have the namespace.
+ */
 const NEVER = { heartbeatInterval: 2 ** 31 - 1, heartbeatTimeout: Number.POSITIVE_INFINITY }
 /**
  * The timeout for replies from other servers. Socket.IO's default of 5 s is too short to detect
@@ -81,8 +84,8 @@ const heartbeats: ReadonlySet<MessageType> = new Set([
 ])
 const SWEEP_MS = 10_000
 /**
- * Flags that ask each server for one dummy socket that is in all of its rooms. Earlier releases
- * reply with their real sockets.
+ * Flags for `fetchSockets` that ask each server to reply with one dummy socket, which is in every
+ * room of that server. Earlier releases reply with their real sockets.
  */
 const ROOMS_ONLY = { timeout: ANSWER_MS, roomsOnly: true }
 

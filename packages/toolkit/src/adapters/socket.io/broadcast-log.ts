@@ -27,7 +27,10 @@ const ENTRY_BYTES = 1_024
  * and in `lastByRoom`.
  */
 const ROOM_BYTES = 48
-/** A broadcast reaches every server within this time, or that server is told of a gap. */
+/**
+ * Within this time, every server either receives a broadcast or is notified that it has missed
+ * messages.
+ */
 export const MAX_DELAY_MS = 30_000
 const EVERYONE = Symbol('everyone')
 

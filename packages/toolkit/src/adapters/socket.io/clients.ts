@@ -86,7 +86,7 @@ export class SocketClients implements Feature {
 
   /**
    * Disconnects clients once more. If the server is still listening, some may have reconnected
-   * during the handover.
+   * while this process was handing over its state.
    */
   completeWork(): Promise<unknown> {
     return this.disconnect('all')

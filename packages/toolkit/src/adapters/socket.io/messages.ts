@@ -27,7 +27,10 @@ interface Target {
 export interface Broadcast {
   readonly packet: Packet
   readonly opts: Target
-  /** Counts the recoverable broadcasts of the sender. Release 0.1 does not send it. */
+  /**
+   * The sequence number of this broadcast among the sender's recoverable broadcasts. Release 0.1
+   * does not send it.
+   */
   readonly sequence?: number
 }
 

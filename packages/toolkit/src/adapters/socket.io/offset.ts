@@ -1,18 +1,23 @@
 /**
- * How far a client has read. Servers get the broadcasts of different senders in different orders,
- * so no single number means the same at all of them. A position is a version vector instead. To
- * keep it short, it lists only the senders that were active lately.
+ * How far a client has read in the stream of broadcasts. Servers get the broadcasts of different
+ * senders in different orders, so a single number cannot mean the same on every server. A position
+ * is a version vector instead. To keep it short, it lists only the senders that were active
+ * recently.
  */
 export interface Position {
   /** When the client was at this position, in milliseconds since the epoch. */
   readonly at: number
-  /** The client has missed the broadcasts of unlisted senders that arrived since this time. */
+  /**
+   * The replay start time for senders that have no entry in `seen`. The client has missed every
+   * broadcast from such a sender that arrived at or after this time.
+   */
   readonly since: number
   /** The sequence number of the last broadcast of each sender. */
   readonly seen: Map<string, number>
 }
 
-// at . at-since { . sender . sequence }, with numbers in base 36
+// An offset is a list of fields separated by dots: `at`, the difference `at - since`, and then any
+// number of pairs of sender and sequence number. Numbers are in base 36.
 const GRAMMAR = /^[\da-z]{1,10}\.-?[\da-z]{1,10}(?:\.\w{1,8}\.[\da-z]{1,10}){0,256}$/
 
 export function formatOffset({ at, since, seen }: Position): string {

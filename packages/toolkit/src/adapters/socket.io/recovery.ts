@@ -8,8 +8,8 @@ import { formatOffset, type Position, parseOffset } from './offset.ts'
 import { MAX_SESSIONS, type SavedSession, Sessions, type SocketState } from './sessions.ts'
 
 /**
- * The recovered clients that have already received broadcasts from one sender which this server has
- * not received yet.
+ * The recovered clients that are ahead of this server for one sender. Each has already received
+ * broadcasts from that sender that have not arrived here yet.
  */
 interface Ahead {
   readonly sequences: Map<SocketId, number>

@@ -2,7 +2,10 @@ import type { Cluster } from '../../cluster.ts'
 import { currentCluster } from '../../join-cluster.ts'
 
 export interface AdapterOptions {
-  /** The cluster to use, such as one of `hearsay/testing`. Default: that of `joinCluster()`. */
+  /**
+   * The cluster to use, such as a test cluster from `hearsay/testing`. Default: the cluster that
+   * `joinCluster()` returns.
+   */
   readonly cluster?: Cluster | Promise<Cluster> | undefined
 }
 

@@ -41,9 +41,9 @@ export class RunningJobs implements Feature {
   }
 
   /**
-   * Delays a claim if this process is about to leave. A process that still serves after a signal
-   * can win claims. The delay leaves new runs to other processes, but lets it take a run that would
-   * otherwise be skipped.
+   * Delays a claim if this process is about to leave. A process that keeps serving after a shutdown
+   * signal can still win claims. The delay lets other processes win new runs, but this process
+   * still takes a run that would otherwise be skipped.
    */
   async letOthersGoFirst(): Promise<void> {
     const { node } = this

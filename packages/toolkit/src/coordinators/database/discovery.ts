@@ -25,8 +25,8 @@ export interface MemberTable {
    */
   register(instance: string, address: string, signal: AbortSignal): Promise<MemberRow[]>
   /**
-   * Ends the fenced transactions of expired leases. It runs after a lookup, which must not wait for
-   * it.
+   * Ends the open transactions that called `fence` for a lease that has since expired. It is called
+   * after a lookup, and the lookup must not wait for it to finish.
    */
   endFences?(signal: AbortSignal): Promise<void>
   /** Returns the addresses of the `MAX_EXPIRED` most recently expired rows, newest first. */
@@ -68,8 +68,8 @@ export class DatabaseDiscovery implements Discovery {
 
   /**
    * Reads the addresses of expired rows, once. If this database is a copy, they belong to the
-   * processes that still use the original. They are tried for `LISTED_MS`, as long as a killed
-   * process stays listed.
+   * processes that still use the original. We try to join them for `LISTED_MS`, which is also how
+   * long a killed process stays listed.
    */
   readExpired(): Promise<string[]> {
     this.expired ??= this.table.expired(new AbortController().signal).catch((error: unknown) => {

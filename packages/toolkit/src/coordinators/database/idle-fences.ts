@@ -9,7 +9,10 @@ const INTERVAL_MS = 1_000
 export const STILL_AT_WORK =
   'hearsay leaves it open because it still runs statements or heartbeats, or because of its `idleTimeoutMs`.'
 
-/** Looks for the fenced transactions of frozen holders, at most once a second. */
+/**
+ * Ends the transactions that called `fence` and then went idle because their process froze. It
+ * looks for them at most once a second.
+ */
 export class IdleFences {
   private readonly end: (leases: readonly string[]) => Promise<void>
   private lookedAt = Number.NEGATIVE_INFINITY
@@ -20,8 +23,8 @@ export class IdleFences {
   }
 
   /**
-   * Ends idle fenced transactions in the background.
-   * @param leases the leases that are over but could not be acquired
+   * Ends, in the background, the idle transactions that called `fence` for these leases.
+   * @param leases the leases that have expired or been released, but could not be acquired
    */
   close(leases: readonly string[]): void {
     if (leases.length === 0 || systemClock.now() < this.lookedAt + INTERVAL_MS) return

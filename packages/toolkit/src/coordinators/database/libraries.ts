@@ -4,8 +4,9 @@ import { randomUUID } from 'node:crypto'
 import { fenceNeeds } from './fence.ts'
 
 /**
- * The transaction of a database library, as that library hands it out. In this order: TypeORM's
- * `EntityManager` or `QueryRunner`, Prisma up to 7, Prisma 8, Kysely, Drizzle, Knex, postgres.js and Sequelize.
+ * A transaction object of a supported database library. The alternatives are, in order: TypeORM's
+ * `EntityManager` or `QueryRunner`, Prisma up to 7, Prisma 8, Kysely, Drizzle, Knex, postgres.js
+ * and Sequelize.
  */
 export type LibraryTransaction =
   | { query(text: string): PromiseLike<unknown> }

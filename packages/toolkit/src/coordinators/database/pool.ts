@@ -90,8 +90,8 @@ export class Pool<Connection extends PooledConnection> {
   private readonly ordinary = new Set<Job<Connection>>()
   private opening = 0
   /**
-   * The logins in progress that queued work is waiting for. They are forgotten when a caller gives
-   * up, because such a slow login may never finish.
+   * The logins in progress that queued work is waiting for. We stop counting on them when a caller
+   * gives up, because such a slow login may never finish.
    */
   private readonly awaited = new Set<symbol>()
   private ignoredCancels = 0
@@ -223,8 +223,8 @@ export class Pool<Connection extends PooledConnection> {
       ![...all].some(hasAnswered) &&
       [...this.running.values()].some(({ signal }) => !signal.aborted)
     const isOther = (): boolean => server.differsFrom(connection.server)
-    // Wait briefly for running statements to show whether the first server still answers. A login
-    // can finish before they do.
+    // Wait briefly for running statements to show whether the first server still answers. The new
+    // connection's login can finish before those statements do.
     await this.answers.until(() => !isOther() || !isInDoubt(), STILL_THERE_MS)
     if (!isOther() || ![...all].some(hasAnswered)) return this.follow(connection)
     this.warn(TWO_SERVERS)

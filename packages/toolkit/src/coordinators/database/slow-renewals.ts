@@ -3,7 +3,10 @@ import type { Clock } from '../../runtime/runtime.ts'
 
 const SLOW_IN_A_ROW = 3
 const WARNING_INTERVAL_MS = 600_000
-/** The wait is counted in ticks, so that a blocked event loop is not blamed on the database. */
+/**
+ * The wait for a renewal is measured with this many consecutive timers instead of the clock, so
+ * that a blocked event loop is not blamed on the database.
+ */
 const TICKS = 8
 
 interface Parts {

@@ -24,7 +24,10 @@ export interface Tables extends Pick<Engine, 'verify' | 'sweep' | 'close'> {
   readonly server: CurrentServer
   /** What an operator should check first when renewals are slow. */
   readonly slowRenewalAdvice?: string
-  /** Warns if the application also runs on other tables of this server. */
+  /**
+   * Warns if other processes of this application use a different set of hearsay tables on the same
+   * server.
+   */
   readonly checkOtherStores?: (signal: AbortSignal) => Promise<void>
 }
 

@@ -70,7 +70,10 @@ export class Api {
     return this.breaker.run(send, call.signal, call.isRenewal) as Promise<Answer | undefined>
   }
 
-  /** Reads all pages, and starts again if the server has dropped the snapshot meanwhile. */
+  /**
+   * Reads all pages of a list. It starts again if the server expires the list's snapshot between
+   * two pages.
+   */
   async list<Item>(path: string, labelSelector: string, signal: AbortSignal): Promise<Item[]> {
     let items: Item[] = []
     const query = new URLSearchParams({ labelSelector, limit: String(PAGE_ITEMS) })
@@ -164,7 +167,7 @@ function refusal(status: number, body: string): HearsayError {
   try {
     reason += `, ${failureOf(JSON.parse(body)).text.slice(0, 300)}`
   } catch {
-    // A proxy in front of the server does not answer in JSON.
+    // The body may not be JSON, for example if a proxy in front of the server sent it.
   }
   return status === 403 ? new ForbiddenError(`Kubernetes refuses: ${reason}.`) : unavailable(reason)
 }

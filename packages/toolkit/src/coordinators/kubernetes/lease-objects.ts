@@ -138,7 +138,8 @@ export class LeaseObjects {
         ...annotations,
         'hearsay/app': storedName(this.app),
         'hearsay/name': storedName(name),
-        // A write that changes nothing would keep its resource version, and look like no renewal.
+        // Make every write change something. Otherwise the Lease would keep its resource version,
+        // and other processes would not see that it was renewed.
         [WRITE]: randomUUID(),
       },
     }

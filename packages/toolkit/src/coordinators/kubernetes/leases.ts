@@ -24,7 +24,10 @@ const CHANGED = Symbol('The Lease was changed since it was read.')
 
 type Decide<Result> = (record: LeaseRecord | undefined) => Promise<Result | typeof CHANGED>
 
-/** Keeps one Lease object for each name, and decides by compare-and-swap. */
+/**
+ * The lease store on Kubernetes. It keeps one Lease object for each name, and picks the winner
+ * among competing processes by compare-and-swap.
+ */
 export class KubernetesLeases implements LeaseStore {
   readonly leaseMs: number
   private readonly objects: LeaseObjects
@@ -57,8 +60,8 @@ export class KubernetesLeases implements LeaseStore {
         const isOwn = record?.holder === storedName(holder)
         if (record !== undefined && !isOwn && !this.hasExpired(name, record)) return undefined
         const token = isOwn ? record.token : undefined
-        // Send this like a renewal, so that the connection for renewals is open before the first
-        // one.
+        // Send this request as a renewal, so that the connection for renewals is already open when
+        // the first real renewal is due.
         const written = await this.extend(
           record,
           { name, holder, token },

@@ -2,9 +2,10 @@
 const DRIFT = 0.001
 
 /**
- * Bounds on the API server's time, from the Date headers of its answers, so that no decision depends
- * on a pod's wall clock. A header has whole seconds; several of them narrow the bounds. All
- * parameters that end in `At` are readings of the monotonic clock.
+ * Tracks a lower and an upper bound on the API server's time, from the Date headers of its
+ * responses, so that lease expiry never depends on a pod's wall clock. A header has only whole
+ * seconds, but several headers narrow the bounds. All parameters that end in `At` are readings of
+ * the monotonic clock.
  */
 export class ServerClock {
   private lowOffset = Number.NEGATIVE_INFINITY

@@ -7,8 +7,8 @@ import { failureOf, SetupError } from '../engine.ts'
  */
 export const LIMITED = { maxTimeMS: 2_500 }
 /**
- * Options for writes that no decision depends on. They wait for neither replication nor the
- * journal.
+ * Options for writes that are safe to lose in a crash or failover. They wait for neither
+ * replication nor the journal.
  */
 export const UNREPLICATED = { ...LIMITED, writeConcern: { w: 1, journal: false } }
 export const DUPLICATE_KEY = '11000'

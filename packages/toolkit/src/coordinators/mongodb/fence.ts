@@ -22,7 +22,7 @@ interface LeaseRow {
 
 const WRITE_CONFLICT = '112'
 
-/** The requirement of `fence` that the caller did not meet, by MongoDB's error code. */
+/** Maps a MongoDB error code to the requirement of `fence` that the caller did not meet. */
 const needs: Readonly<Record<string, string | undefined>> = {
   13: 'a user with find on hearsay_leases, and with insert and update on hearsay_guards',
   20: 'a replica set, since a single server has no transactions',
@@ -35,9 +35,10 @@ export const resources = new Resources<LeaseRow>('mongodb:', 'MongoDB', (row) =>
 )
 
 /**
- * Makes sure that nobody else gets the lease until the transaction ends. Call it first in the
- * transaction. Two open transactions under one lease conflict, and `withTransaction` repeats one.
- * @throws HearsayError ERR_LEASE_LOST if the lease is over, ERR_CONFIG
+ * Ensures that no other holder can get the lease until the transaction ends. Call it first in the
+ * transaction. Two open transactions under the same lease cause a write conflict, and
+ * `withTransaction` retries one of them.
+ * @throws HearsayError ERR_LEASE_LOST if the lease has ended, ERR_CONFIG
  */
 export async function fence(transaction: Transaction, lease: Grant): Promise<void> {
   calls.check('fence', arguments)

@@ -28,8 +28,9 @@ export function keyOf(session: SessionId, txnNumber: unknown): string {
 }
 
 /**
- * Records fenced transactions and ends idle ones, in the background. If that fails, the server's
- * own time limit still ends the transaction.
+ * Records the transactions that call `fence`, and ends those that stay idle after their lease has
+ * ended. Both happen in the background. If either fails, the server's own time limit still ends the
+ * transaction.
  */
 export class FencedTransactions {
   readonly id = randomUUID()
@@ -49,8 +50,8 @@ export class FencedTransactions {
   }
 
   /**
-   * Aborts this user's recorded transactions whose lease is over, if they have been idle for
-   * `leaseMs`.
+   * Aborts this database user's recorded transactions whose lease has ended, if they have been idle
+   * for `leaseMs`.
    */
   endIdle(): void {
     this.run(async ({ db, leases }) => {
@@ -67,8 +68,8 @@ export class FencedTransactions {
           $first: { $filter: { input: '$fences', cond: { $eq: ['$$this.key', key] } } },
         }
         const hasMoved = { $ne: ['$token', { $let: { vars: { own }, in: '$$own.token' } }] }
-        // A release does not suggest a frozen holder, so a released lease counts as over only once
-        // another process takes it.
+        // A holder that released its lease is probably not frozen. So after a release, abort its
+        // transaction only once another process has taken the lease.
         const isOver = { $or: [{ $and: ['$holder', { $lte: ['$expiresAt', '$$NOW'] }] }, hasMoved] }
         if ((await leases.findOne({ 'fences.key': key, $expr: isOver }, LIMITED)) === null) continue
         await db.admin().command({ killSessions: [{ id: lsid.id }] })

@@ -151,7 +151,8 @@ export class MongodbLeases implements LeaseStore {
     least: bigint,
   ): Promise<GrantedLease[]> {
     const attempt = randomUUID()
-    // Tokens follow the clock, so that they also grow after a restore from a backup.
+    // Fencing tokens are derived from the clock, so that they keep growing after a restore from a
+    // backup.
     const newToken = {
       $max: [{ $add: ['$token', 1] }, { $multiply: [{ $toLong: '$$NOW' }, 1_000] }],
     }
@@ -170,8 +171,8 @@ export class MongodbLeases implements LeaseStore {
         const options = { ...LIMITED, ...TOKEN, upsert: true, returnDocument: 'after' } as const
         return [await leases.findOneAndUpdate({ _id: ids[0] }, update, options)]
       }
-      // A new document is free because it has no holder. It gets the current date, or a sweep could
-      // delete it before it is taken.
+      // A new document counts as a free lease because it has no holder. Its expiry is set to now,
+      // because a sweep could otherwise delete it before it is acquired.
       const blank = { token: 0n, expiresAt: new Date() }
       if (!(await upsertAll(leases, { ids, update, options: LIMITED, blank }))) return []
       const options = { ...LIMITED, ...TOKEN, batchSize: ids.length }
@@ -207,8 +208,8 @@ async function passGuards(
   } catch (error) {
     if (failureOf(error).code !== TIME_LIMIT_EXCEEDED) throw error
   }
-  // Find the locked guard. The server updates in order of id, and new guards come last, so it is
-  // the first one that was not written.
+  // Find the guard document that is locked. The server updates documents in order of id, with new
+  // guards last, so the locked guard is the first that was not written.
   const found = await guards
     .find({ _id: { $in: ids } }, LIMITED)
     .sort({ _id: 1 })

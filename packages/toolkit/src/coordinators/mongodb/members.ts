@@ -9,8 +9,8 @@ export function membersOf(database: Database, app: string, endFences: () => void
       database.run(async ({ members }) => {
         const _id = idOf(app, instance)
         const terms = { app: literal(app), address: literal(own), expiresAt: after(LISTED_MS) }
-        // This write waits for a majority, so even an idle process notices when the database cannot
-        // decide anything.
+        // This write waits for a majority, so even an idle process notices when the database has
+        // lost its majority and cannot grant claims or leases.
         await members.updateOne({ _id }, [{ $set: terms }], { ...LIMITED, upsert: true })
         const others = { app, _id: { $ne: _id }, $expr: { $gt: ['$expiresAt', '$$NOW'] } }
         const found = await members.find(others, LIMITED).toArray()

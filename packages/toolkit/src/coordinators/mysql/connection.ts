@@ -71,7 +71,8 @@ export class MysqlConnection implements SqlConnection<string> {
   }
 
   async open(): Promise<void> {
-    // Nothing is queued before the login has ended, since mysql2 reports its failure only once.
+    // Queue no statement until the login has finished, because mysql2 reports a failed login only
+    // once.
     await this.logIn().catch((error: unknown) => {
       if (this.isClosed || !this.isWorthRepeating(error)) throw error
       this.client.stream.destroy()

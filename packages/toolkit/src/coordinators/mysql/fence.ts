@@ -27,8 +27,8 @@ export interface Transaction {
 
 export interface FenceOptions {
   /**
-   * Once the lease is over, another process closes the connection if the transaction has been
-   * idle for this long, in whole seconds. 0 means never. Default: the length of a lease.
+   * Once the lease has ended, another process closes the connection if the transaction has been
+   * idle for this long, rounded up to whole seconds. 0 means never. Default: the lease duration.
    */
   readonly idleTimeoutMs?: number | undefined
 }
@@ -39,8 +39,7 @@ interface LeaseRow {
   readonly name: string
   readonly leaseMs: number
   /**
-   * The id under which `watchers` has the holder's database. A lease from version 0.7 or earlier
-   * has none.
+   * The key of the holder's `Database` in `watchers`. A lease from version 0.7 or earlier has none.
    */
   readonly watcher?: string
 }
@@ -56,7 +55,7 @@ const ER_NO_SUCH_TABLE = '1146'
 const ER_UNSUPPORTED_PS = '1295'
 const ER_NO_SUCH_SAVEPOINT = '1305'
 
-/** The requirement of `fence` that the caller did not meet, by the server's error number. */
+/** Maps the server's error number to the requirement of `fence` that the caller did not meet. */
 const needs: Readonly<Record<string, string | undefined>> = {
   [ER_UNSUPPORTED_PS]: UNPREPARED,
   [ER_NO_SUCH_SAVEPOINT]: OPEN_TRANSACTION,
@@ -140,14 +139,16 @@ async function checkTransaction(
     serverStatus === undefined ? session.isTransaction : (serverStatus & IN_TRANSACTION) !== 0
   if (isOpen === false) throw fenceNeeds(OPEN_TRANSACTION)
   if (isOpen && isUnbroken) return
-  // A savepoint lasts as long as its transaction. MySQL cannot prepare it.
+  // Test for an open transaction with a savepoint, which lasts only as long as its transaction.
+  // This fails if the library uses prepared statements, because MySQL cannot prepare a SAVEPOINT.
   await session.send('SAVEPOINT hearsay_fence')
   await session.send('RELEASE SAVEPOINT hearsay_fence')
 }
 
 /**
- * Checks from hearsay's own connection that the fence is in an open transaction. That is so if the
- * fence's row was written before the lease was read on the same connection, and is still locked.
+ * Checks from hearsay's own connection that `fence` was called in an open transaction. It was if
+ * its row in hearsay_fences is still locked, and was written before the same connection read the
+ * lease.
  */
 async function checkFromOutside(
   database: Database,

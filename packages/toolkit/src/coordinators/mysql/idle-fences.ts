@@ -6,17 +6,23 @@ import { after, bytes, type Database, NOW } from './database.ts'
  * the second.
  */
 const SHARED = '/*!80000 FOR SHARE */ /*M! LOCK IN SHARE MODE */'
-/** MySQL and MariaDB have different names for a session whose client does not read its result. */
+/**
+ * Matches a session that is idle, or whose client does not read its result. MySQL and MariaDB have
+ * different names for the latter state.
+ */
 const WAITS_FOR_CLIENT =
   "(process.command = 'Sleep' OR process.state IN ('Sending to client', 'Writing to net'))"
 
-/** A fence's row is uncommitted and locked for as long as its transaction is open. */
+/**
+ * Tests whether the transaction that called `fence` is still open. Until it ends, its row in
+ * hearsay_fences is uncommitted and locked.
+ */
 export const IS_OPEN = `(SELECT 1 FROM hearsay_fences AS ended
   WHERE ended.id = fence.id AND ended.connection_id = fence.connection_id
   ${SHARED} SKIP LOCKED) IS NULL`
 
-// Finds the open fences of leases that are over. A user sees other users' connections only with the
-// PROCESS privilege.
+// Finds the open transactions that called `fence` for a lease that has since ended. A database user
+// sees other users' connections only with the PROCESS privilege.
 const findSql = (which: string, leaseMs: number): string => `
   SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED;
   SELECT fence.connection_id, lease.expires_at < ${after(-2 * leaseMs)} AS is_overdue,

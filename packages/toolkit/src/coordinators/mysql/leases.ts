@@ -33,18 +33,22 @@ interface RequestedLease extends Partial<LeaseRequest> {
   readonly token?: string
 }
 
-/** The hints keep a plan for a small table from scanning, and locking, the rows of other names. */
+/**
+ * Joins a lease's row by primary key. Without the optimizer hints, MySQL could scan a small table,
+ * and so lock the rows of other leases.
+ */
 const join = (part: 'lease' | 'guard', id = 'UNHEX(wanted.id)'): string => `
   STRAIGHT_JOIN hearsay_leases AS ${part} FORCE INDEX (PRIMARY)
     ON ${part}.part = '${part}' AND ${part}.id = ${id}`
 
 const IS_FREE = `(lease.holder IS NULL OR lease.expires_at <= ${NOW})`
-// Tokens follow the clock, so that they also grow after a failover that lost the last writes.
+// Fencing tokens are derived from the clock, so that they keep growing after a failover that lost
+// the last writes.
 const NEW_TOKEN = `GREATEST(${microsecondsOf(NOW)},
   COALESCE((SELECT value + 1 FROM hearsay_stores WHERE id = ${TOKEN_FLOOR}), 0))`
 
 // The LIMIT makes the server read and lock the free rows before it updates them. SKIP LOCKED leaves
-// out the leases with an open fence.
+// out the leases that an open transaction has locked with `fence`.
 function acquireSql(wanted: string, app: string, leaseMs: number): string {
   return `
     SELECT ${microsecondsOf(after(leaseMs))} AS expiry;

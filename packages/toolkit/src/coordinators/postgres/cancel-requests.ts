@@ -34,7 +34,9 @@ interface Wire extends NodeJS.EventEmitter {
 
 interface Request {
   readonly socket: Stream
-  /** The server answers by closing the connection. */
+  /**
+   * Resolves with whether the server answered the request, which it does by closing the connection.
+   */
   readonly isAnswered: Promise<boolean>
 }
 

@@ -79,7 +79,8 @@ export class PostgresConnection implements PooledConnection {
    * process is exiting.
    */
   async query<Row>({ name, ...query }: QueryConfig<unknown[]>): Promise<Row[]> {
-    // A named statement is planned once, but does not survive a pooler's change of session.
+    // Use a named prepared statement only on a direct connection. It is planned only once, but
+    // would be lost when a pooler switches to another session.
     const result = await this.client.query({ ...query, ...(this.isDirect && name && { name }) })
     this.answeredAt = systemClock.now()
     // Several statements give a list of results.

@@ -23,9 +23,9 @@ export interface Transaction {
 export interface FenceOptions {
   /**
    * Makes PostgreSQL close the connection if the transaction is idle for this long, even while the
-   * lease is held. 0 means that nobody ever closes it. Default: the connection stays open while the
-   * process lives, and is closed within a lease and a half after the process has frozen. It is also
-   * closed if the transaction stays unused for eight leases after the lease was released.
+   * lease is held. With 0, the connection is never closed. Default: the connection stays open while
+   * the process runs, and is closed within 1.5 times `leaseMs` after the process has frozen. It is
+   * also closed if the transaction stays unused for 8 times `leaseMs` after the lease was released.
    */
   readonly idleTimeoutMs?: number | undefined
 }
@@ -57,7 +57,7 @@ const OPEN_TRANSACTION =
 const VISIBLE_ROW =
   "to lock the lease's row, but row-level security on hearsay_leases keeps this role from it. Disable it for that table, or give the role a policy for SELECT and UPDATE"
 
-/** The requirement of `fence` that the caller did not meet, by PostgreSQL's error code. */
+/** Maps a PostgreSQL error code to the requirement of `fence` that the caller did not meet. */
 const needs: Readonly<Record<string, string | undefined>> = {
   '42P01': "a connection to the coordinator's database",
   '42501': 'a role with SELECT and UPDATE on hearsay_leases',
@@ -143,14 +143,14 @@ function isHiddenSql(table: string, { schema, app, name }: LeaseRow, lease: Gran
 }
 
 /**
- * Builds SQL for the default idle timeout of a fenced transaction. The timeout ends the transaction
- * if the process freezes, and heartbeats reset it while the process runs. Without heartbeats it
- * would also hit a healthy process, so we add none, and the other processes end a frozen
- * transaction.
+ * Builds SQL for the default idle timeout of a transaction that calls `fence`. The timeout ends the
+ * transaction if the process freezes, and heartbeats reset the timeout while the process runs.
+ * Without heartbeats, a timeout would also hit a healthy process. In that case we add no timeout,
+ * and the other processes end a frozen transaction.
  *
  * If hearsay's role, or a process of an older release, cannot end the transaction, the next holder
- * depends on the timeout, so it is `leaseMs`. If the session's own timeout is shorter than
- * `leaseMs`, it is raised to that.
+ * depends on the timeout, so the timeout is `leaseMs`. If the session's own timeout is shorter than
+ * `leaseMs`, it is raised to `leaseMs`.
  */
 function defaultTimeoutSql(
   table: string,

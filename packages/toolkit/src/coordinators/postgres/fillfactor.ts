@@ -17,9 +17,9 @@ export const NEEDS_FILLFACTOR = `relname = 'hearsay_leases' AND pg_has_role(relo
   AND concat(reloptions) NOT LIKE '%fillfactor=%'`
 
 /**
- * Sets the fillfactor of a table that an earlier release created. Its lock blocks no reads or
- * writes. It waits neither for a vacuum nor for a standby, and never rejects: the next process that
- * starts tries again.
+ * Sets the fillfactor of a table that an earlier release created. The statement's lock blocks no
+ * reads or writes, and the statement waits neither for a vacuum nor for a standby. A failure is
+ * ignored, because the next process that starts tries again.
  */
 export async function setFillfactor(
   send: Send<QueryConfig<unknown[]>>,

@@ -47,14 +47,18 @@ interface WatchedTransaction extends FencedSession {
   seenAt: number
   /** When the application's own last statement ended. */
   usedAt: number
-  /** The time since `usedAt` in which a heartbeat may have hidden a statement. */
+  /**
+   * The total duration of the polls since `usedAt`. The application may have sent a statement
+   * during a poll, which the next heartbeat then hid, so this time does not count as unused.
+   */
   blindMs: number
   isSending?: boolean
 }
 
 /**
- * Keeps each fenced transaction of this process open, also after a release, until one of its leases is
- * lost or the application seems to have forgotten it.
+ * Sends heartbeats that keep this process's transactions open after they call `fence`, even after
+ * the lease is released. It stops when one of a transaction's leases is lost, or when the
+ * application seems to have forgotten to end the transaction.
  */
 export class Heartbeats {
   readonly id = randomUUID()
@@ -87,7 +91,10 @@ export class Heartbeats {
     this.watched.delete(id)
   }
 
-  /** Stops the heartbeats if the lease was lost. The database cannot tell that from a release. */
+  /**
+   * Stops the heartbeats if the lease was lost. In the database, a lost lease looks the same as a
+   * released one.
+   */
   released({ name, token, isLost }: ReleasedLease): void {
     if (isLost !== true) return
     for (const [id, { tokens }] of this.watched) if (tokens.get(name) === token) this.forget(id)
@@ -108,7 +115,8 @@ export class Heartbeats {
     this.cancelPoll ??= systemClock.after((this.leaseMs / 4) * (1 - Math.random() / 4), () => {
       this.cancelPoll = undefined
       if (this.watched.size === 0) return
-      // A busy process reads the answer late, so the next poll does not wait for this one.
+      // Schedule the next poll without waiting for this one, because a busy process reads the
+      // result late.
       this.schedule()
       void this.poll()
     })
@@ -129,7 +137,8 @@ export class Heartbeats {
         recordUse(watched, activity, startedAt)
         if (this.isHeartbeatDue(watched, activity)) this.beat(watched, activity)
       }
-      // Without an answer for this long, the server's timeout has ended an idle transaction anyway.
+      // Forget a transaction that has ended. Also forget it if polls have failed for this long,
+      // because the server's timeout has then ended an idle transaction anyway.
       else if (rows || systemClock.now() > watched.seenAt + 2 * this.leaseMs) this.forget(id)
     }
   }
@@ -154,7 +163,8 @@ export class Heartbeats {
     const unusedMs = systemClock.now() - watched.usedAt - watched.blindMs
     const isUnused = unusedMs > FORGOTTEN_LEASES * this.leaseMs
     if (isUnused && is_released === 't') this.giveUp(id, watched)
-    // A forgotten transaction still gets this heartbeat, whose text lets other processes end it.
+    // An unused transaction still gets a heartbeat, but with a text that allows other processes to
+    // end the transaction.
     void send(watched, isUnused ? FORGOTTEN : HEARTBEAT)
   }
 
@@ -174,7 +184,7 @@ function recordUse(
   startedAt: number,
 ): void {
   const now = systemClock.now()
-  // Polls can overlap, and their common time counts once.
+  // Polls can overlap, so count the overlapping time only once.
   const pollMs = now - Math.max(startedAt, watched.seenAt)
   watched.seenAt = now
   const showsApplication = Boolean(state) && !query?.includes(HEARTBEAT)

@@ -11,8 +11,8 @@ import type { Database, Statement } from './database.ts'
 const keySql = (seed: string): string => `hashtextextended(
   concat_ws(chr(10), lease.tableoid, lease.app, lease.name, lease.token), ${seed})`
 /**
- * The first key of a second advisory lock, whose other key is the fence's `idleTimeoutMs`. That
- * shows the timeout to other sessions.
+ * `fence` publishes its `idleTimeoutMs` to other sessions by taking a second advisory lock. This
+ * constant is that lock's first key, and the timeout is its second.
  */
 const TIMEOUT_CLASS = 7947
 
@@ -22,17 +22,19 @@ const TIMEOUT_CLASS = 7947
  */
 export const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
 /**
- * The multiple of `leaseMs` after which an unused transaction counts as forgotten. Otherwise a
- * transaction that the application never ends would block its released lease for ever. Its
- * heartbeats then mark it as forgotten, and a process that wants the lease ends it. When all its
- * leases have been over for as long, the heartbeats stop, and the server's timeout ends it.
+ * An unused transaction counts as forgotten after this many times `leaseMs`. Without this limit, a
+ * transaction that the application never ends would block its released lease forever. The
+ * heartbeats of a forgotten transaction mark it as such, and a process that wants the lease ends
+ * the transaction. Once all its leases have also been over for this long, the heartbeats stop, and
+ * the server's timeout ends the transaction.
  */
 export const FORGOTTEN_LEASES = 8
 export const FORGOTTEN = `${HEARTBEAT} /* but has not used it for long */`
 
 /**
- * Builds SQL that takes the advisory locks which mark a fence. A fence with its own timeout uses
- * another hash seed, or version 0.6 would end it after `leaseMs`.
+ * Builds SQL that takes the advisory locks by which other sessions recognize a fenced transaction.
+ * A transaction with its own timeout uses another hash seed, because version 0.6 would otherwise
+ * end it after `leaseMs`.
  */
 export function markSql(timeoutMs: string | undefined): string {
   const lock = (key: string): string => `pg_try_advisory_xact_lock_shared(${key})`
@@ -90,9 +92,10 @@ export const fencesSql = (schema: string, condition: string): string => `(
   JOIN pg_stat_activity AS activity ON activity.pid = fences.pid AND datname = current_database()`
 
 // One statement finds and ends idle fenced transactions, so that a session cannot begin other work
-// in between. A session that waits for its client to read or send data is `active`, and no timeout
-// applies to it. The state of another role's session is hidden. If that session has the server's
-// idle timeout, the timeout has fired by the time the lease has been over for twice its length.
+// in between. A session that waits for its client to read or send data also counts as idle, because
+// PostgreSQL reports it as `active` and applies no timeout. PostgreSQL hides the state of another
+// role's session. If such a session has the server's idle timeout, that timeout fires within twice
+// `leaseMs` of the lease's end.
 const endSql = (schema: string): string => `
   SELECT activity.pid, usename AS role, may_end, CASE WHEN may_end AND idle_ms > 0
       AND (state LIKE 'idle in transaction%' OR wait_event_type = 'Client')

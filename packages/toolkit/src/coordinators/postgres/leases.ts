@@ -22,12 +22,14 @@ const claimSql = (schema: string): string => `
   WHERE claim.holder = $3 OR claim.expires_at <= now() - $5 * interval '1 ms'
   RETURNING 1`
 
-// Tokens follow the clock, so that they also grow after a failover that lost the last writes.
+// Fencing tokens are derived from the clock, so that they keep growing after a failover that lost
+// the last writes.
 const CLOCK_TOKEN = '(extract(epoch FROM clock_timestamp()) * 1e6)::bigint'
 
-// An existing row is first locked FOR UPDATE, which an open fence prevents. A plain upsert would
-// not take that lock. A row that appeared during the statement was not locked, so it is left alone.
-// If any name is refused, the result also lists the leases that were over, without a token.
+// An existing row is first locked FOR UPDATE, which is impossible while an open transaction has
+// locked it with `fence`. A plain upsert would not take that lock. A row that appeared during the
+// statement was not locked, so it is left alone. If any lease is not granted, the result also has a
+// row without a token for each requested lease that was expired or released.
 function acquireSql(schema: string): string {
   const tokenOf = (key: string): string =>
     `SELECT token FROM ${schema}.hearsay_leases WHERE (app, name) = (${key})`

@@ -58,7 +58,8 @@ export class PostgresMembers implements MemberTable {
     try {
       if (await this.hasRows(statement, signal)) await this.endAllFences()
     } catch (error) {
-      // The privilege may have been revoked.
+      // Check again next time whether this role may read `pg_locks`, because the privilege may have
+      // been revoked.
       this.maySeeLocks = undefined
       throw error
     }

@@ -1,7 +1,7 @@
 // Version 0.5 and earlier cannot end the transaction of a frozen holder, and rely on the server's
-// timeout. So `fence` has to know whether such a process is running. Its role may only be able to
-// read the lease table, so each lookup that finds such a process records that in a row of the lease
-// table.
+// timeout. So `fence` has to know whether such an older process is running. The database role that
+// calls `fence` may have access to the lease table only. Each member lookup that finds an older
+// process therefore records that in a row of the lease table.
 import { LISTED_MS } from '../database/discovery.ts'
 
 /**
@@ -21,7 +21,10 @@ export const noteOlderSql = (schema: string): string => `
   VALUES ($1, ${NAME}, '', 0, now() + interval '${LISTED_MS} ms')
   ON CONFLICT (app, name) DO UPDATE SET expires_at = excluded.expires_at`
 
-/** Whether a process of version 0.5 or earlier is running in the application of the row `lease`. */
+/**
+ * Builds SQL that tests whether a process of version 0.5 or earlier is running. It checks the
+ * application of the outer query's row `lease`.
+ */
 export const hasOlderSql = (table: string): string => `EXISTS (
   SELECT FROM ${table} AS older
   WHERE older.app = lease.app AND older.name = ${NAME} AND older.expires_at > clock_timestamp())`

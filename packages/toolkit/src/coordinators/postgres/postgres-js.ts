@@ -1,6 +1,6 @@
-// When the server closes a connection, postgres.js 3 reconnects it for other queries, and still sends the
-// rest of the old transaction there, where each statement commits by itself. The driver has no option
-// against that, so this file uses its internals.
+// When the server closes a connection, postgres.js 3 reconnects it for other queries. It then sends
+// the remaining statements of the old transaction on the new connection, where each statement
+// commits by itself. The driver has no option to prevent that, so this file uses its internals.
 import { HearsayError } from '../../common/errors.ts'
 
 interface Query {
@@ -40,8 +40,8 @@ export function postgresJsOf(result: unknown): '3' | 'later' | undefined {
 }
 
 /**
- * Makes the driver refuse this transaction's statements once it has ended. Returns false if that
- * was not possible.
+ * Makes the driver reject this transaction's statements once the transaction has ended. Returns
+ * false if the driver could not be patched.
  */
 export async function confineToTransaction(transaction: object): Promise<boolean> {
   // Drizzle keeps the driver's transaction in its session.

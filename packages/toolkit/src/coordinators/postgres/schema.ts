@@ -47,7 +47,7 @@ const INSPECT = `
   WHERE relname IN ('hearsay_leases', 'hearsay_claims', 'hearsay_members')
     AND nspname = $1::text`
 
-/** Booleans are PostgreSQL's text, `t` or `f`. */
+/** The result of inspecting a schema. Booleans come in PostgreSQL's text form, `t` or `f`. */
 type Inspection = Record<
   'role' | 'schema' | 'name' | 'complete' | 'allowed' | 'durable' | 'present' | 'needs_fillfactor',
   string

@@ -30,16 +30,17 @@ export interface Candidates {
   /** The names of the schemas to try, in this order. */
   readonly names: readonly string[]
   /**
-   * The schema of a search path that was SET on this session and not followed. It is given only at
-   * the application's first start, for a warning.
+   * The schema that a SET search_path on this session selected, if hearsay prefers the default
+   * path's schema. It is used for a warning, and is set only at the application's first start.
    */
   readonly passedOver?: string | undefined
 }
 
 /**
- * Returns the schemas to try. A pooler may also set a search path on purpose, and version 0.5
- * followed any path. So the session's path wins if the application already uses the tables there.
- * It is also the last resort if the role may use no other schema.
+ * Returns the schemas to try. The default search path normally wins over one that was SET on this
+ * session. But a pooler may set a search path on purpose, and version 0.5 followed any path. So the
+ * session's path wins if the application already uses the tables there. It is also the last resort
+ * if the role may use no other schema.
  * @param options the connection's startup options, which a pooler may apply with SET
  */
 export async function candidateSchemas(

@@ -14,8 +14,8 @@ const areRows = list(isRow)
 
 /**
  * The throttler protocol of release 0.3, which sends JSON rows. That release adds received hits to
- * its own, so an entry is removed from our log before it is sent. Neither release learns when the
- * other has finished moving its keys, so both keep fetching.
+ * its own, so we remove an entry from our log before we send it. Neither side learns when the other
+ * has finished handing over its keys, so both keep fetching keys from each other.
  */
 export function legacyHits(
   state: OwnedState<Hit, Recorded, Copy>,
