@@ -3,11 +3,11 @@ import type { Cluster } from './cluster.ts'
 import type { JoinClusterOptions } from './config/settings.ts'
 
 /**
- * The key of this process's clusters, which are indexed by requested name. They are stored on
- * `globalThis`, because Next.js and hot reload may load this module more than once.
+ * The `globalThis` property that holds this process's clusters, indexed by requested name. They are
+ * global because Next.js and hot reload may load this module more than once.
  */
 const key = Symbol.for('hearsay.clusters')
-/** The key of the most recent cluster that has left or failed to join. */
+/** The `globalThis` property that holds the most recent cluster that has left or failed to join. */
 const endedKey = Symbol.for('hearsay.ended')
 interface Joined {
   readonly cluster: Promise<Cluster>

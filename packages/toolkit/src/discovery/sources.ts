@@ -24,7 +24,10 @@ export function sourcesOf({
   }
 }
 
-/** The member resolves the DNS names among the addresses again in every round. */
+/**
+ * Creates the source for a fixed list of addresses. DNS names in the list are returned unresolved,
+ * because the member resolves them again in every round of discovery.
+ */
 function listSource(addresses: readonly string[]): Discovery {
   return { description: '`join` (HEARSAY_JOIN)', lookup: () => Promise.resolve(addresses) }
 }

@@ -32,19 +32,19 @@ export interface Take {
   readonly operation: Operation
   readonly cost: number
   /**
-   * The count above which the take is refused. Adapters pass Infinity, because their host library
-   * compares the count with its own limit.
+   * The count above which the operation is refused. Adapters pass Infinity, because the rate limit
+   * library that they plug into compares the count with its own limit.
    */
   readonly limit: number
   /**
-   * The limit of an adapter's host library, if known. It refuses nothing, and only shows when the
-   * key has used up its limit.
+   * The limit of the rate limit library that an adapter plugs into, if known. This limit causes no
+   * refusal here, and only shows when the key has used up its limit.
    */
   readonly hostLimit?: number | undefined
   readonly windowMs: number
   /**
-   * When the take was made, on the caller's logical clock. Without this, it counts as made when it
-   * arrives.
+   * When the operation was requested, on the caller's logical clock. If this is missing, the time
+   * of arrival is used.
    */
   at?: number | undefined
 }
@@ -106,8 +106,8 @@ export const KEY_BYTES = 400
  */
 const TOMBSTONE_MS = 3_600_000
 /**
- * The age from which a take counts as expired, because its caller may have stopped waiting and
- * decided it locally. This is half of the shortest wait for an owner.
+ * The age from which an operation counts as expired, because its caller may have stopped waiting
+ * and decided it locally. This is half of the shortest wait for an owner.
  */
 const EXPIRED_MS = 25
 const UNKNOWN = Number.POSITIVE_INFINITY
@@ -149,8 +149,8 @@ export class Counts {
 
   /**
    * Applies one operation. After this process has stalled, the calls of different processes arrive
-   * in any order. So a reset only applies if it is the latest, and an expired take is not counted
-   * if the key was reset after it was made.
+   * in any order. So a reset only applies if it is the latest. Any other operation is dropped if it
+   * is older than `EXPIRED_MS` and the key was reset after it was made.
    */
   take(take: Take, onNews = this.onNews): Counted {
     const { key, operation, cost, limit, windowMs, at } = take
@@ -294,7 +294,7 @@ export class Counts {
 /**
  * Whether the other processes must be told about a reset immediately, because it unblocks a key
  * that had used up its limit, or blocks a key that was reset before. If this process stalled before
- * telling them, they would keep acting on its previous notice, which said the opposite.
+ * telling them, they would keep treating the key according to its previous state.
  */
 function isUrgent(window: Window | undefined, setAt: number, take: Take): boolean {
   const limit = Math.min(window?.limit ?? UNKNOWN, limitOf(take))

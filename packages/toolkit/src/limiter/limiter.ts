@@ -36,8 +36,8 @@ export interface LimiterHost {
   readonly logger: Logger
   readonly totals: { allowed: number; refused: number }
   /**
-   * The cache of refused keys. All limiters share it, so that its size does not grow with their
-   * number.
+   * The cache of refused keys. All limiters share one cache, so that its size does not grow with
+   * the number of limiters.
    */
   readonly refusals: Refusals
   readonly reserves: Reserves
@@ -48,9 +48,15 @@ export interface LimiterHost {
    * time.
    */
   count(take: Take, done: Done): void
-  /** Like `count`, but also requests a reserve if the limit has room for one. */
+  /**
+   * Like `count`, but if the limit has room, also reserves part of it for this process to spend
+   * later without asking the key's owner.
+   */
   countAndReserve(take: Take, limit: number, done: Done): void
-  /** Clears this process's cached refusal, reserve and last seen count of a key. */
+  /**
+   * Clears what this process has cached about a key: the owner's refusal, the reserved part of the
+   * limit, and the last count that it saw.
+   */
   lift(limiter: string, key: string): void
   /** Calls `lift` in every other process. Never rejects. */
   liftElsewhere(limiter: string, key: string): Promise<unknown>
@@ -137,8 +143,8 @@ export class Limiter {
   }
 
   /**
-   * @internal Deletes the count at the key's owner. Other processes may still have a cached refusal
-   * or a reserve.
+   * @internal Deletes the count at the key's owner. Other processes may still refuse the key from
+   * their caches, or hold a reserved part of its limit.
    */
   async resetHere(key: string): Promise<void> {
     this.check(key, this.options.limit)
@@ -160,7 +166,10 @@ export class Limiter {
     })
   }
 
-  /** @internal Like `count`, but uses reserves if the host library's limit is known. */
+  /**
+   * @internal Like `count`, but if the adapter passes its library's `limit`, this spends from a
+   * part of that limit that this process has reserved in advance.
+   */
   async countInexactly(
     key: string,
     operation: Operation,

@@ -110,8 +110,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     const limiter = new Limiter(name, options, this.host)
     this.byName.keep(name, limiter)
-    // Send our logical time to the other processes now. They need it before the first call, whose
-    // owner may already be stalled.
+    // Send our logical time to the other processes now. They need it before the first call, because
+    // the owner of that call's key may already be stalled.
     this.counts.logicalClock.next(this.node.clock.now())
     void this.notices.informNewcomers()
     return limiter
@@ -133,9 +133,10 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   protected countAlone(take: Take): Counted {
     this.totals.fallbacks++
     if (overwrites(take)) {
-      // A block or a deletion must not be lost, so store it here and hand it over when the owner is
-      // back. Send no notice: the other processes know of it from the announcement of the late
-      // take, and would mistake a notice for one from the owner.
+      // A block or a deletion must not be lost, so store it here and hand it over when the key's
+      // owner is back. Send no notice about it: the other processes already know of it, because we
+      // announced the unanswered operation, and they would assume that a notice came from the
+      // owner.
       this.counts.take(take, () => undefined)
       this.handover.check([take])
     }
@@ -147,8 +148,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     this.counts.logicalClock.catchUp()
     const { refusals } = this.host
     if (refusals.byKey.size === 0) return
-    // Recheck cached refusals after a link has opened, because a `lift` message is lost if the link
-    // is down or its sender exits.
+    // Recheck cached refusals after a link has opened. The `lift` message, which reports that a key
+    // was reset, is lost if the link is down or its sender exits.
     for (const { openMs } of this.node.linkStates) refusals.doubt(this.node.clock.now() - openMs)
   }
 
@@ -168,8 +169,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   }
 
   /**
-   * Counts a take and requests a reserve with it. The request is an ordinary take with a higher
-   * cost, so owners of every release can grant it.
+   * Counts an operation, and also reserves part of the key's limit for this process to spend later.
+   * The request is an ordinary operation with a higher cost, so owners of every release can grant
+   * it.
    */
   private countAndReserve(take: Take, limit: number, done: Done): void {
     const { key, cost } = take

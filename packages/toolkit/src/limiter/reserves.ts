@@ -6,8 +6,8 @@ import { type Counted, KEY_BYTES, type Take } from './counts.ts'
 /** All processes together reserve at most this fraction of a key's remaining limit. */
 const RESERVED_PART = 1 / 4
 /**
- * A reserve is at most this multiple of the amount that the process has used, so that little is
- * wasted on a quiet key.
+ * A process reserves at most this multiple of the amount that it has used, so that little of the
+ * limit is wasted on a rarely used key.
  */
 const GROWTH = 4
 /** The owner's clock may run faster or slower than ours by this fraction. */
@@ -16,7 +16,7 @@ const MAX_KEYS = 100_000
 
 type TakeRequest = Omit<Take, 'operation'>
 
-/** This process's reserve for one key in one window. */
+/** The part of one key's limit that this process has reserved in one window. */
 interface Reserve {
   /** The reserved amount that this process has not spent yet. The owner has already counted it. */
   left: number
@@ -148,8 +148,8 @@ export class Reserves {
   }
 
   /**
-   * Creates an empty reserve for a key. If the map is full, the key is counted exactly instead,
-   * because evicting another key's reserve would waste it.
+   * Creates an empty reserve for a key. If the map is full, returns undefined, and the key's
+   * operations go to its owner one by one. Evicting another key's reserve would waste that reserve.
    */
   private open({ key, limit, windowMs }: TakeRequest, now: number): Reserve | undefined {
     if (this.byKey.isFull) return undefined

@@ -9,8 +9,8 @@ const operations: readonly Operation[] = ['add', 'set', 'adjust', 'extend', 'del
 const NUMBERED = 8
 
 /**
- * Creates a codec for takes. On the wire, a negative limit means the limit of an adapter's host
- * library, which does not cause a refusal.
+ * Creates a codec for rate limit operations. On the wire, a negative limit stands for `hostLimit`:
+ * the limit of the library that an adapter plugs into, which does not cause a refusal.
  */
 const takesWith = (hasHostLimits: boolean, hasNumbers: boolean): Codec<Take> => ({
   write(writer, { key, cost, limit, hostLimit, windowMs, operation, at }) {
@@ -37,8 +37,8 @@ const takesWith = (hasHostLimits: boolean, hasNumbers: boolean): Codec<Take> => 
 })
 
 /**
- * The codec for releases up to 0.5, which reject a negative limit. Releases up to 0.6 also reject a
- * logical time, so they get `takes`.
+ * The codec for releases up to 0.5, which reject a negative limit. Release 0.6 accepts that, but
+ * still rejects a logical time, so it gets the `takes` codec below.
  */
 export const earlierTakes = takesWith(false, false)
 export const takes = takesWith(true, false)

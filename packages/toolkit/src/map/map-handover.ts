@@ -7,8 +7,8 @@ const STAYS = 'hearsay:map-stays'
 const STAYS_TIMEOUT_MS = 500
 
 /**
- * The result of a transfer to one peer. `leaving` and `silent` peers have received all data, but
- * may not keep it.
+ * The result of transferring the maps to one peer. With `leaving` and `silent`, the peer has
+ * received all data but might not keep it: it is leaving too, or did not say whether it stays.
  */
 type Outcome = 'running' | 'kept' | 'leaving' | 'silent' | 'stalled'
 
@@ -96,8 +96,8 @@ export class MapHandover {
 
   /**
    * Transfers the maps to a peer, and then asks whether that peer is staying. Two processes that
-   * leave together must not rely on each other. Asking last ensures this: if the peer starts to
-   * leave afterwards, it asks us and learns that we are leaving.
+   * leave together must not rely on each other. Asking after the transfer prevents that: if the
+   * peer starts to leave later, it asks us and learns that we are leaving.
    */
   private async transferTo(name: string): Promise<Outcome> {
     if (!(await this.store.handOver(name))) return 'stalled'

@@ -98,8 +98,8 @@ export class MapWriter {
     const { store } = this
     if (acks === 0 || (acks === undefined && store.peers.length === 0)) return undefined
     const wait = store.isBusy ? undefined : this.waits.begin(map)
-    // In a burst, a write without `acks` skips waiting. The writes that already wait will reveal
-    // whether peers respond.
+    // If too many writes are waiting, a write without `acks` does not wait for confirmation. The
+    // writes that already wait will reveal whether peers respond.
     if (wait !== undefined || acks === undefined) return wait
     throw tooManyCalls(`other processes to confirm writes to the map ${JSON.stringify(map)}`)
   }

@@ -110,8 +110,8 @@ export class Maps implements Feature {
   }
 
   /**
-   * Whether the initial copy is complete. A full store counts as complete, because it cannot catch
-   * up. `reasons` reports that problem.
+   * Whether this process has finished copying the maps from its peers after joining. A full store
+   * counts as finished, because it cannot catch up. `reasons` reports that problem.
    */
   private isSynced(): boolean {
     const { store, node } = this

@@ -166,8 +166,8 @@ export class Claims implements Feature {
   }
 
   /**
-   * Handles a call made while this process is leaving, which never wins. Rejects if no other call
-   * has tried to claim the key, because then no process runs the job.
+   * Handles a `claim` call made while this process is leaving. Such a call never wins. Rejects if
+   * no other call has tried to claim the key, because then no process runs the job.
    */
   private async leaveToOthers({ name, leftMs }: Call): Promise<false> {
     if (await this.calls.isCalledAnywhere(name, leftMs())) return false
@@ -205,7 +205,8 @@ export class Claims implements Feature {
         return isInTime
       }
       const withdraw = this.inFlight.queue(admit, wait.callsOfName <= QUIET_CALLS)
-      // The deadline moves while the process is joining.
+      // Check again when the timer fires, because the call's deadline is extended while this
+      // process is joining.
       const check = (): void => {
         if (leftMs() > 0) wait.limit(Math.ceil(leftMs()), check)
         else if (withdraw()) resolve(false)

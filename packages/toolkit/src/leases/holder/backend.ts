@@ -72,9 +72,9 @@ export class Backend implements Feature {
   private lookupProblem: string | undefined
   private calls = 0
   /**
-   * Until this time, the process stays out of the leader's lock queues. A turn that ends in a store
-   * timeout delays every other waiter, so the process then stays out for twice as long as the
-   * failed call took.
+   * Until this time, the process does not queue for locks at the leader of the peers' vote. If it
+   * reaches the front of a queue and its store call then times out, every other waiter is delayed.
+   * So after a failed call, it stays out of the queues for twice as long as that call took.
    */
   private skipsTurnsUntil = Number.NEGATIVE_INFINITY
   /** The time since which calls have been waiting for the store without any of them finishing. */
@@ -165,9 +165,10 @@ export class Backend implements Feature {
   }
 
   /**
-   * Whether this process has a coordinator, but must also queue for locks at the peers' leader, as
-   * the processes without a coordinator do. Like those processes, it first lets the current holders
-   * register their leases with the peers, or the holders would lose them.
+   * Whether this process has a coordinator, but must also queue for locks at the leader of the
+   * peers' vote, as the processes without a coordinator do. Like those processes, it first waits
+   * for the current holders to register their leases with the peers. Otherwise the holders would
+   * lose those leases.
    */
   get sharesQueue(): boolean {
     if (this.coordinator?.switch.machine.state !== 'registered') return false

@@ -64,9 +64,9 @@ export class Grants {
   }
 
   /**
-   * Repeats unanswered requests to learn their tokens, and releases the leases that they get.
-   * Returns the names that other holders have. The original requests for those names may still
-   * arrive later.
+   * Cleans up after lease requests that got no answer: repeats them to learn their tokens, and
+   * releases the leases that the store grants. Returns the names that other holders have. The
+   * original requests for those names may still reach the store later.
    */
   private async withdraw(requests: readonly LeaseRequest[]): Promise<Set<string>> {
     const leases = await this.send(requests)

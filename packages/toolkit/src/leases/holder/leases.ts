@@ -21,8 +21,8 @@ const STEP_MS = 2_500
 const STEP_SHARE = 0.4
 
 /**
- * The result of requesting a lease: the lease, undefined if another holder has it, or a text that
- * says why the store did not decide.
+ * The result of requesting a lease: the lease, undefined if another holder has it, or a message
+ * that says why the store did not decide.
  */
 export type Decision = Holding | undefined | string
 
@@ -44,9 +44,9 @@ function longestStepMs(leaseMs: number, configuredMs: number): number {
 }
 
 /**
- * How soon a renewal is due. A holder that blocks the event loop in long steps sends the renewal
- * after one step and reads the reply after the next. So two steps must fit between the due time and
- * the lease's deadline.
+ * Returns the interval between renewals. A holder that repeatedly blocks the event loop sends the
+ * renewal after one block (a "step"), and reads the reply after the next. So two steps must fit
+ * between the time at which the renewal is due and the lease's deadline.
  */
 function renewalIntervalMs(leaseMs: number, configuredMs: number): number {
   const slackMs = SAFE_SHARE * leaseMs - 2 * longestStepMs(leaseMs, configuredMs) - TICK_MS
@@ -80,12 +80,15 @@ export class Leases implements Feature, Holder {
   private cancelTicks: CancelTimer | undefined
   private cancelDeadline: CancelTimer | undefined
   /**
-   * The number of renewals in flight. An old grant can start an extra renewal, and counting them
-   * keeps each from starting a follow-up of its own.
+   * The number of renewals in flight. A grant that arrives late starts an extra renewal, so there
+   * can be several. Counting them keeps each one from starting its own follow-up renewal.
    */
   private renewals = 0
   private renewedAt = Number.NEGATIVE_INFINITY
-  /** True if a renewal is due immediately. It is set again if that renewal fails. */
+  /**
+   * True if a renewal is due immediately. The flag is cleared when the renewal is sent, and set
+   * again if the renewal fails.
+   */
   private isUrgent = false
   private hasStopped = false
 
@@ -115,8 +118,8 @@ export class Leases implements Feature, Holder {
   }
 
   /**
-   * How long the event loop may stay busy now, so that a holder can still block for one more step
-   * without losing a lease.
+   * How much longer the event loop may stay busy without risking a lease. This leaves enough time
+   * for a holder's work to block the event loop once more afterwards.
    */
   get spareMs(): number {
     const now = this.now()
@@ -128,8 +131,9 @@ export class Leases implements Feature, Holder {
   }
 
   /**
-   * Call this after the event loop has been busy. It sends a due renewal even if another is in
-   * flight, because that one counts from before the busy period.
+   * Call this after the event loop has been busy. It sends a due renewal even if an earlier renewal
+   * is in flight, because the earlier one extends the leases only from a time before the busy
+   * period.
    */
   renewIfDue(): void {
     if (this.holdings.size > 0) this.check(true)
@@ -178,8 +182,9 @@ export class Leases implements Feature, Holder {
   }
 
   /**
-   * @throws Error if this process has stopped, or too little is left of a lease that counts from
-   * `since`
+   * Checks that a grant has arrived in time to be used. The lease's duration is measured from
+   * `since`.
+   * @throws Error if this process has stopped, or too little of the lease is left
    */
   checkInTime(since: number): void {
     if (!this.hasStopped && this.now() - since <= this.backend.leaseMs * 0.6) return
@@ -192,9 +197,9 @@ export class Leases implements Feature, Holder {
     holding.extend(since, this.backend.leaseMs)
     this.holdings.add(holding)
     this.cancelTicks ??= every(this.node.clock, TICK_MS, () => this.check())
-    // A process that blocks in long steps reads its grant late, and its next timer is a whole step
-    // away, so renew now. Renew all leases together: a separate renewal could occupy the connection
-    // that the other leases need.
+    // The grant arrived late, probably because this process blocks its event loop for long periods.
+    // The next timer may be just as late, so renew now. Renew all leases together: a separate
+    // renewal could occupy the connection that the other leases need.
     if (this.now() - since > this.backend.leaseMs / 4 && !this.hasOldGrant) {
       this.hasOldGrant = true
       void Promise.resolve().then(() => {
@@ -235,8 +240,9 @@ export class Leases implements Feature, Holder {
   }
 
   /**
-   * Hands the remaining leases over for release. No work runs after the exit, so other processes
-   * need not wait for them to expire.
+   * Aborts all work as the process exits, and passes the remaining leases to the backend to be
+   * released. No work runs after the exit, so other processes need not wait for those leases to
+   * expire.
    */
   exit(): undefined {
     const holdings = [...this.holdings]
@@ -266,8 +272,9 @@ export class Leases implements Feature, Holder {
     }
     const isDue =
       this.isUrgent || now >= since + renewalIntervalMs(this.backend.leaseMs, this.node.leaseMs)
-    // A renewal that was in flight while the event loop was blocked counts from before the block,
-    // which may be too early to save the lease. Send another without waiting for it.
+    // If the event loop was blocked while a renewal was in flight, that renewal extends the leases
+    // only from before the block, which may not be enough to keep them. Send a new renewal without
+    // waiting for the reply.
     const isStale = this.backend.involvesPeers && now > this.renewedAt + this.backend.leaseMs / 3
     const mayRenew = this.renewals === 0 || isStale || wasBusy
     if (isDue && live.length > 0 && mayRenew) void this.renew(live)

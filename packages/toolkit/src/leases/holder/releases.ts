@@ -126,13 +126,17 @@ export class Releases implements Feature, Releaser {
     this.pending.delete(lease)
   }
 
-  /** If this process is a helper, releases the leases of an exit message once its sender has ended. */
+  /**
+   * Handles the list of leases that an exiting process has published. If this process is one of the
+   * `HELPERS` youngest, it releases those leases once the sender has ended.
+   */
   private releaseAfterExit(message: readonly EncodedLease[]): void {
     const { node } = this
     if (node.view.successors('youngest').indexOf(node.self.name) >= HELPERS) return
     this.exitMessages.add(message)
-    // The sender's end cannot have been reported yet, because its goodbye follows this message on the
-    // link. Its holder ids begin with its instance id, which identifies it below.
+    // The sender's exit cannot have been reported yet, because its goodbye follows this message on
+    // the link. The callback recognizes the sender by its instance id, which is the prefix of its
+    // holder ids.
     const stopWaiting = node.exits.ended.add((_name, instanceId) => {
       if (!message.some(([, holder]) => holder.startsWith(instanceId))) return
       stopWaiting()

@@ -6,16 +6,16 @@ import { attempt } from '../store/attempt.ts'
 import type { LeaseStore } from '../store/lease-store.ts'
 
 /**
- * The request that asks a process to claim a trial key at its own store. The name is part of the
- * wire format.
+ * The request that asks another process to claim a test key at its own store, to find out whether
+ * both processes use the same store. The name is part of the wire format.
  */
 const TRIAL = `${RESERVED}store-trial`
 const TRIAL_TTL_MS = 60_000
 const ANSWER_MS = 8_000
 const MAX_ASKED = 3
 /**
- * How long the first decision waits for the other process's reply to a trial. That process may be
- * busy or unreachable.
+ * How long this process delays its first claim or lease while it waits for another process to
+ * answer the store check. That process may be busy or unreachable.
  */
 const PATIENCE_MS = 1_500
 /**
@@ -32,13 +32,13 @@ const isTrialKey = where(text, ({ length }) => length <= 100)
  */
 export interface Reference {
   readonly name: string
-  /** False for version 0.3, which does not answer trial requests. */
+  /** Whether the process answers requests to claim a test key. False for version 0.3. */
   readonly answersTrials: boolean
 }
 
 /**
  * Resolves with whether this process sees a member's writes to the store. Used for members that do
- * not answer trial requests.
+ * not answer requests to claim a test key.
  */
 export type WriteCheck = (member: string) => Promise<boolean>
 

@@ -16,7 +16,8 @@ import { CopyCheck, type Reference, type WriteCheck } from './copy-check.ts'
 const IDENTITY = 'store-identity'
 const TICK_MS = 1_000
 /**
- * How often the record is read again. Its table may be emptied or restored while a process runs.
+ * How often the application's record is read from the store again. The table that holds it may be
+ * emptied or restored while a process runs.
  */
 const REFRESH_MS = 60_000
 const REFRESH_IN_CONFLICT_MS = 5_000
@@ -55,8 +56,8 @@ interface Announcer extends Announcement {
 }
 
 /**
- * Thrown when processes with a different store were deciding. One of them may have run the job, so
- * it is not safe to retry.
+ * Thrown when other processes have been deciding claims and leases at a different store. One of
+ * them may have run the job, so it is not safe to retry.
  */
 export class OtherStoreError extends Error {}
 
@@ -108,7 +109,8 @@ export class StoreAgreement {
     const { clock, phase, isStarted } = this.node
     this.followServer()
     this.copyCheck.update()
-    // While this process is joining, another process may mark the store as established.
+    // Keep reading the record while this process is joining, because another process may set
+    // `isEstablished` (the coordinator decides alone) at any moment.
     const isAwaited = !this.isAnnounced || (phase === 'joining' && !this.record?.isEstablished)
     // A process on the other side of a network split may clear the record's `isEstablished` mark.
     const isDue = isAwaited || !reachesMinimum(this.node)
@@ -143,7 +145,8 @@ export class StoreAgreement {
   }
 
   /**
-   * Writes the record's `isEstablished` mark. Never rejects: the next call repeats a failed write.
+   * Writes the record's `isEstablished` flag, which says that the coordinator decides alone. Never
+   * rejects: the next call repeats a failed write.
    */
   async setEstablished(isEstablished: boolean): Promise<void> {
     const { record, registry, node } = this
@@ -234,8 +237,8 @@ export class StoreAgreement {
 
   /**
    * Returns the members that use another store according to gossip, but whose member state has not
-   * arrived. We cannot tell whether they yield, so they take precedence over a process that has not
-   * joined or that yields.
+   * arrived. We cannot tell whether they have stopped deciding because of the conflict ("yield").
+   * So their store takes precedence over that of a process that has not joined or that yields.
    */
   private unlinked(record: StoreRecord): Announcer[] {
     const { membership, state } = this.node
@@ -247,14 +250,16 @@ export class StoreAgreement {
   }
 
   /**
-   * Chooses the processes with which this one runs the copy check. Each process checks against one
-   * that takes precedence over it, so the checks form a tree.
+   * Chooses the processes with which this process compares its store, to detect that one store is a
+   * copy of the other. Each process compares with a process that takes precedence over it, so the
+   * comparisons form a tree.
    */
   private chooseReferences(self: Announcer, others: readonly Announcer[]): void {
     const related = others.filter(({ id }) => id === self.id || id === self.id + COPY)
     const answersTrials = (name: string): boolean => this.node.capabilities.has(name, 'storeTrials')
-    // A process of version 0.3 cannot detect a copy, so it takes precedence. We watch its row in
-    // the store's process list, which only works until it leaves.
+    // A process of version 0.3 cannot detect that its store is a copy, so its store takes
+    // precedence. To compare stores with it, we watch its row in the store's process list, which
+    // only works until that process leaves.
     const older = related.find(({ name, yields }) => !answersTrials(name) && !yields)
     const isWatched =
       older !== undefined &&
@@ -312,8 +317,9 @@ function tagOf({ id }: StoreRecord): number {
 }
 
 /**
- * Sorts processes by whose store takes precedence. Processes that do not yield come first,
- * regardless of age, so that the store which is deciding keeps doing so through a deploy.
+ * Sorts processes by whose store takes precedence. Processes that still decide come before those
+ * that have stopped because of a store conflict (`yields`), regardless of age. So the store that is
+ * in use stays in use through a deploy.
  */
 function byPrecedence(one: Announcer, other: Announcer): number {
   const byYielding = Number(one.yields) - Number(other.yields)

@@ -12,9 +12,9 @@ const POLLS = 24
 const POLL_MS = 500
 
 /**
- * Resolves with whether this process sees the store writes of a member of version 0.3, which does
- * not answer trial requests. The only thing that such a member writes regularly is its row in the
- * process list, so this watches for that row to be renewed.
+ * Resolves with whether this process sees the store writes of a member of version 0.3, which cannot
+ * be asked to claim a test key. The only thing that such a member writes regularly is its row in
+ * the process list, so this function watches for that row to be renewed.
  */
 export async function seesListingRenewed(
   { clock, membership }: ClusterNode,

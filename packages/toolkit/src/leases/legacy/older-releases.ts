@@ -32,8 +32,8 @@ const TIMEOUT = { timeoutMs: 1_500 }
 const PAUSE_MS = 20
 
 /**
- * Tracks the processes of versions 0.1 and 0.2, and reserves at them every claim and lease that
- * this process wins.
+ * Tracks the processes of versions 0.1 and 0.2, which vote separately. Every claim and lease that
+ * this process wins is also reserved with those processes.
  */
 export class OlderReleases implements OlderAcceptors {
   private readonly node: ClusterNode
@@ -156,8 +156,9 @@ export class OlderReleases implements OlderAcceptors {
   }
 
   /**
-   * Whether a quorum of version 0.2's acceptors agrees. An acceptor of a newer release counts as
-   * agreeing, because it refuses older callers any name that the current epoch has granted.
+   * Whether a quorum agrees, among the acceptors that a process of version 0.2 would ask. An
+   * acceptor of a newer release counts as agreeing: once the current epoch has granted a name, such
+   * an acceptor refuses that name to callers of older versions.
    */
   private hasQuorum(agrees: (name: string) => boolean): boolean {
     const { acceptors, names, node } = this

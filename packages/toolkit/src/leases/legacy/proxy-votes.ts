@@ -94,8 +94,8 @@ export class ProxyVotes implements Feature {
   }
 
   /**
-   * Commits an older caller's claims in the current epoch. Version 0.1 sends them after it has
-   * decided, and without a holder.
+   * Commits, in the current epoch, the claims of a caller of version 0.1 or 0.2. Version 0.1 sends
+   * its claims only after it has decided them, and does not name their holder.
    */
   private async commitClaims(entries: readonly Claim[]): Promise<boolean> {
     const { driver, node } = this

@@ -10,8 +10,9 @@ import type { PollingPlaces } from './polling-places.ts'
  */
 const KEEP_MS = 1_000
 /**
- * After a turn that did not get the lock, wait this long before queueing again, unless another
- * waiter's place changes first.
+ * If this process reached the front of the leader's queue but did not get the lock, it waits this
+ * long before queueing again. The wait ends early if another waiter's place in the polling order
+ * changes.
  */
 const PAUSE_MS = 500
 
@@ -113,9 +114,10 @@ export class LeaderTurn {
   }
 
   /**
-   * Waits until the previous holder gives up its place, which it does after releasing the lock at
-   * the coordinator, and returns whether this process is next. A waiter with an earlier place goes
-   * first, because a waiter of version 0.5 only polls and relies on us to respect its place.
+   * Waits until the previous holder gives up its place in the polling order, which it does after
+   * releasing the lock at the coordinator. Returns whether this process is next. A waiter with an
+   * earlier place goes first, because a waiter of version 0.5 only polls, and relies on us to
+   * respect its place.
    */
   private async isUsable(): Promise<boolean> {
     const { places } = this

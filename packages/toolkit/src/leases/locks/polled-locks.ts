@@ -24,8 +24,8 @@ const pollMs = backoff(5, 500)
  */
 const BEHIND_POLL_MS = 2_000
 /**
- * How long an `ifAvailable` call waits for earlier places to clear. It must not overtake waiters,
- * but the news that a waiter has given up its place may still be in flight.
+ * How long an `ifAvailable` call waits for the waiters ahead of it to leave the queue. The call
+ * must not overtake them, but the message that a waiter has left may still be in flight.
  */
 const PLACE_LAG_MS = 20
 /** Two batches may run at once, so that one hanging call to the store does not block all polls. */

@@ -12,11 +12,14 @@ import { LAST_PLACE, PLACE } from '../peers/protocol.ts'
 export class PollingPlaces {
   /** Notified when it may be this process's turn to poll. */
   readonly turn: Condition
-  /** Notified whenever a process, including this one, changes or gives up its place. */
+  /**
+   * Notified whenever a process, including this one, changes or gives up its place in the lock's
+   * queue.
+   */
   readonly changed: Condition
   /** True while the lock's work runs in this process, even if it has lost its lease. */
   isWorking = false
-  /** Counts how often other processes have changed or given up their places. */
+  /** Counts how often other processes have changed or given up their places in the lock's queue. */
   moves = 0
   private readonly node: ClusterNode
   private readonly name: string
@@ -27,12 +30,12 @@ export class PollingPlaces {
   private readonly places = new Map<string, number>()
   private readonly lastPlaces = new Map<string, number>()
   private place = 0
-  /** The place of this process's latest call, or 0 if it has no call. */
+  /** The queue position of this process's latest `lock` call, or 0 if it has no call. */
   private lastPlace = 0
   private isHeld = false
   /**
-   * Whether this process announces its place. `aside` means that it cannot use its turn, so other
-   * processes should not wait for it.
+   * Whether this process announces its place in the queue. `aside` means that it cannot take the
+   * lock even when its turn comes, so other processes should not wait for it.
    */
   private announcement: 'unannounced' | 'announced' | 'aside' = 'unannounced'
 
@@ -81,7 +84,10 @@ export class PollingPlaces {
     return this.lastPlace
   }
 
-  /** Records that the call with this place is now this process's first call. */
+  /**
+   * Records that the call at this queue position is now the first of this process's calls for the
+   * lock.
+   */
   advanceTo(place: number): void {
     this.place = place
     this.isHeld = false
@@ -134,8 +140,8 @@ export class PollingPlaces {
   }
 
   /**
-   * Whether a member is reachable and not blocked. A member that is not keeps its place, but other
-   * waiters skip it.
+   * Whether a member is reachable and its event loop is not blocked. Other waiters skip a member
+   * that fails this check, but the member keeps its place in the queue.
    */
   private answers(member: string): boolean {
     return this.node.canReach(member) && !this.node.membership.isStuck(member)
@@ -143,8 +149,8 @@ export class PollingPlaces {
 
   private publish(): void {
     const { node, name, lastPlace, isAnnounced } = this
-    // A holder announces place 0 while others wait. So the entry changes with every turn, and
-    // waiters can tell a long queue from a stalled one.
+    // While other processes wait, the holder announces 0 as its place. So its state entry changes
+    // each time it takes the lock, and waiters can tell a long queue from a stalled one.
     const place = this.isHeld && this.places.size > 0 ? 0 : this.place
     node.state.set(PLACE + name, isAnnounced ? place : undefined)
     node.state.set(LAST_PLACE + name, isAnnounced && lastPlace > place ? lastPlace : undefined)

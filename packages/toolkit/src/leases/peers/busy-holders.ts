@@ -12,10 +12,11 @@ const MOST_NAMES = 32
 const isNames = list(text)
 
 /**
- * Protects the leases of a holder that blocks its event loop in long steps. Such a holder needs
- * several steps to open a link to a new process. If a deploy replaced its acceptors faster than
- * that, it could not renew anywhere. So a new process announces the members to which it has had no
- * link yet, and a leaving acceptor keeps its role while one of those members renews leases with it.
+ * Protects the leases of a holder that blocks its event loop for long periods. Opening a link to a
+ * new process takes such a holder several of those periods. If a deploy replaced its acceptors
+ * faster than that, the holder could not renew anywhere. So a new process announces the members to
+ * which it has had no link yet, and a leaving acceptor keeps its role while one of those members
+ * renews leases with it.
  */
 export class BusyHolders implements Feature {
   private readonly node: ClusterNode
@@ -38,8 +39,9 @@ export class BusyHolders implements Feature {
   }
 
   /**
-   * Announces that this process stays an acceptor, if a holder relies on it. This must happen
-   * before the other processes learn that it is leaving, because they would replace it.
+   * Announces that this leaving process remains an acceptor for now, if a lease holder relies on
+   * it. This must happen before the other processes learn that it is leaving, because they would
+   * otherwise replace it.
    */
   drain(): Promise<void> {
     const { isStarted, state, view, self } = this.node

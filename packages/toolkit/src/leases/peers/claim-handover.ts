@@ -82,7 +82,8 @@ export class ClaimHandover implements Feature {
 
   /**
    * Whether this joining process has copied the leader's claims and, if it is due to become an
-   * acceptor, has become one. Older processes may leave as soon as it reports ready.
+   * acceptor, has become one. Both must happen before it reports ready, because a deploy may then
+   * stop the older processes.
    */
   private isSynced(): boolean {
     const { driver } = this
@@ -150,8 +151,8 @@ export class ClaimHandover implements Feature {
     let offeredAt = since
     const isDone = (): boolean => {
       const now = driver.now()
-      // If all successors vanish right away, they are leaving too, as when the whole cluster shuts
-      // down. Successors that vanish later have failed.
+      // If no successor is left right after the handover begins, the successors are leaving too, as
+      // when the whole cluster shuts down. A successor that disappears later is treated as failed.
       if (!machine.isNeeded || (this.isAlone && now < since + SILENT_MS)) return true
       const taker = this.successors.find((id) => driver.statusOf(id) === 'up')
       if (taker === undefined || this.isSafe || now < offeredAt + OFFER_INTERVAL_MS) return false
@@ -229,9 +230,9 @@ export class ClaimHandover implements Feature {
     // With fewer successors than `minimum`, no epoch can begin without this process, so waiting is
     // pointless.
     if (length === 0 || (length < driver.minimum() && !isLeader)) return 0
-    // Wait longer during a change of epoch or while holders renew here. If this process left first,
-    // the change would have to wait for a busy holder's reply, which could cost that holder its
-    // leases.
+    // Wait longer during a change of epoch, or while holders renew their leases at this acceptor.
+    // If this process left first, the change would need the reply of a holder whose event loop may
+    // be blocked, and the delay could cost that holder its leases.
     const { changingAt, holders } = driver.machine
     return changingAt >= since || holders.length > 0 ? CHANGE_MS : SILENT_MS
   }

@@ -150,7 +150,10 @@ export class Driver implements Feature, Host {
     return share.room > bytes + HEADROOM[kind] * share.maxBytes || share.refuse()
   }
 
-  /** Processes of versions 0.1 and 0.2 vote separately, and so make up part of `minimum`. */
+  /**
+   * The minimum number of acceptors for a decision. Processes of versions 0.1 and 0.2 count towards
+   * the `minimum` option but vote separately, so they are subtracted.
+   */
   minimum(): number {
     return Math.max(1, this.node.minimum - this.processes.older.length)
   }
@@ -194,7 +197,10 @@ export class Driver implements Feature, Host {
     )
   }
 
-  /** Whether a coordinator decides alone, so that losses in the vote need no warning. */
+  /**
+   * Whether a coordinator decides without the peers. Claims that the peers lose then need no
+   * warning.
+   */
   private get isUnused(): boolean {
     const { self, state, view } = this.node
     const storeOf = ({ name }: { readonly name: string }): unknown => state.get(name, STORE)
@@ -238,7 +244,10 @@ export class Driver implements Feature, Host {
     view.provisional.ended.add((name) => processes.endProvisionalFailure(name))
   }
 
-  /** Tells the machine when gossip drops a process for good, and when that process confirms its end. */
+  /**
+   * Tells the state machine when gossip has finally removed a process, and when that process itself
+   * confirms that it has ended.
+   */
   private watchDepartures(): void {
     const { exits, goodbyes, state, view } = this.node
     view.provisional.confirmed.add((name, instanceId, how) => {
@@ -253,8 +262,8 @@ export class Driver implements Feature, Host {
       if (how === 'left' && instanceId !== undefined) this.noteEnded(name, instanceId)
     })
     exits.ended.add((name, instanceId, wasAwaited) => {
-      // `goodbyes.verdicts` stays silent if a restarted process took the name while we waited for the
-      // exit, so report the end from here too.
+      // `goodbyes.verdicts` emits nothing if a restarted process took over the name while we waited
+      // for the old process to exit. So report the exit from this listener too.
       if (wasAwaited) this.noteEnded(name, instanceId)
     })
   }

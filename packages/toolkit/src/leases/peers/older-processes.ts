@@ -4,7 +4,8 @@ import type { ClaimRequest } from '../store/lease-store.ts'
 import type { Ticket } from './machine/lease-client.ts'
 
 /**
- * Reserves the claims and leases that this process wins at the processes of versions 0.1 and 0.2.
+ * Reserves each claim and lease that this process wins with the processes of versions 0.1 and 0.2,
+ * which vote separately.
  */
 export interface OlderAcceptors {
   readonly arePresent: boolean

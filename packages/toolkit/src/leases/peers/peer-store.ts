@@ -37,8 +37,8 @@ export interface PendingGrant {
 }
 
 /**
- * Gives the reason why this process may not use the peers' decisions, while other processes use a
- * coordinator.
+ * Says why this process, which has no coordinator, may not use the peers' decisions while other
+ * processes use a coordinator.
  */
 export interface Gate {
   readonly obstacle: string | undefined
@@ -191,7 +191,7 @@ export class PeerStore implements LeaseStore {
 
   /**
    * Warns now about claims that were lost with their acceptors. Call this when a switch to a
-   * coordinator ends, because the recovery that would normally warn may come too late.
+   * coordinator ends, because the change of epoch that would normally warn may come too late.
    */
   warnOfLostClaims(): void {
     const lost = this.driver.machine.missingAcceptors
@@ -236,9 +236,9 @@ export class PeerStore implements LeaseStore {
     const ask = (floor: number, waits: boolean): Promise<LeaseOutcome> =>
       new Promise((resolve) => {
         settle = resolve
-        // Resolve at the end of the turn, because work that starts there leaves room for a renewal
-        // before its second blocking step. An old grant resolves at once: it has already waited
-        // through one step, and would not survive another.
+        // Resolve at the end of this turn of the event loop. If work that starts there blocks the
+        // loop repeatedly, a renewal still fits in before its second block. An old grant resolves
+        // at once: it has already waited through one block, and would not survive another.
         const done = (outcome: LeaseOutcome): void => {
           if (outcome === 'granted' && driver.holderNow() - ticket.stamp > ticket.leaseMs / 4) {
             resolve(outcome)

@@ -27,7 +27,10 @@ interface Lists {
  */
 export class ProcessList {
   private readonly node: ClusterNode
-  /** The processes whose failure is provisional, by name. */
+  /**
+   * The processes that gossip has reported as failed, but that may still refute the report, by
+   * name.
+   */
   private readonly provisional = new Map<string, LastKnown>()
   private cached: Lists | undefined
 
@@ -53,7 +56,10 @@ export class ProcessList {
     this.cached = undefined
   }
 
-  /** Keeps a process in the list while its failure is provisional. Its state must still be there. */
+  /**
+   * Keeps a process in the list while it may still refute a report of its failure. Call this before
+   * its member state is removed.
+   */
   beginProvisionalFailure(name: string): void {
     const peer = this.peers.find(({ id }) => nameOf(id) === name)
     if (peer === undefined) return

@@ -120,8 +120,10 @@ export class Singleton {
    * singleton. This is the only way in which a new process learns that the holder has crashed.
    */
   noteRefusal(): void {
-    // After a graceful exit, keep asking. A new process would mistake the exit for a crash and wait
-    // for us as the oldest, while we would wait for it as the youngest.
+    // If the previous holder exited gracefully, keep asking for the lease. A new process would
+    // mistake that exit for a crash, and wait for us because the oldest process takes over after a
+    // crash. We would wait for the new process, because the youngest takes over after a graceful
+    // exit.
     this.awaitsRelease = this.followsCrash === false
     if (!this.node.view.joined.some((each) => this.roleOf(each) === 'ends'))
       this.followsCrash ??= true
@@ -229,8 +231,8 @@ export class Singleton {
   }
 
   /**
-   * The reason why a run must end although its lease is still valid, if there is one. A stuck
-   * process still counts towards `minimum`.
+   * The reason why a run must end although its lease is still valid, if there is one. A process
+   * whose event loop is blocked still counts towards `minimum`.
    */
   private get conflict(): string | undefined {
     const { view, minimum, phase } = this.node

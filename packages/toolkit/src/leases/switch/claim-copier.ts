@@ -6,8 +6,8 @@ import type { LeaseStore } from '../store/lease-store.ts'
 
 const COPIES_AT_ONCE = 16
 /**
- * The prefix of a claim's holder at the peers if the coordinator already has that claim, which then
- * need not be copied.
+ * The prefix added to a claim's holder id in the peers' log if the coordinator already has that
+ * claim. Such a claim need not be copied.
  */
 export const COORDINATED = '+'
 

@@ -51,14 +51,14 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   ): Promise<(Grant | undefined)[]> {
     const { agreement, coordinator, peers } = this.parts
     await agreement?.verify()
-    // Look back one whole lease, because a process with another store may have vanished and still
-    // hold its lease.
+    // Check for a conflicting store over the whole last lease period, because a process that used
+    // another store may have disappeared and still hold its lease.
     agreement?.check(coordinator.leaseMs)
     if (!this.switch.asksPeers) {
       const grants = await coordinator.acquire(requests, signal)
       if (!this.switch.asksPeers) return grants
-      // A switch began during the request. We may already have gossiped that the peers know all our
-      // leases (`harmless`), which is not true of these.
+      // A switch of store began during the request. We may already have gossiped that the peers
+      // know all our leases (`harmless`), but they do not know the leases just granted.
       throw new Error('A process without the coordinator has just joined.')
     }
     // Do not start after a timeout, because the abort listener would never run to release the
@@ -83,8 +83,8 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
       return grants
     } finally {
       signal.removeEventListener('abort', giveBack)
-      // After a timeout the listener has already released the reservations. Any that this holder
-      // has now belong to the next attempt.
+      // After a timeout, the abort listener has already released the reservations at the peers. Any
+      // reservations that this holder has now belong to its next attempt.
       if (!signal.aborted) giveBack()
     }
   }

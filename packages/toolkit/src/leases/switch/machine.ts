@@ -88,9 +88,10 @@ export const TRANSITIONS: readonly Transition[] = [
   // name at the peers that this process holds at the coordinator.
   ['any', (facts) => facts.hasVoter && facts.isRegistered, 'registered'],
   ['any', (facts) => facts.hasVoter, 'registering'],
-  // Keep asking the peers after the last process without the coordinator has gone. It may only be
-  // paused, and still hold a lease. Also, a new such process may act on our `harmless` before
-  // gossip has withdrawn it.
+  // Keep asking the peers after the last process without the coordinator has gone. That process may
+  // only be paused, and still hold a lease. Also, we have gossiped that the peers know all our
+  // leases (`harmless`), and a new process without the coordinator may rely on that before the
+  // withdrawal reaches it.
   ['registering', always, 'draining', 'starts'],
   ['registered', always, 'draining', 'starts'],
   // Restart the timer while a failure is unconfirmed. A process that only seems to have crashed
@@ -114,12 +115,13 @@ export const TRANSITIONS: readonly Transition[] = [
   // Ask the peers while another process is switching, because it may know a process without the
   // coordinator, or a claim, that we do not.
   ['any', (facts) => facts.othersSwitch, 'following'],
-  // A new record has no mark either. Without this row, the next row would mistake it for a record
-  // whose mark was cleared, and end leases needlessly.
+  // `isEstablished` is false in a new record too. Without this row, the next row would assume that
+  // another process had cleared the flag, and would end leases needlessly.
   ['fresh', (facts) => !facts.isMarked, 'fresh'],
-  // Processes without the coordinator on the other side of a network split could get our leases,
-  // and only the cleared mark reveals them. Below `minimum` the peers renew nothing, so asking them
-  // ends our leases. A process on the smaller side of a split reads the record every second.
+  // Processes without the coordinator on the other side of a network split could get our leases.
+  // The only sign of them is that `isEstablished` has been cleared in the coordinator's record,
+  // which a process on the smaller side reads every second. Below `minimum` the peers renew
+  // nothing, so asking them ends our leases.
   ['any', (facts) => facts.isCutOff, 'following'],
   ['any', always, 'settled'],
 ]

@@ -97,8 +97,9 @@ export class PeersGate implements Gate {
     })
     state.watch(MISSED_CLAIMS, flag, (member, id, hasMissed) => {
       if (id !== MISSED_CLAIMS + self.name) return
-      // Ignore the report if this process has only just started. It has missed the coordinator's
-      // claims too, but that is normal in the deploy that removes a coordinator.
+      // Ignore the report of missed claims if this process has only just started. A new process has
+      // missed the coordinator's claims too, but that is normal in the deploy that removes a
+      // coordinator.
       if (hasMissed && clock.now() > this.announcedAt + SPREAD_MS) this.ahead.add(member)
       else this.ahead.delete(member)
     })
@@ -162,8 +163,9 @@ export class PeersGate implements Gate {
   }
 
   /**
-   * Announces how long a new process without a coordinator has to wait. This includes our own
-   * remaining wait, because the members that told us may be gone when the next process arrives.
+   * Announces how long a new process without a coordinator has to wait. This includes the remaining
+   * wait that other members have reported to us, because those members may be gone when the next
+   * process arrives.
    */
   private announceNewcomerWait(): void {
     const { clock, state } = this.node
@@ -179,9 +181,9 @@ export class PeersGate implements Gate {
   }
 
   /**
-   * Remembers the wait for a failed member permanently, and announces it, if this process has a
-   * coordinator and `minimum` is set. That member may be on the smaller side of a network split,
-   * and the split can outlast every process that saw it begin.
+   * If this process has a coordinator and `minimum` is set, permanently remembers and announces how
+   * long a new process must wait for a failed member's leases. That member may be on the smaller
+   * side of a network split, and the split can outlast every process that saw it begin.
    */
   private rememberSplit(waitMs: number): void {
     const { minimum, state, self } = this.node

@@ -50,8 +50,8 @@ export class Reservations {
     // only have put new grants on hold.
     const reserving: Promise<unknown> = peers.acquire(missing, signal, true).finally(() => {
       if (this.reserving === reserving) this.reserving = undefined
-      // Release again the leases that were released meanwhile. The first release could not free a
-      // reservation that had not been granted yet.
+      // If a lease was released while its reservation was being requested, release the reservation
+      // now. The first release could not free it, because it had not been granted yet.
       for (const lease of missing) if (this.released.has(lease)) void peers.release(lease)
     })
     if (missing.length > 0) this.reserving = reserving

@@ -78,8 +78,8 @@ export class StoreSwitch {
   }
 
   /**
-   * Gossips how this process uses the stores. Processes without the coordinator wait until it
-   * gossips `harmless`, or until its leases have expired.
+   * Gossips how this process uses the stores. Processes without the coordinator wait until this
+   * process gossips `harmless` (the peers know all its leases), or until its leases have expired.
    */
   announce(): void {
     const { node, coordinator } = this.parts
@@ -102,8 +102,9 @@ export class StoreSwitch {
   }
 
   /**
-   * Warns at shutdown if the record's mark should have been cleared but may not be. This may be the
-   * last process that could have cleared it.
+   * Warns at shutdown if the coordinator's record may still say that every process uses the
+   * coordinator, although a process without it runs or is taking over. This may be the last process
+   * that could have corrected the record.
    */
   warnIfStillMarked(): void {
     const { agreement, node } = this.parts
@@ -120,8 +121,8 @@ export class StoreSwitch {
     if (!node.isStarted) return void machine.step(node.clock.now(), this.facts(false))
     const wasRegistered = machine.state === 'registered'
     this.copier.advance()
-    // Claims that only crashed processes knew are lost (invariant 3). Warn now, because the
-    // recovery that would warn may never happen.
+    // Claims that only crashed processes knew are lost (invariant 3). Warn now, because the change
+    // of epoch that would normally warn may never happen.
     if (machine.step(node.clock.now(), this.facts(reservations.areComplete)))
       peers.warnOfLostClaims()
     const { asksPeers, reports } = STATES[machine.state]
@@ -181,8 +182,8 @@ export class StoreSwitch {
   }
 
   /**
-   * Whether this is the last process with the coordinator, and is leaving to a successor that may
-   * have none. Such a successor may not have joined and announced itself yet.
+   * Whether this is the last process with the coordinator, and is leaving while a remaining process
+   * may have no coordinator. That process may not have joined and announced its store yet.
    */
   private get leavesToVoter(): boolean {
     const { membership, state, view, phase } = this.parts.node

@@ -5,8 +5,8 @@
 import { STUCK_MS } from '../../runtime/member/messages.ts'
 
 /**
- * The minimum wait for a member. A member that is blocked for less than this never endangers
- * safety, however short its lease is.
+ * The minimum time that a process without a coordinator waits for a member's leases to expire. So a
+ * member that is blocked for less than this never endangers safety, however short its lease is.
  */
 const SHORTEST_WAIT_MS = 10_000
 const NEVER = Number.NEGATIVE_INFINITY
@@ -109,8 +109,9 @@ export class UnregisteredMembers {
 }
 
 /**
- * When a process without a coordinator may stop waiting for a member. The wait also counts from
- * that process's own announcement, so that a stalled member has time to hear of it.
+ * Returns the time at which a process without a coordinator may stop waiting for a member's leases
+ * to expire. The wait also counts from when that process announced that it has no coordinator, so
+ * that a stalled member has time to receive the announcement.
  */
 function endOfWait({ leaseMs, renewsUntil }: Member, announcedAt: number): number {
   return Math.max(renewsUntil, announcedAt - STUCK_MS) + Math.max(leaseMs, SHORTEST_WAIT_MS)

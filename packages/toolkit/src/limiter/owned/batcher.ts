@@ -2,15 +2,16 @@ import type { Clock } from '../../runtime/runtime.ts'
 import type { OwnerPeers } from './peers.ts'
 
 /**
- * The maximum number of takes in one request, which keeps it far below the size limit for requests.
+ * The maximum number of rate limit operations in one request, which keeps the request far below the
+ * size limit.
  */
 export const MAX_BATCH = 1_000
 
 /** A callback for the owner's result. It receives undefined if the owner did not answer in time. */
 export type ResultCallback<Result> = (result: Result | undefined) => void
 /**
- * Sends a batch to a member. It must call `deliver` exactly once for the whole batch, so that
- * nothing else runs between a timeout and the local counting of the batch's takes.
+ * Sends a batch to a member. The function must call `deliver` exactly once for the whole batch.
+ * After a timeout, the batch's operations are then counted locally before any other code runs.
  */
 type Send<Take, Result> = (
   member: string,
@@ -20,15 +21,18 @@ type Send<Take, Result> = (
 ) => Promise<void>
 
 interface Batch<Take, Result> {
-  /** The digest of the key owners at the time when the batch's first take was routed. */
+  /**
+   * The digest of the list of key owners at the time when the batch's first operation was routed.
+   */
   readonly view: string
   readonly takes: Take[]
   readonly callbacks: ResultCallback<Result>[]
 }
 
 /**
- * Batches takes by owner. A take is sent at once if no other is in flight, and otherwise at the end
- * of the turn of the event loop. So the busier a server is, the more takes share a request.
+ * Batches rate limit operations (takes) by the owner of their key. A take is sent at once if no
+ * other is in flight, and otherwise at the end of the turn of the event loop. So the busier a
+ * server is, the more takes share a request.
  */
 export class TakeBatcher<Take, Result> {
   private readonly clock: Clock

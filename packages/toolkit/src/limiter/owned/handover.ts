@@ -7,8 +7,8 @@ import type { OwnerPeers } from './peers.ts'
 import { decode, encode, keyCodec } from './wire.ts'
 
 /**
- * The fraction of a take's timeout that a fetch may use. The take waits for the fetch, and must
- * still be answered in time.
+ * The fraction of an operation's timeout that may be spent fetching the key's entry from its former
+ * owner. The operation waits for that fetch, and must still be answered in time.
  */
 const FETCH_PART = 0.6
 const STORE_MS = 2_000
@@ -87,8 +87,9 @@ export class CountHandover<Copy extends Keyed> {
   }
 
   /**
-   * Saves the local counts of these keys as "last seen" counts. No other process may know them, and
-   * their new owner can stall or crash too.
+   * Copies the local counts of these keys into `LastSeen`, from which this process continues
+   * counting if an owner does not answer. No other process may know these counts, and their new
+   * owner can stall or crash too.
    */
   remember(keys: readonly Keyed[], knownTo: string | undefined): void {
     for (const { key } of keys) {
@@ -98,10 +99,10 @@ export class CountHandover<Copy extends Keyed> {
   }
 
   /**
-   * Called when takes are sent to another owner. If the keys' entries may not have reached that
-   * owner yet, their local counts are saved as "last seen" counts.
-   * @param view the digest of the owners when the takes were routed. If it has changed since, the
-   * keys may be ours again.
+   * Called when operations are sent to another owner. If their keys' entries may not have reached
+   * that owner yet, the local counts are copied into `LastSeen`, in case the owner does not answer.
+   * @param view the digest of the owners when the operations were routed. If it has changed since,
+   * the keys may be ours again.
    */
   overtaken(takes: readonly Keyed[], view: string): void {
     if (!this.isDone || view !== this.peers.view) this.remember(takes, undefined)
@@ -117,8 +118,8 @@ export class CountHandover<Copy extends Keyed> {
 
   announce(): void {
     const { progress } = this.peers
-    // Reporting `empty` means that a membership change causes no messages in an application without
-    // limiters.
+    // Report `empty` if there are no entries, so that a membership change causes no messages in an
+    // application without limiters.
     if (this.table.size === 0) progress.report('empty')
     else if (this.pending.size > 0) progress.report('left over')
     else progress.report(this.isDone ? 'done' : 'sending')

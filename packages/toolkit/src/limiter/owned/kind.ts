@@ -66,8 +66,8 @@ export interface Kind<Take, Result, Copy> extends Scope {
   readonly table: Table<Take, Result, Copy>
   readonly takes: Codec<Take>
   /**
-   * The codec for an owner whose release does not remember last seen counts. Only needed if that
-   * release cannot read `takes`.
+   * The codec for an owner of an earlier release, which does not remember the counts that it saw
+   * for other owners' keys. Only needed if that release cannot read the `takes` codec.
    */
   readonly earlierTakes?: Codec<Take>
   /**

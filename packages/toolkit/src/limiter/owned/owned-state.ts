@@ -24,8 +24,8 @@ import { addressed, decode, decodeCount, encode, FORWARDED, viewFor } from './wi
  */
 export const ANSWER_MS = 50
 /**
- * The number of round trips that a take's timeout allows for. While counts are moving, the owner
- * has to ask another process, which may be further away.
+ * The number of round trips that the timeout of a rate limit operation allows for. While counts are
+ * moving to new owners, the owner has to ask another process, which may be further away.
  */
 const ROUND_TRIPS = 3
 /**
@@ -75,8 +75,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   private readonly own: TakeBatcher<Take, Result>
   private readonly forwarded: TakeBatcher<Take, Result>
   /**
-   * The promise of the latest takes that are waiting for a fetch. Later takes queue behind it, to
-   * keep their order.
+   * The promise of the latest operations that are waiting for entries to be fetched from former
+   * owners. Later operations queue behind it, to keep their order.
    */
   private queue: Promise<unknown> | undefined
   private readonly warnings = new WarningInterval()
@@ -106,7 +106,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     peers.respond(peers.handlers.count, decoded, ({ view: head, takes }, caller) => {
       const view = viewFor(peers.instanceOf(node.self.name), head)
       // The request is addressed to an earlier process with our name. We lack the counts that the
-      // caller sent to that process, so return no results, which makes the caller count alone.
+      // caller sent to that process, so return no results, which makes the caller count locally.
       if (view === undefined) return encoded([])
       if (view === peers.view && this.isSettled) {
         const { isDone } = this.recovery
@@ -161,8 +161,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Forwards takes to the owners of their keys. Their sender sees different owners than we do, so
-   * the entries may have moved away from this process.
+   * Forwards operations to the owners of their keys. The sender's list of owners differs from ours,
+   * so the keys' entries may have moved away from this process.
    */
   forward(takes: readonly Take[]): Promise<Result[]> {
     const count = (take: Take): Promise<Result> =>
@@ -192,9 +192,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Forwards a caller's takes, unless the caller has given up. It has then counted them locally,
-   * and will send that count to the new owner, so forwarding would count them twice. Counting them
-   * here is safe, because they only add to a copy, and copies are never added up.
+   * Forwards a caller's operations to their owners, unless the caller has given up. In that case
+   * the caller has counted them locally and will send that count to the new owner, so forwarding
+   * would count them twice. They are counted here instead. That is safe because this process's
+   * count reaches the owner only as a copy, and copies are never added up.
    */
   private async forwardFor(caller: Caller | undefined, takes: readonly Take[]): Promise<Result[]> {
     const { kind, node, peers } = this
@@ -241,10 +242,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const owner = peers.instanceOf(member)
     const remembers = peers.remembers(member)
     // We cannot send our last seen counts to an owner whose release is still unknown. So note which
-    // keys have used up their limits, and ignore its answers for those.
+    // keys have used up their limits, and ignore that owner's answers for those keys.
     const refused = remembers || peers.isKnown(member) ? undefined : this.usedUpAmong(takes)
-    // Forwarded takes are not announced here if they are late. The process that made them does
-    // that.
+    // If the owner answers late, the waiting operations are announced to the other processes.
+    // Forwarded operations are left out, because the process that made them announces them.
     const announced = () => (isForwarded ? [] : takes.map((take) => kind.asWindowTake(take)))
     const waiting = lateTakes.begin(member, sentAt + timeoutMs / 2, announced)
     let results: (Result | undefined)[] | undefined
@@ -311,8 +312,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     // An owner that is only slow will still count these takes. An owner without a link has to be
     // sent the counts later.
     const willCount = node.canReach(member)
-    // If a key has become ours during the wait, its last seen count has moved into the table. Copy
-    // it back for counting alone.
+    // If this process has become a key's owner during the wait, the key's last seen count has moved
+    // into the table. Copy it back into `LastSeen`, from which unanswered operations are counted.
     this.handover.remember(takes, undefined)
     const knownTo = willCount ? owner : undefined
     for (const take of takes) seen.unanswered(kind.asWindowTake(take), knownTo)

@@ -40,9 +40,9 @@ export class OwnerPeers {
   }
 
   /**
-   * The processes that own keys. Without owners, each process would allow a whole limit. So the
-   * list is only empty below `minimum` if a release up to 0.5 is present, because those releases
-   * hand nothing over below it.
+   * The processes that own keys. If the list is empty, each process counts on its own and allows
+   * the whole limit. So it is empty only if there are fewer processes than `minimum` and one of
+   * them runs a release up to 0.5, because those releases hand over no counts below `minimum`.
    */
   get owners(): readonly string[] {
     const { view } = this.node
@@ -100,14 +100,15 @@ export class OwnerPeers {
   }
 
   /**
-   * Whether the member is known not to remember last seen counts. Unlike `!remembers`, this is
-   * false until the member's state has arrived.
+   * Whether the member is known to run an earlier release, which does not remember the counts that
+   * it saw for other owners' keys. Unlike `!remembers`, this is false until the member's state has
+   * arrived.
    */
   isEarlierRelease(member: string): boolean {
     return this.node.capabilities.lacks(member, this.remembersCounts)
   }
 
-  /** The other processes whose release remembers last seen counts. */
+  /** The other processes whose release remembers the counts that it saw for other owners' keys. */
   get remembering(): string[] {
     const { view, self } = this.node
     return view.active.flatMap(({ name }) =>

@@ -53,7 +53,7 @@ export class Progress {
   private stage: Stage = 'empty'
   /** The digest of the owners to which `stage` applies. */
   private stageView = ''
-  /** Incremented whenever an answer in flight may have become outdated. */
+  /** Incremented whenever the reply to a pending progress request may have become outdated. */
   private resets = 0
   private cached: readonly string[] | undefined
 
@@ -151,8 +151,9 @@ export class Progress {
   }
 
   /**
-   * Forgets that a process was settled when it, or this process, stops being an owner. The other
-   * one then takes over keys that it will have to return later.
+   * Forgets that another process has finished its handover to this one, when either of the two
+   * stops being an owner. The remaining owner then takes over keys that it may have to return
+   * later.
    */
   private followView(): void {
     const { self } = this.node

@@ -2,8 +2,8 @@ import { BYTES } from '../../codec/values.ts'
 import type { ClusterNode } from '../../node/node.ts'
 
 /**
- * The number of samples for the median. Five ignore a single pause, and reflect a new network route
- * after three answers.
+ * The number of samples for the median. With five, the median ignores a single pause, and reflects
+ * a new network route after three answers.
  */
 const SAMPLES = 5
 /**

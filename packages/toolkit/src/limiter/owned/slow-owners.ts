@@ -7,7 +7,7 @@ import type { ClusterNode } from '../../node/node.ts'
  * less is a normal pause or restart.
  */
 const LASTING = { timeouts: 3, ms: 3_000 }
-/** An owner has recovered when no take has timed out for this long. */
+/** A slow owner counts as recovered when no request to it has timed out for this long. */
 const RECOVERED_MS = 10_000
 
 interface TimeoutStreak {

@@ -16,8 +16,8 @@ import { type KeyState, type Tally, tallyCodec } from './tally.ts'
 
 const MAX_KEYS = 100_000
 /**
- * How long an entry without a count is kept. It is only needed by other takes that timed out at the
- * same time.
+ * How long an entry without a count is kept. It is only needed by other operations on the key that
+ * timed out at the same time.
  */
 const EMPTY_MS = 1_000
 /**
@@ -49,11 +49,13 @@ interface SeenCount {
   isBlocked: boolean
   isUsedUp: boolean
   /**
-   * Takes that were sent before this time are refused even if the owner allows them. See
-   * `overrules`.
+   * Operations that were sent before this time are refused even if the owner allows them, because
+   * the owner may not have caught up after a stall. See `overrules`.
    */
   refusesUntil: number | undefined
-  /** The logical time with which resets are compared. See `Tally.stamp`. */
+  /**
+   * A logical time such that any later reset of the key invalidates this entry. See `Tally.stamp`.
+   */
   stamp: number
   setAt: number | undefined
   endsAt: number
@@ -63,8 +65,8 @@ interface SeenCount {
    */
   isEndGuessed: boolean
   /**
-   * The instance id of the owner whose own count includes all of this. Any other owner has to be
-   * sent this entry.
+   * The instance id of the owner whose own count already includes everything in this entry. Any
+   * other owner has to be sent the entry.
    */
   knownTo: string | undefined
 }
@@ -113,13 +115,13 @@ export class LastSeen {
   private readonly usedUp: Expiring<SeenCount>
   private readonly pending: Expiring<PendingReset>
   /**
-   * The resets that owners have confirmed. They are kept because announcements of earlier takes may
-   * still arrive.
+   * The resets that owners have confirmed. They are kept because another process may still report
+   * operations from before the reset, which must not be counted.
    */
   private readonly confirmed: Expiring<{ readonly setAt: number; readonly endsAt: number }>
   /**
-   * The part of this process's share that `hold` has set aside, by key. Only takes that are waiting
-   * for an answer have entries.
+   * By key, the part of this process's share of the limit that `hold` has set aside. A key has an
+   * entry only while operations on it are waiting for the owner's answer.
    */
   private readonly held = new Map<string, { takes: number; share: number }>()
 
@@ -211,10 +213,11 @@ export class LastSeen {
   }
 
   /**
-   * Counts a take locally, because its owner did not answer. The processes may not hear from each
-   * other either, so each allows only its share of the limit, although a first take always fits. An
-   * adapter's take without a limit has no share: the host library sees only the hits that really
-   * happened, because it may block a client for a long time.
+   * Counts an operation locally, because the key's owner did not answer. The processes may not hear
+   * from each other either, so each allows only its share of the limit, although the first
+   * operation always fits. No share applies to an adapter's operation without a limit. The
+   * adapter's library may block a client for a long time, so it must see only the hits that really
+   * happened.
    */
   countAlone(made: Take, processes: number): Counted {
     const now = this.clock.now()
@@ -242,9 +245,9 @@ export class LastSeen {
   }
 
   /**
-   * Returns the takes that would change a count if this process had to count them locally. Their
-   * part of this process's share is set aside until `release`, so that later takes are not
-   * announced against the same part.
+   * Returns the operations that would change a count if this process had to count them locally.
+   * Their cost is set aside from this process's share of the limit until `release` is called. So
+   * the operations that it announces to other processes never add up to more than its share.
    */
   hold(takes: readonly Take[], processes: number): HeldShare {
     const now = this.clock.now()
@@ -275,8 +278,8 @@ export class LastSeen {
   }
 
   /**
-   * Replaces a guessed window end with the owner's. The count is kept, because the owner may not
-   * have processed all late takes yet.
+   * Replaces the guessed end of a key's window with the end that the owner reported. The local
+   * count is kept, because the owner may not have processed all the operations that timed out.
    */
   correctGuess(key: string, resetAfterMs: number): void {
     const now = this.clock.now()
@@ -352,9 +355,10 @@ export class LastSeen {
   }
 
   /**
-   * Returns the pending reset to send to an owner. A later owner may not know the reset's logical
-   * time, and would apply it again. So it only gets another process's reset together with a count
-   * that follows the reset. Otherwise, the process that made the reset hands it over itself.
+   * Returns the pending reset to send to an owner. If another process sent the reset to an earlier
+   * owner, the new owner may not know the reset's logical time, and would apply it again. So such a
+   * reset is only returned if there is also a count from after the reset. Otherwise, the process
+   * that made the reset hands it over itself.
    */
   private pendingFor(now: number, key: string, owner?: string): PendingReset | undefined {
     const reset = this.pending.get(now, key)
@@ -364,8 +368,9 @@ export class LastSeen {
   }
 
   /**
-   * Whether an owner's report about a key is up to date, which it is not if the owner has yet to
-   * process a pending reset. An accepted report also confirms the reset that it follows.
+   * Whether an owner's report about a key is up to date. It is outdated if the owner has yet to
+   * process a pending reset. If the report is accepted, the key's last reset is recorded as
+   * confirmed.
    */
   private accepts(now: number, key: string, setAt?: number, owner?: string): boolean {
     if (this.hasPendingResets) {
@@ -397,11 +402,12 @@ export class LastSeen {
       if (known !== undefined) this.tableOf(known).delete(key)
       return
     }
-    // When the map is full, skip a key with a count of 1 or less. It is worth less than any count
-    // that it would evict.
+    // When the map is full, skip a new key with a count of 1 or less. Storing it would evict a
+    // count that is at least as useful.
     if (known === undefined && count <= 1 && !isUsedUp && this.open.isFull) return
     const seen = known ?? this.create(at, key, resetAfterMs, isUsedUp)
-    // Late takes beyond the owner's count were refunded, or belonged to an earlier window.
+    // If the total of unanswered operations exceeds the owner's count, the excess was refunded or
+    // belonged to an earlier window.
     seen.late = Math.min(seen.late, count)
     seen.count = count
     seen.isBlocked = isBlocked
@@ -410,7 +416,8 @@ export class LastSeen {
     seen.endsAt = at + resetAfterMs
     seen.isEndGuessed = false
     seen.knownTo = owner
-    // If the owner itself has found the key used up, its later answers are never overruled.
+    // If the owner itself reports that the key has used up its limit, trust its later answers:
+    // `overrules` never rejects them.
     seen.refusesUntil = isUsedUp ? Number.NEGATIVE_INFINITY : undefined
     this.classify(at, key, seen, isUsedUp)
   }
@@ -491,8 +498,9 @@ function shareOf({ cost, limit }: Take, processes: number): number {
 }
 
 /**
- * Whether an entry began with unanswered takes and shows less than `state`. Only such an entry
- * may be replaced: a lower count from an owner may be the result of a reset.
+ * Whether an entry was created by operations that the owner left unanswered, and has a lower count
+ * than `state` or misses its block. Only such an entry may be replaced by `state`. A lower count
+ * that came from an owner may be the result of a reset.
  */
 function isGuessBelow({ isEndGuessed, count, late }: SeenCount, state: KeyState): boolean {
   return isEndGuessed && (state.isBlocked || Math.max(count, late) < state.count)

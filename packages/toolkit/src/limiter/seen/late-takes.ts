@@ -14,10 +14,14 @@ export interface WaitingBatch {
   readonly dueAt: number
   readonly takes: () => readonly Take[]
   /**
-   * The batch's position among the announcements of all processes. Undefined until it is announced.
+   * The Lamport time that orders this batch among the unanswered batches that all processes
+   * announce. Undefined until the batch is announced.
    */
   order: number | undefined
-  /** The takes of the batch that were announced. */
+  /**
+   * The operations of this batch that were announced to the other processes because the owner's
+   * answer was late.
+   */
   held?: HeldShare
 }
 
@@ -28,7 +32,10 @@ interface Announcement {
   readonly takes: readonly Take[]
 }
 
-/** Tracks the takes that this process has announced for one owner, and has not counted yet. */
+/**
+ * Tracks the operations that one owner has left unanswered, and that this process has announced to
+ * the other processes but not counted yet.
+ */
 interface UndecidedTakes {
   announcements: number
   /**
@@ -66,8 +73,8 @@ export class LateTakes {
       const announcement = { ...received, from }
       const undecided = this.undecided.get(received.owner)
       undecided?.held.push(announcement)
-      // Apply resets immediately, because the next takes must count after them. Applying one again
-      // later has no effect.
+      // Apply announced resets immediately, because the next operations must be counted after them.
+      // Applying a reset again later has no effect.
       const isDue = (take: Take) => !undecided || (take.at !== undefined && overwrites(take))
       this.count({ ...announcement, takes: received.takes.filter(isDue) })
     })
@@ -132,8 +139,9 @@ export class LateTakes {
   }
 
   /**
-   * @param isOnTime if false, other processes may already have decided their takes, so all of
-   * theirs come first
+   * Tells the other processes about a batch whose owner has not answered yet.
+   * @param isOnTime if false, other processes may already have decided their own operations, so all
+   * their operations are ordered before this batch
    */
   private announce(waiting: WaitingBatch, isOnTime: boolean): void {
     const { peers } = this

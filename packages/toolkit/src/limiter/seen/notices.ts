@@ -72,9 +72,9 @@ export class Notices {
   }
 
   /**
-   * Counts a caller's takes, and makes sure that the caller gets the resulting notices only after
-   * its answer. If it read such a notice first and then timed out, it would count those takes a
-   * second time.
+   * Counts a caller's operations, and makes sure that the caller gets the resulting notices only
+   * after its answer. If the caller read such a notice first and then timed out, it would count
+   * those operations a second time.
    */
   countFor<Take, Result>(
     caller: string | undefined,
@@ -133,8 +133,8 @@ export class Notices {
     const others = remembering.filter((member) => member !== caller)
     this.sendChanges(others, changes)
     if (caller !== undefined && remembering.includes(caller)) {
-      // A key that was just set or deleted can go to the caller at once, because its count includes
-      // no take that the caller could add again.
+      // The notice about a key that was just set or deleted can go to the caller ahead of its
+      // answer. The key's count includes no operation that the caller could add again.
       const waits = ([key]: Change): boolean =>
         key !== urgentKey && this.table.keyStateOf(key) !== undefined
       const [first, later] = [changes.filter((each) => !waits(each)), changes.filter(waits)]

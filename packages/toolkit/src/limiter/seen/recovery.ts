@@ -85,8 +85,8 @@ export class CountRecovery {
   }
 
   /**
-   * Sends an owner the counts that it lacks for these takes' keys, ahead of the takes. They must
-   * not wait until `run` reaches those keys.
+   * Before operations are sent to an owner, sends it the counts that it lacks for their keys. Those
+   * counts cannot wait until the background pass in `run` reaches the keys.
    */
   sendAhead(member: string, owner: string, takes: readonly Keyed[]): void {
     const { peers, seen } = this
@@ -130,8 +130,8 @@ export class CountRecovery {
   }
 
   /**
-   * Whether every owner has all the counts that this process saw. If so, takes can skip looking up
-   * their keys.
+   * Whether every owner has all the counts that this process saw. If so, an operation need not
+   * check whether its key has a count that the owner lacks.
    */
   get isDone(): boolean {
     return !this.isRunning && this.doneView === this.view

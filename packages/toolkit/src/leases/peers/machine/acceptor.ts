@@ -22,23 +22,26 @@ export class Acceptor {
   /** The epoch to which `table` belongs. */
   installed: Epoch | undefined
   /**
-   * The number of the latest proposal for which this acceptor was sealed, or which it has
-   * installed.
+   * The number of the latest proposed epoch that this acceptor has installed, or for which it was
+   * sealed (stopped voting in earlier epochs).
    */
   promised = 0
-  /** When the proposer that sealed this acceptor last sent a request. */
+  /**
+   * When this acceptor last received a request from the proposer that sealed it, that is, made it
+   * stop voting until the proposed epoch begins.
+   */
   sealedAt = Number.NEGATIVE_INFINITY
   /**
-   * True if this process was stalled for so long that the other processes may have run a recovery
-   * without it.
+   * True if this process was stalled for so long that the other processes may have given up on it
+   * and started a new epoch without it (a recovery).
    */
   isDoubtful = false
   private readonly host: Host
   private readonly epochs: Epochs
   private readonly claims: ClaimLog
   /**
-   * The number of the first proposal that sealed this acceptor after its stall, and so knows that
-   * it is doubtful.
+   * The number of the first proposal that sealed this acceptor after its stall. That proposer knows
+   * of the stall, because the acceptor's reply had `isDoubtful` set.
    */
   private doubtReportedTo = 0
   private wokeAt = Number.NEGATIVE_INFINITY
@@ -55,8 +58,8 @@ export class Acceptor {
   }
 
   /**
-   * The epoch in which this acceptor votes. Undefined if it is sealed, or has not installed the
-   * current epoch.
+   * The epoch in which this acceptor votes. Undefined if it has stopped voting for a change of
+   * epoch, or has not installed the current epoch.
    */
   get epoch(): Epoch | undefined {
     const { installed } = this
@@ -64,7 +67,9 @@ export class Acceptor {
     return installed?.number === latest ? installed : undefined
   }
 
-  /** Whether this acceptor has been sealed for a proposed epoch that has not begun yet. */
+  /**
+   * Whether this acceptor has stopped voting because of a proposed epoch that has not begun yet.
+   */
   get isSealed(): boolean {
     return this.promised > (this.epochs.current?.number ?? 0)
   }
@@ -76,8 +81,9 @@ export class Acceptor {
   }
 
   /**
-   * Sends the leader a renewal if this acceptor is doubtful. No recovery happens without a running
-   * leader taking part, so the leader's reply proves that this acceptor has missed none.
+   * After a long stall, checks whether the other processes have started a new epoch without this
+   * acceptor (a recovery), by sending the leader a renewal. A running leader takes part in every
+   * recovery, so a reply from the leader proves that this acceptor has missed none.
    */
   askAboutDoubt(): void {
     const { host, epoch } = this
@@ -98,8 +104,8 @@ export class Acceptor {
   seal(proposal: Epoch): boolean {
     if (proposal.number < this.promised) return false
     this.epochs.merge({ open: [proposal], current: 0, established: 0 })
-    // Only a new proposal is sure to learn of the doubt. A proposer that repeats its request may
-    // already have counted a reply from before the stall.
+    // Only the proposer of a new proposal is sure to see `isDoubtful` in our reply. A proposer that
+    // repeats its request may already have counted a reply from before our stall.
     if (proposal.number > this.promised) this.doubtReportedTo = proposal.number
     this.promised = proposal.number
     this.sealedAt = this.host.now()
@@ -117,8 +123,8 @@ export class Acceptor {
   }
 
   /**
-   * Drops this acceptor's leases. Called when an established epoch, of which this process is not an
-   * acceptor, has taken them over.
+   * Drops this acceptor's leases. Called once a majority of a later epoch's acceptors has taken
+   * over the leases, if this process is not an acceptor of that epoch.
    */
   retire(): void {
     this.table = new LeaseTable()
@@ -140,8 +146,8 @@ export class Acceptor {
   }
 
   /**
-   * Renews the sender's leases. A renewal counts in whichever epoch it arrives, so that a busy
-   * holder does not have to retry after a change of epoch.
+   * Renews the sender's leases. A renewal counts in whichever epoch it arrives, so that a holder
+   * whose event loop is often blocked does not have to retry after a change of epoch.
    */
   onRenew(from: string, renewal: Body<'renew'>): void {
     const { host, epoch, epochs, isDoubtful } = this

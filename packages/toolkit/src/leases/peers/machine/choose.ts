@@ -44,9 +44,10 @@ export function chooseAcceptors(
   const isAlone = (peer: Peer): boolean => ![...chosen].some((each) => each.host === peer.host)
   fill(count, staying, (peer) => isWanted(peer) && isAlone(peer))
   fill(count, staying, isWanted)
-  // If the leader would be the only acceptor, add a busy holder. It could not replace a lone
-  // acceptor before its lease ends, but as one of two acceptors it can renew with its own vote.
-  // Skip a holder that blocks too long to keep its leases, since it would only delay their expiry.
+  // If the leader would be the only acceptor, add a lease holder even though it often blocks its
+  // event loop. If a lone acceptor failed, such a holder could not replace it before the lease
+  // ends. As one of two acceptors, the holder can renew with its own vote. Skip a holder that
+  // blocks too long to keep its leases, since adding it would only delay their expiry.
   fill(2, staying, (peer) => isFit(peer) && liveness.stepsFit(peer.id, leaseLeftMs(peer.id)))
   fill(minimum, living, isFit)
   return [...chosen].map(({ id }) => id)

@@ -69,7 +69,7 @@ export class ClaimClient {
 
   /**
    * Ignores replies to the requests sent so far. Called after a long stall, during which the other
-   * processes may have run a recovery without this one.
+   * processes may have started a new epoch without this process.
    */
   doubt(): void {
     this.wokeAt = this.host.holderNow()

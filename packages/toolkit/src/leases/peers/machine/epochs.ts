@@ -9,16 +9,17 @@ export interface Epoch {
   readonly acceptors: readonly string[]
   readonly minimum: number
   /**
-   * The number of the first epoch, or of the latest epoch that began with a recovery. Each side of
-   * a network split has its own lineage.
+   * The number of the first epoch, or of the latest epoch that began without a majority of the
+   * previous acceptors (a recovery). Each side of a network split therefore has its own lineage.
    */
   readonly lineage: number
 }
 
 /**
- * A process's knowledge of the epochs. An epoch is always sent together with its history. A process
- * that knew only an epoch which is not yet established would be satisfied with that epoch's
- * majority, and would miss the decisions of the earlier epochs.
+ * A process's knowledge of the epochs. An epoch is always sent together with its history, because
+ * its acceptors may not have taken over the state of the earlier epochs yet. A process that knew
+ * only the new epoch would then ask only that epoch's majority, and would miss the earlier
+ * decisions.
  */
 export interface History {
   readonly open: readonly Epoch[]
@@ -86,8 +87,8 @@ export class Epochs {
   merge(history: History): void {
     const { open, current, established } = history
     this.established = Math.max(this.established, established)
-    // A proposal only gets its final lineage when it begins, so prefer the record of a begun epoch
-    // to that of its proposal.
+    // An epoch's `lineage` is final only once the epoch has begun. So prefer the record of the
+    // running epoch to the record of its proposal.
     const begun = begunOf(history)
     if (begun !== undefined && current > (this.current?.number ?? 0)) this.current = begun
     const byNumber = new Map([...open, ...this.open].map((each) => [each.number, each]))

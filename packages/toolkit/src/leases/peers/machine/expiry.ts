@@ -3,7 +3,9 @@ import type { Host } from './host.ts'
 import type { LeaseTable } from './lease-table.ts'
 import type { Body } from './messages.ts'
 
-/** A period, on the leader's clock, in which an owner's session had expired at one acceptor. */
+/**
+ * A period, on the leader's clock, in which all leases of one owner had expired at one acceptor.
+ */
 type Gap = readonly [from: number, to: number]
 
 const ASK_INTERVAL_MS = 50
@@ -65,8 +67,8 @@ export class Expiry {
   onExpired(from: string, { stamp, owners }: Body<'expired'>): void {
     const now = this.host.now()
     for (const [owner, leftMs] of owners) {
-      // The acceptor read its table at some time between `stamp` and now, so take the period that
-      // is certain in either case.
+      // The acceptor read its table at an unknown time between `stamp` and now. Record only the
+      // period in which the leases were expired wherever that time lies.
       this.gaps.get(owner)?.set(from, [now + leftMs, stamp])
       this.decide(owner)
     }

@@ -70,8 +70,8 @@ export interface Host {
    */
   announce(history: History | undefined): void
   /**
-   * Announces to all processes that the leader of this lineage has every claim that this process
-   * knows.
+   * Announces to all processes that the current leader has every claim that this process knows.
+   * `lineage` identifies that leader's side of a network split.
    */
   announceMerged(lineage: number): void
   /**
@@ -80,8 +80,8 @@ export interface Host {
    */
   mergedInto(id: string): number | undefined
   /**
-   * Reports that a recovery has ended, and that any claim which only the `lost` acceptors knew is
-   * forgotten.
+   * Reports that a new epoch has begun without a majority of the previous acceptors (a recovery).
+   * Any claim that only the `lost` acceptors knew is forgotten.
    */
   recovered(lost: readonly string[]): void
 }

@@ -14,8 +14,8 @@ import { type Waiter, WaitQueues } from './wait-queues.ts'
  */
 const MAX_LEASE_BYTES = 10 * 2 ** 20
 /**
- * The largest quorum whose votes are collected along a chain. For a larger quorum, sending to all
- * acceptors at once is faster.
+ * The largest quorum whose votes are collected by passing one message from acceptor to acceptor.
+ * For a larger quorum, sending to all acceptors at once is faster.
  */
 const LONGEST_CHAIN = 3
 /** How often the leader asks the holder of a contended lease whether it still holds the lease. */
@@ -35,8 +35,8 @@ export class Leader {
   private readonly queues: WaitQueues
   private readonly expiry: Expiry
   /**
-   * Grants that only the acceptors on one chain have seen, by name. The next tick sends those that
-   * are still held to all acceptors.
+   * Grants that were sent to only enough acceptors for a quorum, by name. The next tick sends the
+   * grants that are still held to all acceptors.
    */
   private readonly unspread = new Map<string, Waiter>()
   /** Leases that have ended since the last tick. */
@@ -167,8 +167,9 @@ export class Leader {
   }
 
   /**
-   * Whether new grants are on hold after a recovery, so that the lease of a holder on the other
-   * side of a network split can expire first.
+   * Whether new grants are on hold because this epoch began without a majority of the previous
+   * acceptors. The hold lets the lease of a holder on the other side of a network split expire
+   * first.
    */
   private get areGrantsOnHold(): boolean {
     return this.host.now() < this.table.holdUntil
@@ -233,15 +234,16 @@ export class Leader {
   private nextToken({ name, floor }: Body<'acquire'>): number {
     const { table, tokens } = this
     const lowest = floor > 0 ? floor : Math.floor(this.host.wallNow()) * 1_000
-    // Also consider the tokens that other processes reported. After a recovery, a former holder may
-    // have been the only one to know the name's last token.
+    // Also consider the tokens that other processes reported. If a majority of the acceptors was
+    // lost, a former holder may have been the only process to know the name's last token.
     const highest = Math.max(table.highestToken, tokens.highestForeign, tokens.ownOf(name))
     return Math.max(highest + 1, lowest)
   }
 
   /**
-   * Sends a decision to the acceptors for their votes, either along one chain or to each acceptor
-   * separately. Returns whether every acceptor will see it.
+   * Sends a decision to the acceptors for their votes, either as one message that passes from
+   * acceptor to acceptor, or to each acceptor separately. Returns whether every acceptor will see
+   * the decision.
    */
   private propose(
     client: string,

@@ -28,7 +28,10 @@ export class Ticket {
   firstToken = 0
   /** The time from which the lease counts, on the holder's clock. */
   stamp = Number.NEGATIVE_INFINITY
-  /** The lineage of the epoch that granted the lease. */
+  /**
+   * The `lineage` of the epoch that granted the lease, which differs between the two sides of a
+   * network split.
+   */
   lineage = 0
   /** True if the other side of a network split has granted the same name with a higher token. */
   isOvertaken = false
@@ -54,7 +57,7 @@ export interface LeaderRequestOptions {
   readonly waitedMs?: number
   /**
    * True if the work already runs under a coordinator's lease. An older grant is then accepted,
-   * because asking for a fresher one would cost a busy holder another blocking step.
+   * because the work may block the event loop again before a fresher grant could be read.
    */
   readonly isRunning?: boolean
   /** The lowest acceptable token. */
@@ -82,7 +85,7 @@ const FRESH_MS = 300
 const RENEW_RETRY_MS = 300
 /**
  * The number of recent epochs whose renewal votes are counted. A deploy can change the epoch
- * several times while a busy holder is blocked once.
+ * several times while a holder's event loop is blocked.
  */
 const COUNTED_EPOCHS = 8
 
@@ -214,8 +217,8 @@ export class LeaseClient {
   }
 
   /**
-   * Starts counting renewal votes from an epoch. Earlier epochs keep counting, because a busy
-   * holder may read their votes only after it has learned of a later epoch.
+   * Starts counting renewal votes from an epoch. Votes from earlier epochs still count, because a
+   * holder whose event loop was blocked may read them only after it has learned of a later epoch.
    */
   countVotesOf(epoch: Epoch): void {
     if (this.votes.some((each) => each.epoch.number === epoch.number)) return
@@ -248,8 +251,9 @@ export class LeaseClient {
   }
 
   /**
-   * Repeats all pending requests in a new epoch. If the lineage has changed, the new acceptors may
-   * not know our leases, so each held lease is requested again too.
+   * Repeats all pending requests in a new epoch. If the epoch has another `lineage`, as after a
+   * network split or the loss of a majority, its acceptors may not know our leases. Each held lease
+   * is then requested again too.
    */
   onEpoch(): void {
     for (const ticket of this.requesting) {
@@ -265,7 +269,8 @@ export class LeaseClient {
 
   /**
    * Repeats pending renewals when an acceptor has left or failed. They may have been waiting only
-   * for that acceptor, and a busy holder might not get to its next retry in time.
+   * for that acceptor, and a holder that blocks its event loop might not get to its next retry in
+   * time.
    */
   onGone(id: string): void {
     if (this.renewals.size > 0 && this.epochs.current?.acceptors.includes(id)) this.sendRenewal()
@@ -274,8 +279,8 @@ export class LeaseClient {
   tick(): void {
     const now = this.host.holderNow()
     for (const ticket of this.held) this.dropIfOver(ticket, now)
-    // Repeat only the first queued request for each name. That keeps the others alive at the
-    // leader, and there may be thousands of them.
+    // Repeat only the first queued request for each name, because there may be thousands. That one
+    // request also keeps the leader from dropping our other requests for the name.
     const names = new Set<string>()
     for (const ticket of this.requesting) {
       const { request, name } = ticket
@@ -288,8 +293,9 @@ export class LeaseClient {
   }
 
   /**
-   * Completes the renewals whose leases have all been granted again by a new lineage. Such a grant
-   * is as good as a renewal, and saves a busy holder one round trip.
+   * Completes the pending renewals whose leases have all been granted again, as happens after a
+   * network split or the loss of a majority. Such a grant is as good as a renewal, and saves one
+   * round trip for a holder that often blocks its event loop.
    */
   private endCoveredRenewals(now: number): void {
     for (const { token } of this.requesting) if (token > 0) return

@@ -1,7 +1,10 @@
 import { Buffer } from 'node:buffer'
 import type { LeaseEntry, OwnerEntry, Snapshot } from './messages.ts'
 
-/** How long a session without leases is kept after it expires. */
+/**
+ * How long an owner's session (its group of leases) is kept after it has expired, if it has no
+ * leases left.
+ */
 const RETENTION_MS = 60_000
 /** The size of a lease in a snapshot, not counting its name. */
 const ENTRY_BYTES = 40

@@ -7,8 +7,9 @@ const PATIENCE_MS = 10_000
 /** Gossip reports a process as stuck once its event loop has been blocked for this long. */
 const STUCK_AFTER_MS = 2_000
 /**
- * A block of at least this length counts as long. Stuck reports arrive late, so waiting through a
- * second such block could exceed `PATIENCE_MS`.
+ * A process counts as blocked for long once its event loop has been blocked for this duration.
+ * Gossip reports a blocked process late, so waiting through a second such block could exceed
+ * `PATIENCE_MS`.
  */
 const LONG_STEP_MS = 3_500
 /**
@@ -38,8 +39,8 @@ const UNREACHABLE_MS = 4_000
 const GOODBYE_MS = 1_000
 const MAX_DEPARTED = 1_000
 /**
- * How long a departure is remembered. The departure of an acceptor of an open epoch is remembered
- * for longer.
+ * How long a departure is remembered. It is remembered for longer if the process was an acceptor of
+ * an epoch whose state may still be needed.
  */
 const DEPARTED_MS = 600_000
 
@@ -184,8 +185,8 @@ export class PeerLiveness {
   }
 
   /**
-   * Forgets a process's goodbye if gossip still lists the process and its link still works well
-   * afterwards. The goodbye then came from an earlier process with the same name.
+   * Forgets a process's goodbye if, `UNREACHABLE_MS` later, gossip still lists the process and its
+   * link still works. The goodbye must then have come from an earlier process with the same name.
    */
   noteListed(id: string): void {
     const departure = this.departed.get(id)
@@ -235,17 +236,18 @@ export class PeerLiveness {
   }
 
   /**
-   * Whether the process has confirmed its own goodbye. For invariant 6, a goodbye in gossip is not
-   * enough: it has no instance id, so an old goodbye could free the leases of a running process
-   * with the same name.
+   * Whether the process has confirmed its own goodbye, which is required before its leases are
+   * freed (invariant 6). A goodbye in gossip is not enough: it has no instance id, so an old
+   * goodbye could free the leases of a running process with the same name.
    */
   hasEnded(id: string): boolean {
     return this.departed.get(id)?.hasEnded === true
   }
 
   /**
-   * Whether a recovery may proceed without the process. A broken link alone is never enough
-   * (invariant 1), or the processes at both of its ends would each run a recovery.
+   * Whether a new epoch may begin without this process even if that leaves no majority (a
+   * recovery). A broken link alone is never enough (invariant 1), or the processes at both ends of
+   * the link would each run a recovery.
    */
   isLost(id: string): boolean {
     if (this.hasEnded(id)) return true
@@ -295,9 +297,9 @@ export class PeerLiveness {
   }
 
   /**
-   * Whether two of the process's recent blocks fit into `durationMs`, since a renewal spans two
-   * blocks. Each block must also be too short for the process to count as lost, or as an acceptor
-   * it would cause a recovery every time it blocks.
+   * Whether the process blocks its event loop briefly enough that two blocks fit into `durationMs`,
+   * since one renewal spans two blocks. Each block must also be too short for the process to count
+   * as lost. Otherwise, as an acceptor, it would cause a recovery every time it blocks.
    */
   stepsFit(id: string, durationMs: number): boolean {
     return this.longestStepOf(id) < Math.min(durationMs / 2, PATIENCE_MS)
@@ -321,8 +323,8 @@ export class PeerLiveness {
 }
 
 /**
- * Whether a status counts towards being lost. `absent` does not mean lost at once, because gossip
- * may simply not have told us about a new acceptor yet.
+ * Whether a process with this status will count as lost if the status lasts. An `absent` process is
+ * not lost at once, because gossip may simply not have told us about a new acceptor yet.
  */
 function isDown(status: Status): boolean {
   return status === 'stuck' || status === 'absent'

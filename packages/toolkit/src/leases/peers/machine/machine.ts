@@ -55,7 +55,10 @@ export class Machine {
   private readonly succession: Succession
   private readonly tokens = new Tokens()
   private leading: { readonly leader: Leader; readonly followers: Followers } | undefined
-  /** When this process last sent its sealed state to a proposer, on the holder's clock. */
+  /**
+   * When this process last stopped voting and sent its state to the proposer of a new epoch, on the
+   * holder's clock.
+   */
   private reportedAt = Number.NEGATIVE_INFINITY
   private sweptAt = Number.NEGATIVE_INFINITY
   private readonly handlers: Handlers = {
@@ -125,8 +128,8 @@ export class Machine {
   }
 
   /**
-   * Whether other processes still need this one: it is an acceptor of an open epoch, or has claims
-   * that the leader may lack.
+   * Whether other processes still need this one: it is an acceptor of an epoch whose state may not
+   * have been taken over yet, or it has claims that the leader may lack.
    */
   get isNeeded(): boolean {
     const isAcceptor = ({ acceptors }: Epoch): boolean => acceptors.includes(this.host.self)
@@ -147,7 +150,7 @@ export class Machine {
     return this.owners.filter((id) => id !== host.self && host.statusOf(id) !== 'absent')
   }
 
-  /** The missing acceptors whose claims might be lost if a recovery finished now. */
+  /** The missing acceptors whose claims might be lost if a new epoch began now without them. */
   get missingAcceptors(): string[] {
     const { epochs, host, liveness } = this
     const acceptors = epochs.current?.acceptors
@@ -158,8 +161,8 @@ export class Machine {
   }
 
   /**
-   * Detects a long stall of this process. After one, the process stops leading and distrusts its
-   * state, because the others may have run a recovery without it.
+   * Detects a long stall of this process. After such a stall, the process stops leading and
+   * distrusts its own state, because the other processes may have started a new epoch without it.
    */
   wake(): void {
     if (this.liveness.run() < DOUBT_MS) return
@@ -241,8 +244,8 @@ export class Machine {
     this.stepDownIfReplaced()
     this.succession.restart()
     if (current.acceptors[0] !== host.self) host.announce(undefined)
-    // A new lineage may come from the other side of a network split, which does not know this
-    // side's claims and leases.
+    // An epoch with another `lineage` may come from the other side of a network split, which does
+    // not know this side's claims and leases.
     if (current.lineage !== former?.lineage) {
       if (former !== undefined && acceptor.promised !== current.lineage) {
         this.tokens.makeForeign(host.now())
@@ -295,9 +298,10 @@ export class Machine {
   }
 
   private onResult(vote: Vote): void {
-    // Invariant 3: a sealed process has reported all its wins to the proposer, so a recovery would
-    // miss a win whose vote was still in flight. Ignore such a vote. The vote for a request
-    // repeated after the report does count, because the proposal may have been abandoned.
+    // Invariant 3: once this process is sealed, it has already reported the claims and leases that
+    // it won to the proposer of the next epoch. A recovery would miss a win whose vote was still in
+    // flight at that time, so ignore such a vote. A vote for a request that was repeated after the
+    // report does count, because the proposal may have been abandoned.
     const isUnreported = this.acceptor.isSealed && vote.stamp <= this.reportedAt
     if (isUnreported && !(vote.type === 'grant' && this.leases.holds(vote))) return
     if (vote.type === 'grant') this.leases.onGrant(vote)

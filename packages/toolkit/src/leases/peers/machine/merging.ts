@@ -3,13 +3,13 @@ import { type Epoch, majorityOf } from './epochs.ts'
 import type { ProposerParts } from './proposer.ts'
 
 /**
- * After a network split heals, sends the claims that this side has decided to the leader of the
- * surviving lineage. This process makes no new claims until that leader knows them.
+ * After a network split heals, sends the claims that this side has decided to the leader whose
+ * epoch both sides now follow. This process makes no new claims until that leader knows them.
  */
 export class Merging {
   /**
-   * The epochs that this process has left for another lineage, and whose claims the new leader may
-   * still lack.
+   * The epochs that this process followed on its own side of a network split, and whose claims the
+   * new leader may still lack.
    */
   unmerged: readonly Epoch[] = []
   private readonly parts: ProposerParts
@@ -39,7 +39,10 @@ export class Merging {
     this.unoffered = this.log.end
   }
 
-  /** Starts a merge. Called when this process learns of a lineage that began without it. */
+  /**
+   * Starts a merge. Called when this process learns of an epoch that began without it, as on the
+   * other side of a network split.
+   */
   begin(former: Epoch, current: Epoch): void {
     const { liveness, replication } = this.parts
     for (const id of current.acceptors) liveness.revive(id)

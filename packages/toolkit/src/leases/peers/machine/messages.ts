@@ -30,7 +30,10 @@ export type OwnerEntry = readonly [owner: string, leftMs: number, leases: readon
 export interface Snapshot {
   readonly owners: readonly OwnerEntry[]
   readonly highestToken: number
-  /** How much longer new grants are on hold after a recovery. */
+  /**
+   * How much longer new grants are on hold. A hold lets unknown leases expire after an epoch has
+   * begun without a majority of the previous acceptors.
+   */
   readonly holdMs: number
   /** How much longer `health()` reports that a recovery may have lost claims. */
   readonly incompleteMs: number
@@ -100,8 +103,8 @@ interface State {
    */
   readonly objects: boolean
   /**
-   * True if the sender was stalled for so long that the other processes may have run a recovery
-   * without it.
+   * True if the sender was stalled for so long that the other processes may have started a new
+   * epoch without it.
    */
   readonly isDoubtful: boolean
   /** The end position of the sender's claim log. */
@@ -126,8 +129,8 @@ interface State {
 }
 
 /**
- * The state that a process sends to the proposer that has sealed it, after it has stopped voting in
- * earlier epochs.
+ * The state that a process reports to the proposer of a new epoch. The process is "sealed" first:
+ * it stops voting in earlier epochs, so that it can make no decision that the report lacks.
  */
 export interface Sealed {
   /**
@@ -154,8 +157,8 @@ export interface Bodies {
   release: Pick<Acquire, 'name' | 'owner' | 'ticket'>
   /**
    * Asks an owner whether it still wants these leases. The owner replies with `release` or `held`.
-   * A token that is higher than the one its work uses means that the other side of a network split
-   * has since granted the same name.
+   * If an entry's token is higher than the token that the owner's work uses, the other side of a
+   * network split has since granted the same name.
    */
   check: { readonly leases: readonly LeaseEntry[] }
   held: { readonly name: string; readonly ticket: number }
@@ -180,8 +183,8 @@ export interface Bodies {
     readonly stamp: number
     readonly owners: readonly OwnerEntry[]
   }
-  // Messages for a change of epoch. A `collect` without a proposal only asks for state, and does
-  // not seal the recipient.
+  // Messages for a change of epoch. A `collect` with a proposal makes the recipient stop voting in
+  // earlier epochs. Without a proposal, it only asks for the recipient's state.
   collect: {
     readonly round: number
     readonly isForced: boolean

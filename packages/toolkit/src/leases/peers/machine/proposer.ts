@@ -43,8 +43,8 @@ const INCOMPLETE_MS = 30_000
 export class Proposer {
   proposal: Epoch | undefined
   /**
-   * True if other processes may not object, because the proposer is the current leader or an
-   * earlier proposer has given up.
+   * True if other processes may not object to the new epoch, because this process is the current
+   * leader or an earlier proposer has given up.
    */
   readonly isForced: boolean
   private readonly parts: ProposerParts
@@ -68,8 +68,8 @@ export class Proposer {
   }
 
   onState(from: string, state: Body<'state'>): void {
-    // Invariant 2: in the second round, ignore a process that is not sealed. It can still vote, so
-    // its state may lack a later grant.
+    // Invariant 2: in the second round, ignore a reply from a process that has not stopped voting
+    // (is not sealed). Its reported state may lack a grant that it votes for later.
     if (state.round !== this.round || (this.proposal !== undefined && !state.sealed)) return
     this.answers.set(from, state)
     this.parts.replication.onOffer(from, state)
@@ -103,12 +103,13 @@ export class Proposer {
     const acceptors = chooseAcceptors(this.parts, present)
     const number = nextNumber(epochs.highest, host.self)
     const proposal = { number, acceptors, minimum: host.minimum(), lineage: number }
-    // Do not propose an epoch whose majority is unreachable, because only a recovery could end it.
+    // Do not propose an epoch whose majority is unreachable. Such an epoch could not be replaced in
+    // the normal way, only by a recovery.
     const able = acceptors.filter((id) => host.statusOf(id) === 'up' || this.answers.has(id))
     if (able.length < Math.max(majorityOf(proposal), proposal.minimum)) return
     this.proposal = proposal
-    // Invariant 2: record the proposal as open. Later proposers cannot know whether this epoch
-    // began, so they need a majority of it too.
+    // Invariant 2: add the proposal to the epochs that may have made decisions. Later proposers
+    // cannot know whether it began, so they need a majority of its acceptors too.
     epochs.merge({ open: [proposal], current: 0, established: 0 })
     this.round++
     for (const id of this.answers.keys()) if (id !== host.self) this.answers.delete(id)
@@ -116,9 +117,10 @@ export class Proposer {
   }
 
   /**
-   * Whether the only missing reply is from a leader that is in a long block, and is the only other
-   * acceptor. Such a leader replies only once between two blocks. Sealing it stops no third
-   * process, so the first round does not wait for it. The second round still does.
+   * Whether the only missing reply is from a leader whose event loop has long been blocked, and
+   * which is the only other acceptor. Such a leader replies only once between two blocks. The
+   * second round would stop no third process from voting, so the first round does not wait for the
+   * leader. The second round still does.
    */
   private lacksOnlyBlockedLeader(): boolean {
     const { host, epochs, liveness } = this.parts
@@ -183,9 +185,10 @@ export class Proposer {
   }
 
   /**
-   * The normal condition for a new epoch (invariant 2): a majority of each earlier epoch's
-   * acceptors passes `counts`. That majority overlaps with every half that has made a decision, and
-   * once it is sealed, too few acceptors are left to make more.
+   * The normal condition for a new epoch (invariant 2): `counts` returns true for a majority of
+   * each earlier epoch's acceptors. That majority overlaps with any half of the acceptors that has
+   * made a decision. Once the majority stops voting, too few acceptors are left to make further
+   * decisions.
    */
   private hasQuorums(counts: (id: string) => boolean): boolean {
     const { earlier } = this
@@ -204,11 +207,11 @@ export class Proposer {
     const living = host.peers().filter(({ id }) => !liveness.isLost(id))
     const silent = living.filter(({ id }) => !this.hasAnswered(id))
     if (!this.maySkip(silent, living.length)) return false
-    // Invariant 3: a process that is still joining has not met all members, and could begin a
-    // second epoch beside theirs.
+    // Invariant 3: a process that is still joining has not met all members. It could begin an epoch
+    // while those members already have another.
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
-    // Doubtful acceptors do count here, because one of the replies would have told us about a
-    // recovery.
+    // Acceptors that were stalled (doubtful) do count here. If they had missed a recovery, one of
+    // the replies would have told us about it.
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
     return this.earlier.length > 0 ? this.earlier.every(isSettled) : isReady
@@ -243,11 +246,11 @@ export class Proposer {
     // have missed.
     if (epochs.current === undefined && host.hasClaims(id)) return true
     return this.earlier.some((epoch) => {
-      // Every acceptor that voted for some claim may be missing, and the silent process may be that
-      // claim's winner.
+      // Fewer than half of the acceptors have replied, so all acceptors that voted for some claim
+      // may be missing. The silent process may have won that claim, and so have its only copy.
       if (!this.hasHalf(epoch)) return this.lostWithClaims(epoch).length > 0
-      // The leader's half of the acceptors could decide without the half that replied, and the
-      // departed leader may have handed its claims to the silent process.
+      // The leader and half of the acceptors could have decided claims without the half that
+      // replied. The leader may then have handed those claims to the silent process when it left.
       return liveness.handoverOf(epoch.acceptors[0]) === 'elsewhere' && !this.hasMajority(epoch)
     })
   }
@@ -261,8 +264,8 @@ export class Proposer {
   }
 
   /**
-   * Whether the silent processes may have begun an epoch that we do not know. Only a majority of
-   * acceptors that are neither lost nor doubtful rules that out.
+   * Whether the silent processes may have begun an epoch that we do not know. This is ruled out
+   * only if a majority of the acceptors has neither been lost nor been stalled for long.
    */
   private mayHaveUnknownEpoch(): boolean {
     return !this.hasQuorums((id) => !this.parts.liveness.isLost(id) && !this.isDoubtful(id))
@@ -274,9 +277,9 @@ export class Proposer {
    */
   private canDoWithout(silent: readonly Peer[]): boolean {
     const { earlier } = this
-    // A normal change of epoch seals a majority, so any half of the acceptors would know about it.
-    // A first epoch cannot be ruled out in this way, because it seals none of the processes that
-    // replied.
+    // A normal change of epoch stops a majority of the acceptors from voting, so any half of them
+    // would know about it. A first epoch cannot be ruled out in this way, because it involves none
+    // of the processes that replied.
     if (earlier.length === 0 || !earlier.every((epoch) => this.hasHalf(epoch))) return false
     // A recovery would have waited for any acceptor that was not stalled, so such an acceptor would
     // know about it.
@@ -358,10 +361,10 @@ export class Proposer {
   }
 
   /**
-   * Whether the new epoch must grant nothing for the length of one lease. This keeps invariant 4
-   * across a network split, which is only promised with `minimum`. If no quorum has all earlier
-   * decisions, the other side may have a holder that we do not know. That holder cannot renew, so
-   * it stops within one lease.
+   * Whether the new epoch must grant nothing for the length of one lease. This ensures that a
+   * holder stops before its lease is granted again (invariant 4) even across a network split, which
+   * is only promised if `minimum` is set. If no quorum has all earlier decisions, the other side
+   * may have a holder that we do not know. That holder cannot renew, so it stops within one lease.
    */
   private mustWaitOut(proposal: Epoch): boolean {
     if (proposal.minimum === 1) return false
@@ -396,9 +399,9 @@ export class Proposer {
 }
 
 /**
- * Builds the new epoch's lease table from the sealed states. It takes the leases of the latest
- * epoch, which include those of all earlier ones. If that epoch's leader has replied, only its
- * leases are taken, because it knows which have ended.
+ * Builds the new epoch's lease table from the states that the processes reported. It takes the
+ * leases of the latest epoch, which include those of all earlier epochs. If that epoch's leader has
+ * replied, only the leader's leases are taken, because it knows which leases have ended.
  */
 function mergeTables(now: number, answers: readonly Sealed[]): LeaseTable {
   const latest = Math.max(...answers.map(({ installed }) => installed))

@@ -13,7 +13,10 @@ export class RenewalVotes {
   private readonly host: Host
   private readonly liveness: PeerLiveness
   private readonly tally = new Tally()
-  /** The stamp of the latest renewal confirmed by an acceptor that is not doubtful. */
+  /**
+   * The send time of the latest renewal confirmed by an acceptor that is sure of its epoch, which
+   * an acceptor is not after a long stall.
+   */
   private vouchedFor = Number.NEGATIVE_INFINITY
 
   constructor(host: Host, liveness: PeerLiveness, epoch: Epoch) {

@@ -29,7 +29,8 @@ export class Replication {
   private readonly tokens: Tokens
   private readonly peers = new Map<string, CopyProgress>()
   /**
-   * The log position reserved for the tokens. The page that passes this position also carries them.
+   * The position in the claim log that stands for the fencing tokens from a network split. The page
+   * of claims that passes this position also carries those tokens.
    */
   private tokensAt = 0
 

@@ -6,9 +6,9 @@ import type { Body } from './messages.ts'
 import { type Outcome, Proposer, type ProposerParts } from './proposer.ts'
 
 /**
- * Why this process proposes an epoch. `vacant`: there is no working leader that stays. `forced`:
- * this process is the leader or an earlier proposer has given up, so other processes may not
- * object.
+ * Why this process proposes an epoch. `vacant`: the leader is missing, not working, or leaving.
+ * `forced`: this process is the leader or an earlier proposer has given up, so other processes may
+ * not object.
  */
 type Reason = 'forced' | 'vacant'
 
@@ -18,8 +18,8 @@ type Reason = 'forced' | 'vacant'
  */
 const STAGGER_MS = 1_000
 /**
- * How long a sealed acceptor waits after its proposer's last request before it proposes an epoch
- * itself.
+ * An acceptor stops voting while a proposer prepares a new epoch. If that proposer sends no request
+ * for this long, the acceptor proposes an epoch itself.
  */
 const SEALED_MS = 2_000
 /** How long a process keeps deferring to an older proposer that makes no progress. */

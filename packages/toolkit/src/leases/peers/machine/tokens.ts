@@ -54,7 +54,7 @@ class RecentTokens {
  * one that another lineage has granted.
  */
 export class Tokens {
-  /** The highest token that another lineage is known to have granted. */
+  /** The highest token that the other side of a network split is known to have granted. */
   highestForeign = 0
   private readonly own = new RecentTokens()
   private readonly foreign = new RecentTokens()
@@ -68,7 +68,7 @@ export class Tokens {
     return this.own.entries
   }
 
-  /** The tokens that another lineage has granted. */
+  /** The tokens that the other side of a network split has granted. */
   get foreignEntries(): TokenEntry[] {
     return this.foreign.entries
   }
@@ -81,7 +81,10 @@ export class Tokens {
     return this.foreign.get(name)
   }
 
-  /** Whether this process has only recently learned another lineage's token for this name. */
+  /**
+   * Whether this process has only recently learned the token that the other side of a network split
+   * granted for this name.
+   */
   isNews(now: number, name: string): boolean {
     return now < this.foreign.addedAt(name) + NEWS_MS
   }
@@ -95,8 +98,8 @@ export class Tokens {
   }
 
   /**
-   * Records a token from another lineage. Returns whether it is higher than the name's known
-   * foreign token.
+   * Records a token that the other side of a network split has granted. Returns whether it is
+   * higher than any such token known for the name.
    */
   addForeign(now: number, name: string, token: number): boolean {
     this.highestForeign = Math.max(this.highestForeign, token)
@@ -104,8 +107,8 @@ export class Tokens {
   }
 
   /**
-   * Records all tokens seen so far as foreign. Called when this process leaves its lineage for
-   * another.
+   * Records all tokens seen so far as coming from the other side of a network split. Called when
+   * this process switches to an epoch that began without it.
    */
   makeForeign(now: number): void {
     for (const [name, token] of this.own.entries) this.addForeign(now, name, token)
