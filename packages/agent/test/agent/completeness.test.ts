@@ -73,7 +73,7 @@ test.each([
   expect((await reason()) !== undefined).toBe(full)
 })
 
-test('A full store whose source member is gone stays incomplete until it has room again', async () => {
+test('A full store stays incomplete until it has room again, if the member that it was copying from is gone', async () => {
   const { completeness, reason, stats } = agentWith({ full: true, refused: { full: 1 } })
   completeness.sourceLost()
   vi.advanceTimersByTime(60_000)
@@ -83,7 +83,7 @@ test('A full store whose source member is gone stays incomplete until it has roo
   expect(await reason()).toBeUndefined()
 })
 
-test('A full store that was complete when a member disappeared can still catch up later', async () => {
+test('A full store that had all keys when a member disappeared counts as complete again a minute after rejecting a write', async () => {
   const { completeness, reason, stats } = agentWith({ full: true })
   completeness.sourceLost()
   stats.refused.full++
@@ -91,7 +91,7 @@ test('A full store that was complete when a member disappeared can still catch u
   expect(await reason()).toBeUndefined()
 })
 
-test('A store that has just become full stays incomplete for the longest interval between comparisons', async () => {
+test('A store that has just become full and rejected a write still counts as incomplete 35 s later', async () => {
   const { reason, stats } = agentWith({ full: true })
   stats.refused.full++
   vi.advanceTimersByTime(35_000)

@@ -201,7 +201,7 @@ describe('With a peer that announces no key/value store', () => {
     [0, 1_500],
     [1, 6_000],
   ])(
-    'an agent with %i refutations waits %i ms for a store greeting before it is ready',
+    "an agent that has refuted %i accusations stays unready for %i ms, in case the peer's store still introduces itself",
     async (refutations, waitMs) => {
       const { list, codes } = await joined(refutations)
       list.tell({ type: 'message', bytes: Buffer.from('from a Go program') })
@@ -213,7 +213,7 @@ describe('With a peer that announces no key/value store', () => {
   )
 
   test.each([{ state: 'left' }, { speaks: { map: true } }])(
-    'a store greeting from release 0.1 keeps the agent unready until the peer changes to %j',
+    'the agent is unready if that peer turns out to run a store of release 0.1, until the peer changes to %j',
     async (change) => {
       const { list, other, codes, readiness } = await joined()
       list.tell({ type: 'message', bytes: Buffer.from('\xf5hkv\x01\x00\x03old', 'latin1') })

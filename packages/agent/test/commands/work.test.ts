@@ -111,7 +111,7 @@ test('hearsay locks prints all fields as NDJSON, and reports an incomplete resul
   expect(stderr).toMatch(/^No answer from web-3 .*\nThere are more locks than these 2\./)
 })
 
-test('an empty result refers only to the members that answered, if some did not', async () => {
+test('hearsay objects says "The members that answered have none" if it finds nothing and a member did not answer', async () => {
   const { askOnTerminal, inspector } = await listening()
   Object.assign(inspector.overview, { silent: ['web-3'] })
   const { stdout } = await askOnTerminal(['objects', 'cha'])

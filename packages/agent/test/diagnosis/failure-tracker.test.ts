@@ -154,7 +154,7 @@ test('With more than a thousand failed members, the oldest failures are forgotte
 })
 
 describe('The failure tracker', () => {
-  test('reports possible isolation from its own first suspicion until any member answers a probe', () => {
+  test('reports that this member may be isolated once it suspects a peer itself, until any peer answers a probe', () => {
     const { answer, list, failures } = trackerOf('b', 'c', 'd')
     const doubt = (name: string, from: string) =>
       list.tell({ type: 'suspect', member: list.member(name) ?? list.local, from })

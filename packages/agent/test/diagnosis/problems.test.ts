@@ -38,8 +38,8 @@ function start({ members = [], saved, savedAgoMs = 0 } = {}) {
 
 const reportWith = (more) => ({ now: Date.now(), sees: [], ...more })
 
-describe('an unready agent', () => {
-  test('gets a notice while it joins and while it leaves', async () => {
+describe('an agent that is not ready', () => {
+  test('is reported with only a notice while it joins and while it leaves', async () => {
     const { agent, found } = start()
     agent.readiness.isJoining = true
     expect(await found()).toEqual(['! joining self'])
@@ -47,7 +47,7 @@ describe('an unready agent', () => {
     expect(await found()).toEqual(['! leaving self'])
   })
 
-  test('gets a notice while its copy makes progress, and a verdict once the copy stalls', async () => {
+  test('is reported with a notice while it is copying keys, and as a problem once the copying stalls', async () => {
     const { found, setStats } = start({ members: [bob] })
     for (let bytesReceived = 1; bytesReceived <= 5; bytesReceived++) {
       setStats({ peers: 1, peersAhead: 1, bytesReceived })
@@ -60,14 +60,14 @@ describe('an unready agent', () => {
     expect(await found()).toEqual([])
   })
 
-  test('gets no second verdict for a reason that has a verdict of its own', async () => {
+  test('is reported once for a name conflict or a deleted data directory, and not again for being unready', async () => {
     const { agent, list, found } = start()
     agent.readiness.isDataGone = true
     list.nameTakenBy = { host: '10.0.0.9', port: 7_946 }
     expect(await found()).toEqual(['✗ name-conflict self', '✗ data-gone self'])
   })
 
-  test('gets a verdict even if its reason is unknown to the asking agent', async () => {
+  test('is reported as a problem even if the asking agent does not know its reason code', async () => {
     const { agent, bobAnswers, found } = start({ members: [bob] })
     const problem = { code: 'new-cause', text: 'Do this.', isCertain: true, isUnready: true }
     bobAnswers(reportWith({ problems: [problem] }))
@@ -79,7 +79,7 @@ describe('an unready agent', () => {
 })
 
 describe('a lost link', () => {
-  test('gets a verdict after ten seconds, which replaces store-behind and ends with the repair', async () => {
+  test('is diagnosed as link-unreachable instead of store-behind after ten seconds, until the link is back', async () => {
     const { cluster, found, setStats } = start({ members: [bob] })
     cluster.lostLinks.add('bob')
     setStats({ peers: 1, peersAhead: 1 })
@@ -158,7 +158,7 @@ describe('a join that reaches no address', () => {
 describe('a saved member that has not come back', () => {
   const cat = memberOf('cat', { host: '10.0.0.3' })
 
-  test('gets a notice, unless it was a visitor', async () => {
+  test('gets a notice, unless it was the temporary member of a CLI command', async () => {
     const visitor = memberOf('visitor-0badcafe', { port: 40_000 })
     expect(await start({ saved: [cat, visitor] }).found()).toEqual(['! absent-member cat'])
   })

@@ -121,7 +121,7 @@ describe('Several suspected members', () => {
   const infos = { b: { hasLinks: true }, c: { hasLinks: true }, d: { hasLinks: true } }
   const given = { failed: { a: {} }, silent: ['b', 'c', 'd'], says, infos }
 
-  test('show that the asking agent is cut off, if their hosts and all other members are silent', () => {
+  test('lead to the verdict that the asking agent is cut off, if neither their hosts nor any other member answers', () => {
     const reach = { b: 'silent', c: 'silent' } as const
     expect(short({ ...given, reach })).toEqual([['cut-off', 'a']])
   })
@@ -168,7 +168,7 @@ describe('An agent that considers all other members failed', () => {
   })
 })
 
-describe('The verdict split', () => {
+describe('The verdict "split"', () => {
   test('is given for members that stopped answering at the same time', () => {
     const failed = { a: { c: minute, d: minute }, b: { c: minute, d: minute + 5_000 } }
     expect(verdicts({ failed, silent: ['c', 'd'] })).toMatchObject([
@@ -200,8 +200,8 @@ describe('The verdict split', () => {
   })
 })
 
-describe('The verdict one-way', () => {
-  test('is given when one member keeps considering another failed, unless that one has just returned', () => {
+describe('The verdict "one-way"', () => {
+  test('is given when one member keeps considering a peer failed, unless that peer has just returned', () => {
     expect(short({ failed: { a: {}, b: { c: 5_000 }, c: {} } })).toEqual([])
     const infos = { c: { sinceMs: 2_000 } }
     expect(short({ failed: { a: {}, b: { c: minute }, c: {} }, infos })).toEqual([])
@@ -212,12 +212,12 @@ describe('The verdict one-way', () => {
 describe("The members' reports", () => {
   const failed = { a: {}, b: {}, c: {} }
 
-  test("give name-conflict if another process has a member's name", () => {
+  test('lead to the verdict "name-conflict" if another process has a member\'s name', () => {
     const says = { a: { nameTakenBy: '10.0.0.9:7946' } }
     expect(short({ failed, says })).toEqual([['name-conflict', 'a']])
   })
 
-  test('give one verdict for a duplicate name, even if several members report it', () => {
+  test('lead to a single verdict for a duplicate name, even if several members report it', () => {
     const namesakes = [{ name: 'a', at: '10.0.0.9:7946', sinceMs: minute }]
     const says = { a: { nameTakenBy: '10.0.0.9:7946' }, b: { namesakes }, c: { namesakes } }
     expect(verdicts({ failed, says })).toMatchObject([
@@ -225,7 +225,7 @@ describe("The members' reports", () => {
     ])
   })
 
-  test('give store if a disk refuses writes or a store is full', () => {
+  test('lead to the verdict "store" if a disk refuses writes or a store is full', () => {
     const says = {
       a: { store: { isFull: false, text: 'The disk is full.' } },
       b: { store: { isFull: true, text: 'Full.' } },
@@ -236,12 +236,12 @@ describe("The members' reports", () => {
     ])
   })
 
-  test('give data-gone if a data directory was deleted', () => {
+  test('lead to the verdict "data-gone" if a data directory was deleted', () => {
     const says = { b: { isDataGone: true } }
     expect(short({ failed, says })).toEqual([['data-gone', 'b']])
   })
 
-  test('give clock for the one member whose clock differs from the majority', () => {
+  test('lead to the verdict "clock" for the one member whose clock differs from the majority', () => {
     const [only] = verdicts({ failed, ahead: { b: 3_600_000, c: 200 } })
     expect(only).toMatchObject({ code: 'clock', members: ['b'] })
     expect(only?.text).toBe('The clock of b is 1 h ahead.')
@@ -251,11 +251,11 @@ describe("The members' reports", () => {
     expect(short({ failed, ahead: { b: 4_000 } })).toEqual([])
   })
 
-  test("give stuck if a member's main thread does not answer", () => {
+  test('lead to the verdict "stuck" if a member\'s main thread does not answer', () => {
     expect(short({ failed, infos: { b: { isStuck: true } } })).toEqual([['stuck', 'b']])
   })
 
-  test('give overloaded for a member that lacks CPU time, and hide the verdicts that this explains', () => {
+  test('lead to the verdict "overloaded" for a member that lacks CPU time, instead of verdicts for the symptoms', () => {
     const flapping = [{ name: 'c', times: 6, sinceMs: 9 * minute }]
     const late = { overloadMs: 240, flapping }
     const given = { failed: { a: { d: minute }, b: { c: minute, d: minute }, c: { d: minute } } }
@@ -274,7 +274,7 @@ describe("The members' reports", () => {
     ])
   })
 
-  test('give udp-blocked for the members that answer only over TCP', () => {
+  test('lead to the verdict "udp-blocked" for the members that answer only over TCP', () => {
     const says = {
       a: { tcpOnly: [{ name: 'b', sinceMs: 2 * minute }] },
       c: { tcpOnly: [{ name: 'b', sinceMs: minute }] },
@@ -287,7 +287,7 @@ describe("The members' reports", () => {
     expect(short({ failed, says: found })).toEqual([['udp-blocked', 'a', 'c']])
   })
 
-  test('give flaps for a member that keeps failing, and name a lone observer', () => {
+  test('lead to the verdict "flaps" for a member that keeps failing, and name the observer if only one saw the failures', () => {
     const flapping = [{ name: 'c', times: 6, sinceMs: 9 * minute }]
     const [only] = verdicts({ failed, says: { a: { flapping } } })
     expect(only).toMatchObject({ code: 'flaps', members: ['c'] })
@@ -311,7 +311,7 @@ describe('A sender with a different gossip key', () => {
     expect(verdicts(given)).toMatchObject([{ code: 'wrong-key', members: ['c'], agree: 2 }])
   })
 
-  test('is taken to be the asking agent itself if that agent is alone', () => {
+  test('causes the asking agent to be blamed for the wrong key, if that agent has no peers', () => {
     const strangers = [
       { ...mismatch, host: '10.0.0.7' },
       { ...mismatch, host: '10.0.0.8' },

@@ -22,7 +22,7 @@ describe.for([
     expect((await changes.next()).value).toMatchObject({ type: 'put', key: 'next' })
   })
 
-  test('keeps its status on a full disk, and the agent warns that the delete was ignored', async () => {
+  test('returns the same HTTP status on a full disk, and the agent warns that the delete was ignored', async () => {
     const storage = new CommandedStorage()
     const { call, stderr } = await realApi(storage)
     storage.isFull = true
@@ -31,7 +31,7 @@ describe.for([
     storage.isFull = false
   })
 
-  test('keeps its status in a full store, and the store warns that the delete was ignored', async () => {
+  test('returns the same HTTP status in a full store, and the store warns that the delete was ignored', async () => {
     const { call, stderr, store } = await realApi()
     await store.put('large', Buffer.alloc(65_400))
     expect((await call(method, path)).status).toBe(status)

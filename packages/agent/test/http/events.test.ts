@@ -40,15 +40,18 @@ describe('The event stream', () => {
   test.each([
     ['no id', {}, { score: 1_100 }],
     ['an id of another run', { 'last-event-id': 'other-7' }, { code: 'events-missed' }],
-  ])('opened with %s gives a position that resumes at the same place', async (_, given, next) => {
-    const api = apiOf()
-    for (let score = 0; score < 1_100; score++) health(api, score)
-    const position = idOf(await (await open(api, given)).frame())
-    health(api, 1_100)
-    const { frame } = await open(api, { 'last-event-id': position })
-    expect(idOf(await frame())).toBe(position)
-    expect(dataOf(await frame())).toMatchObject(next)
-  })
+  ])(
+    'opened with %s first sends an event id from which a reconnecting client resumes at the same place',
+    async (_, given, next) => {
+      const api = apiOf()
+      for (let score = 0; score < 1_100; score++) health(api, score)
+      const position = idOf(await (await open(api, given)).frame())
+      health(api, 1_100)
+      const { frame } = await open(api, { 'last-event-id': position })
+      expect(idOf(await frame())).toBe(position)
+      expect(dataOf(await frame())).toMatchObject(next)
+    },
+  )
 
   test('begins with all stored events if it is opened with ?after=0', async () => {
     const api = apiOf()

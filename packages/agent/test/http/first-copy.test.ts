@@ -42,7 +42,7 @@ describe("An agent's first copy of the other members' keys", () => {
     expect(after(250, { peers: 1 })).toBe('complete')
   })
 
-  test('is awaited briefly by an empty seed, and again if another member connects soon', () => {
+  test('is awaited for 0.9 s by a seed that has no keys, and again if another member connects soon afterwards', () => {
     const { after } = started()
     expect([after(890), after(10)]).toEqual(['awaited', 'complete'])
     expect(after(1_000, { peers: 1, peersAhead: 1 })).toBe('awaited')
@@ -171,7 +171,7 @@ describe('A starting agent', () => {
     expect(wait).not.toHaveBeenCalled()
   })
 
-  test('that was ready alone is unready while it copies from a member that found it', () => {
+  test('that was ready while alone becomes unready while it copies the keys of a member that has joined it', () => {
     const { agent, list, store } = starting({})
     expect(agent.readiness.reasons).toEqual([])
     store.counters = { peers: 1, peersAhead: 1 }

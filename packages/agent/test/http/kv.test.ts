@@ -341,7 +341,7 @@ describe('A write that the store refuses', () => {
     })
   })
 
-  test('includes any write on a leaving member, which might not replicate it', async () => {
+  test('because the member is leaving gets 503 with Retry-After, on every route that writes', async () => {
     const api = apiOf()
     await put(api, 'a', 'x')
     await api.agent.leave(1, false)
