@@ -18,7 +18,7 @@ function pastOf(sees: View['sees'], ...changes: Change[]): Past {
 const failed = (sinceMs: number) => ({ d: { state: 'failed' as const, sinceMs } })
 
 describe("a member's timeline", () => {
-  it('goes from heard to doubted, and to lost once a majority sees a failure', () => {
+  it('goes from "heard" to "doubted" at the first suspicion, and to "lost" once a majority sees a failure', () => {
     const past = pastOf(
       { a: failed(5_000), b: failed(4_000), c: failed(3_000) },
       change(9_000, 'a', 'suspect', 'b'),

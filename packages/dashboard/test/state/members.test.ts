@@ -42,7 +42,7 @@ describe('applying a member event', () => {
 })
 
 describe('a member that has just failed', () => {
-  it('is listed with the suspects until the agent has a verdict', () => {
+  it('is listed with the suspected members until the agent has diagnosed the failure', () => {
     replaceMembers([known], 0)
     expect(doubted.value).toEqual([])
     applyEvents([{ time, event: 'fail', member: { ...told, state: 'failed', since: time } }], 0)
