@@ -18,7 +18,7 @@ function flood(node, prefix: string): number {
   return keysOf(prefix, 100).filter(admits).length
 }
 
-it('deletes of absent keys share one limit across members and restarts, until their tombstones are forgotten', () => {
+it('the limit on tombstones for keys that never existed holds across members and restarts, until those tombstones are forgotten', () => {
   const { world, one, two } = pair()
   expect(flood(one, 'a')).toBe(32)
   world.run(500)
@@ -30,7 +30,7 @@ it('deletes of absent keys share one limit across members and restarts, until th
   expect(flood(two, 'b')).toBe(32)
 })
 
-it('a replica deletes an already deleted key again when the limit for absent keys is reached, without gaining room', () => {
+it('at the limit on tombstones for absent keys, a replica accepts repeated deletes of the same keys, but none of new keys', () => {
   const { one } = pair()
   flood(one, 'a')
   expect(flood(one, 'a')).toBe(32)
@@ -78,7 +78,7 @@ it('the delete of an absent key takes effect at once at a member whose clock is 
   expect(one.read('key')).toBeUndefined()
 })
 
-it('a write replaces the delete of an absent key that the same member made in the same millisecond', () => {
+it('a write takes effect if it follows a delete of the same absent key, by the same member and in the same millisecond', () => {
   const { world, one, two } = pair()
   one.write('key', undefined)
   one.write('key', Buffer.from('v'))

@@ -15,7 +15,7 @@ function splitPair() {
   return { world, one, two }
 }
 
-describe('A comparison of a leaf that needs several answers', () => {
+describe('Comparing a hash tree leaf whose entries need several answers', () => {
   it('fetches the newer values even if the first answer has only outdated values', () => {
     expect(new Set(KEYS.map(leafOf)).size).toBe(1)
     const { world, one, two } = splitPair()

@@ -32,7 +32,7 @@ it('a replica acknowledges a write only after its disk has stored it', () => {
   expect(writer.isHeldElsewhere(write)).toBe(true)
 })
 
-it('a replica stores a peer’s history even if no entry came with it, and so refuses a deleted key after a crash', () => {
+it('a replica saves a peer’s history of seen writes even if no entry came with it, so a deleted key does not return after a crash', () => {
   const world = new World(1)
   const [witness, away, newcomer] = world.cluster(3)
   newcomer.crash()

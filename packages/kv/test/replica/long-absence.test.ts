@@ -120,7 +120,7 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
     },
   )
 
-  it('a returning member drops a deleted key that shares its leaf with a frequently written key', () => {
+  it('a returning member drops a deleted key that shares its hash tree leaf with a frequently written key', () => {
     const { world, nodes, member, peer } = pair()
     const key = `k${KEYS - 1}`
     let busy = 0
@@ -133,7 +133,7 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
     expect(nodes.map((node) => node.read(key))).toEqual([undefined, undefined])
   })
 
-  it('a member drops no key if the peer lacks more keys than the member has missed writes', {
+  it('a returning member drops no key if the writes that it missed are too few to explain all the keys that the peer lacks', {
     tags: 'slow',
   }, () => {
     const { world, nodes, member, peer } = pair()
@@ -274,7 +274,7 @@ describe('A member whose clock is set back by a year', () => {
   })
 })
 
-it('a replica keeps its value if the peer has fallen back to an earlier value but kept its history', () => {
+it('a replica keeps its value if the peer’s disk was rolled back to an earlier value, although the peer’s history lists the later write', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   const { entries } = peer.disk.copy()
@@ -287,7 +287,7 @@ it('a replica keeps its value if the peer has fallen back to an earlier value bu
   expect([nodes.map((node) => node.read('k0')), dropped(member)]).toEqual([['later', 'later'], []])
 })
 
-it('a deleted key stays deleted if a local write hid its old value from a comparison and is then undone', () => {
+it('a deleted key stays deleted if a returning member overwrites its stale value during a comparison, and the disk refuses that write', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   const key = `k${KEYS - 1}`
@@ -359,7 +359,7 @@ describe('A deletion whose tombstone a full member has evicted', () => {
     return { world, stale, newcomer, expectDeleted }
   }
 
-  it('takes effect at a new member at once, and at an outdated member once the value is old enough', () => {
+  it('takes effect at a new member at once, and at a member that missed it once the deleted value is old enough', () => {
     const { world, stale, newcomer, expectDeleted } = forgetEarly()
     stale.restart()
     world.run(5_000)
@@ -377,7 +377,7 @@ describe('A deletion whose tombstone a full member has evicted', () => {
   })
 })
 
-describe('A member whose peer lacks more keys than deletions explain', () => {
+describe('A returning member whose peer lacks more keys than the missed deletions can explain', () => {
   it.each([
     ['starts a little later', 10_000],
     ['is listed but does not answer yet', 70_000],
@@ -399,7 +399,7 @@ describe('A member whose peer lacks more keys than deletions explain', () => {
     },
   )
 
-  it('still drops no key after clients have overwritten enough keys for the count to fit', () => {
+  it('still drops no key if later overwrites make the number of missing keys match the number of missed deletions', () => {
     const { world, nodes } = cluster(2)
     const [member, peer] = nodes
     deleteWithout(world, [member], peer, 1)
@@ -524,7 +524,7 @@ describe('No key is lost or has to be rewritten after', () => {
   })
 
   it.each(['this', 'an older'])(
-    'a peer on %s release has restarted empty and unnoticed while it was being copied',
+    'a peer on %s release has restarted with an empty disk, unnoticed by the new member that was copying from it',
     { tags: 'slow' },
     (release) => {
       const { world, nodes } = cluster(3, 0, Buffer.alloc(5_000))

@@ -51,42 +51,45 @@ function pair(keyCount = 50) {
 describe.each([
   ['the same key', () => 'last-run'],
   ['a key of their own', (process: number) => `run/${process}`],
-])('After more processes than a history can hold have each written %s,', (_name, keyOf) => {
-  it.each(['runs on', 'restarts', 'is replaced'])(
-    'deleted keys stay deleted if the member that saw the deletion %s',
-    { tags: 'slow' },
-    (fate) => {
-      const { world, witness, away, successor, deploy, deleteUnseen, keysAfterReturn } = pair()
-      deploy(MANY, keyOf)
-      deleteUnseen()
-      if (fate === 'restarts') {
-        witness.crash()
-        witness.restart()
-      }
-      deploy(400, keyOf)
-      if (fate === 'is replaced') {
-        world.run(2 * LIFE_MS)
-        successor.restart()
-        world.run(2_000)
-        witness.crash()
-      }
-      expect(keysAfterReturn(fate === 'is replaced' ? successor : witness)).toEqual([0, 0])
-      expect([witness, away, successor].flatMap(warnings)).toEqual([])
-    },
-  )
+])(
+  'After more processes than a replica’s write history can track have each written %s,',
+  (_name, keyOf) => {
+    it.each(['runs on', 'restarts', 'is replaced'])(
+      'deleted keys stay deleted if the member that saw the deletion %s',
+      { tags: 'slow' },
+      (fate) => {
+        const { world, witness, away, successor, deploy, deleteUnseen, keysAfterReturn } = pair()
+        deploy(MANY, keyOf)
+        deleteUnseen()
+        if (fate === 'restarts') {
+          witness.crash()
+          witness.restart()
+        }
+        deploy(400, keyOf)
+        if (fate === 'is replaced') {
+          world.run(2 * LIFE_MS)
+          successor.restart()
+          world.run(2_000)
+          witness.crash()
+        }
+        expect(keysAfterReturn(fate === 'is replaced' ? successor : witness)).toEqual([0, 0])
+        expect([witness, away, successor].flatMap(warnings)).toEqual([])
+      },
+    )
 
-  it('a new member keeps a key that its peer then loses', { tags: 'slow' }, () => {
-    const { world, witness, away, deploy } = pair()
-    deploy(MANY, keyOf)
-    away.crash()
-    away.disk = new Disk()
-    away.restart()
-    world.run(2 * LIFE_MS)
-    witness.replica.state.drop(witness.replica.state.entries.get('k0'))
-    world.run(90_000)
-    expect([witness.read('k0'), away.read('k0')]).toEqual(['v', 'v'])
-  })
-})
+    it('a new member keeps a key that its peer then loses', { tags: 'slow' }, () => {
+      const { world, witness, away, deploy } = pair()
+      deploy(MANY, keyOf)
+      away.crash()
+      away.disk = new Disk()
+      away.restart()
+      world.run(2 * LIFE_MS)
+      witness.replica.state.drop(witness.replica.state.entries.get('k0'))
+      world.run(90_000)
+      expect([witness.read('k0'), away.read('k0')]).toEqual(['v', 'v'])
+    })
+  },
+)
 
 it('deleted keys stay deleted however many processes add keys while a member is away', () => {
   const { deploy, deleteUnseen, keysAfterReturn } = pair()
@@ -105,7 +108,7 @@ it('deleted keys stay deleted if every second key of a large old import is delet
   expect(keysAfterReturn()).toEqual([half, half])
 })
 
-it('a replica warns when deleted keys return because its history has forgotten their origin', () => {
+it('a replica warns when deleted keys return because its write history has forgotten the process that wrote them', () => {
   const { witness, deploy, deleteUnseen, keysAfterReturn } = pair()
   deploy(1)
   deleteUnseen()
@@ -114,14 +117,14 @@ it('a replica warns when deleted keys return because its history has forgotten t
   expect(warnings(witness)[0]).toMatch(/^n1 has brought old keys .* only 1024 processes/)
 })
 
-describe('A full history', () => {
+describe('A write history that tracks the maximum number of writers', () => {
   function historyFrom(first: number): ReplicaHistory {
     const history = new ReplicaHistory()
     for (let index = 0; index < kvLimits.origins; index++) history.add(idOf(first + index), 1)
     return history
   }
 
-  it('counts and merges the newer origins of another history, but not the origins that it has forgotten', () => {
+  it('counts and merges the newer writers of another history, but not the writers that it has already forgotten', () => {
     const [earlier, later] = [historyFrom(1), historyFrom(1)]
     for (let index = 0; index < 10; index++) later.add(idOf(5_000 + index), 1)
     expect(earlier.countMissed(later, new Map(), [])).toBe(10)
@@ -140,7 +143,7 @@ describe('A full history', () => {
     )
   })
 
-  it('keeps its newer half when it merges histories that share no origin with it', () => {
+  it('keeps its newer half when it merges histories that share no writer with it', () => {
     const history = historyFrom(5_000)
     for (const first of [1, 2_000]) history.merge(historyFrom(first).list())
     expect(history.has(idOf(5_000 + kvLimits.origins / 2), 1)).toBe(true)

@@ -97,7 +97,7 @@ it('KeyIndex stays sorted as its chunks split and become empty', () => {
 })
 
 describe('HashTree', () => {
-  it('has sums that depend only on its current writes, and that change in one group when a write is added', () => {
+  it('has checksums that depend only on its current writes, and adding a write changes the checksum of one group of leaves', () => {
     const names = fc.uniqueArray(fc.nat(400), { maxLength: 60 })
     fc.assert(
       fc.property(names, names, (kept, gone) => {
@@ -117,7 +117,7 @@ describe('HashTree', () => {
     )
   })
 
-  it('removes a replaced write from its entries and its sum', () => {
+  it('removes a replaced write from its entries and its checksum', () => {
     const [tree, before, after] = [new HashTree(), write('k', 1), write('k', 2)]
     tree.add(before)
     tree.add(after, before)
@@ -144,7 +144,7 @@ describe('ReplicaHistory', () => {
     expect(history.has(idOf(2), 1)).toBe(false)
   })
 
-  it('has the same sum as another history only if both have the same writes', () => {
+  it('has the same checksum as another history only if both have the same writes', () => {
     const one = new ReplicaHistory()
     const other = new ReplicaHistory()
     for (const number of [1, 2, 3]) one.add(idOf(1), number)
@@ -174,7 +174,7 @@ describe('Deadlines', () => {
   })
 })
 
-it('A write has the same leaf and digest as in release 0.1', () => {
+it('A write has the same hash tree leaf and digest as in release 0.1', () => {
   const { leaf, digest } = write('中文/key', 1_700_000_000_000)
   expect([leaf, digest]).toEqual([608, 72147456016046])
 })

@@ -155,7 +155,7 @@ function signal() {
   return made
 }
 
-test('A ledger splits the keys into ranges by the sizes of their records', () => {
+test('Ledger.splitKeys divides the keys into ranges that hold about the same number of bytes', () => {
   const ledger = new Ledger()
   for (let n = 0; n < 5_000; n++) ledger.setNew(Buffer.from(`a${n}`), Buffer.alloc(4))
   for (let n = 10; n < 26; n++) ledger.setNew(Buffer.from(`b${n}`), Buffer.alloc(MIB))

@@ -43,7 +43,7 @@ test('If open tables cannot be unlinked, as on Windows, a storage reopens with a
   expect(await contents(storage)).toEqual({ a: '1', b: '1', c: '1' })
 })
 
-test('A storage sees a write that another storage made while it was closed to delete its snapshot', async () => {
+test('If a starting storage closes its database to delete its snapshot, it sees the writes that another storage makes meanwhile', async () => {
   const directory = temporaryDirectory()
   await startAndWrite(directory, 'a', 'b')
   afterRemoval = () => {
@@ -54,7 +54,7 @@ test('A storage sees a write that another storage made while it was closed to de
   expect(await contents(storage)).toEqual({ a: '1', b: '1', other: '1' })
 })
 
-test('Opening a storage that is in use reports that although its snapshot cannot be deleted, and the next start deletes the snapshot', async () => {
+test('Opening a storage that is in use fails with "in-use" even if its snapshot cannot be deleted, and the next start deletes the snapshot', async () => {
   const directory = temporaryDirectory()
   await startAndWrite(directory, 'a')
   await using storage = await openStorage(directory)

@@ -76,7 +76,7 @@ describe('A store whose only peer is still copying', () => {
     expect([stays.store.stats().keys, lost, goes.warnings]).toEqual([150, [], []])
   })
 
-  test('is reported as a lost source by that peer if it leaves before the copy ends', async () => {
+  test('makes that peer report that its copy has lost its source, if the store leaves before the copy ends', async () => {
     const { stays, lost, leave } = await copying()
     await leave()
     expect(stays.store.stats().keys).toBeLessThan(150)

@@ -51,7 +51,7 @@ describe.each(stores)('ready() of the %s store', (_, open) => {
     expect(ms).toBeLessThan(3_000)
   })
 
-  it('does not take another empty newcomer for the cluster, even after a write of its own', async () => {
+  it('keeps waiting if the only peer is another new and empty member, even after a local write', async () => {
     const { cluster, start } = virtualHosts()
     const [old, seed, newcomer] = await Promise.all([1, 2, 3].map((host) => start(host, open())))
     await cluster.finish(old.store.put('timeout', '30s'))
@@ -148,7 +148,7 @@ describe('The wait of ready() for other members', () => {
     expect(await readiness(cluster, store)).toMatchObject({ outcome: 'alone', ms: 30_000 })
   })
 
-  it('is not used up while the process is blocked', async () => {
+  it('does not count the time during which the process is blocked', async () => {
     const { cluster, start } = virtualHosts()
     const seen = watchReady((await start(1, openNativeStore())).store)
     await cluster.elapse(100)
@@ -192,7 +192,7 @@ describe.each(stores)('The %s store', (_, open) => {
   })
 })
 
-describe('The warning links-blocked of a member', () => {
+describe("A member's links-blocked warning", () => {
   it('reaches the listeners of the store only if the unreachable member has a store', async () => {
     const { cluster, start } = virtualHosts()
     const [first, second] = [await start(1, openNativeStore()), await start(2, openNativeStore())]
