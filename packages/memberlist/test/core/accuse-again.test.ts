@@ -52,7 +52,7 @@ describe('a suspicion that we started', () => {
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
   })
 
-  it('is the only kind that we resend: one that another member started is not', () => {
+  it('is resent, unlike a suspicion that another member started', () => {
     const scene = accusing(['l'], {}, 'b')
     expect(accusedAtNextProbe(scene)).toEqual([])
   })

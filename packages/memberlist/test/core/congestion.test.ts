@@ -100,7 +100,7 @@ describe('a congested gossip queue', () => {
     expect(exchanges(me)).toEqual(['members', 'all'])
   })
 
-  it('does not get the new members from a push/pull, unless periodic push/pulls are off', () => {
+  it('stops queueing the new members that a push/pull brings, unless periodic push/pulls are off', () => {
     const { me } = crowd(COUNT)
     const queued = me.core.membership.length
     expect(queued).toBeLessThan(COUNT * 0.7)
@@ -110,7 +110,7 @@ describe('a congested gossip queue', () => {
     expect(crowd(COUNT, ourRules, 0).me.core.membership.length).toBe(COUNT)
   })
 
-  it('still gets a refutation that arrives in a push/pull', () => {
+  it('still queues a refutation that arrives in a push/pull', () => {
     const bench = crowd(COUNT)
     bench.me.hear([suspect('member-197', INCARNATION, 'x')])
     bench.me.merge([{ ...entry(197), incarnation: INCARNATION + 1 }])
@@ -120,7 +120,7 @@ describe('a congested gossip queue', () => {
   it.each([
     ['a short queue', 20, ourRules],
     ["Go's rules", COUNT, goRules],
-  ])('is the only cause of an extra push/pull: there is none with %s', (_, count, rules) => {
+  ])('is required for an extra push/pull, so there is none with %s', (_, count, rules) => {
     const { me, world } = crowd(count, rules)
     world.run(20_000)
     expect(exchanges(me)).toEqual([])

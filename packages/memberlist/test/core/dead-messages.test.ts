@@ -81,7 +81,7 @@ describe('a dead message that we are checking by ping', () => {
     expect(me.state('a')).toBe('alive')
   })
 
-  it('becomes final no sooner than an unchecked one, even if a suspicion starts meanwhile', () => {
+  it('makes the failure final at the same time as without the check, even if a suspicion starts meanwhile', () => {
     const finalAt = ({ events }: WorldNode): number[] =>
       events.flatMap(({ at, event }) =>
         event.type === 'fail' && event.from === 'b' ? [at + event.provisionalMs] : [],
@@ -133,7 +133,7 @@ describe('a dead message is applied without a ping', () => {
     expect(verdictAfter(messages).me.told()).toEqual(['fail a by b'])
   })
 
-  it('once every suspicion that its accuser held before its return must have ended', () => {
+  it('if its accuser has been back for longer than any suspicion can last', () => {
     expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS).me.told()).toEqual([])
     expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS + 1).me.told()).toEqual(['fail a by b'])
   })

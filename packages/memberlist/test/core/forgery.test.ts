@@ -121,7 +121,7 @@ describe('a member whose incarnation was driven up by forgery', () => {
     expect(nodes[0].state('y')).toBe('alive')
   })
 
-  it("catches up with that incarnation after a restart, from its join's reply", () => {
+  it('learns that incarnation from the reply to its join after a restart, and exceeds it', () => {
     const { world, nodes, victim } = cluster(9)
     for (const node of nodes) node.hear([suspect('c', BOUND, 'b')])
     world.runUntil(() => world.agrees(nodes), MINUTE)
@@ -135,7 +135,7 @@ describe('a member whose incarnation was driven up by forgery', () => {
     expect(again.incarnation()).toBeGreaterThan(BOUND + 1)
   })
 
-  it('can rejoin after a restart even if a push/pull drove it to the limit for TCP', () => {
+  it('can rejoin after a restart even if its incarnation was driven to the highest that push/pulls accept', () => {
     const { world, nodes, victim } = cluster(11)
     const incarnation = MAX_STREAM_INCARNATION
     victim.merge([{ name: 'c', host: victim.host, incarnation, state: 2 }])
@@ -149,7 +149,7 @@ describe('a member whose incarnation was driven up by forgery', () => {
     expect(again.incarnation()).toBeGreaterThan(MAX_STREAM_INCARNATION + 1)
   })
 
-  it('does not follow an incarnation above the limit for TCP, even from a push/pull', () => {
+  it('does not adopt an incarnation above the limit for push/pulls', () => {
     const { victim } = cluster(10)
     for (const incarnation of [HIGHEST, MAX_STREAM_INCARNATION + 2 ** 20 + 1]) {
       victim.merge([{ name: 'c', host: victim.host, incarnation, state: 2 }])
@@ -159,7 +159,7 @@ describe('a member whose incarnation was driven up by forgery', () => {
     expect(victim.rejectedFor('incarnation-jump')).toBe(4)
   })
 
-  it('stays in the cluster after a hundred forged steps, far from the maximum incarnation', () => {
+  it('stays in the cluster after a hundred forged increases, which leave its incarnation far below the maximum', () => {
     const { world, nodes, victim } = cluster(7)
     for (let step = 0; step < 100; step++) {
       for (const node of nodes) node.hear([suspect('c', victim.incarnation() + 2 ** 20, 'b')])
@@ -200,7 +200,7 @@ describe('a member whose incarnation is too high to accept from third parties', 
     expect(a.state('late')).toBe('alive')
   })
 
-  it('is contacted directly, in the next interval, by a member that missed one of its steps', () => {
+  it('is contacted directly, in the next interval, by a member that missed one of the increases', () => {
     const world = new World(3)
     const settings = { reconnectIntervalMs: 5_000, pushPullIntervalMs: 0 }
     const nodes = world.cluster(['a', 'b', 'c', 'd', 'e'], { settings })

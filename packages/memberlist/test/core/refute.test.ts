@@ -31,7 +31,7 @@ describe('an accusation against us', () => {
     expect(me.core.counters.refutations).toBe(1)
   })
 
-  it('with a higher incarnation than ours is refuted with the one above it', () => {
+  it('with a higher incarnation than ours is refuted with that incarnation plus one', () => {
     const { me } = refuting()
     me.hear([suspect('me', 250, 'b')])
     expect(me.incarnation()).toBe(251)

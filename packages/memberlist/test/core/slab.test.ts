@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Slab } from '../../src/core/table/slab.ts'
 
-describe('a slab', () => {
+describe('the slab allocator for byte copies', () => {
   it('makes copies that are independent of the source and of each other', () => {
     const slab = new Slab()
     const source = Buffer.alloc(200)

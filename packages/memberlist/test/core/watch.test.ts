@@ -70,8 +70,8 @@ class Ring {
 const failures = (nodes: readonly WorldNode[]) =>
   nodes.flatMap(({ events }) => events.filter(({ event }) => event.type === 'fail'))
 
-describe('the crash watch', () => {
-  it('covers four members by hash and one by name, also after members come and go', () => {
+describe('the crash watch, which keeps TCP connections open to notice crashes,', () => {
+  it('connects each member to four peers chosen by hash and to the next one by name, also after members come and go', () => {
     const ring = new Ring()
     const [a, b] = ring.start('abcdefghijk')
     ring.kill(b)
@@ -109,7 +109,7 @@ describe('the crash watch', () => {
     expect(ring.dials).toEqual([])
   })
 
-  it('reconnects every three minutes, and soon after a host restarts without closing it', () => {
+  it('reconnects every three minutes, and soon after a host restarts without closing the connection', () => {
     const ring = new Ring()
     const [a, b] = ring.start('ab')
     ring.world.run(600_000)
@@ -162,7 +162,7 @@ describe('a crash', () => {
     expect(failures([a]).map(({ event }) => event.provisionalMs)).toEqual([0])
   })
 
-  it('of both other members leaves no helper, so it is left to the probes', () => {
+  it('of both other members is detected only by probes, since no live peer can show that we are not cut off ourselves', () => {
     const ring = new Ring()
     const [a, b, c] = ring.start('abc')
     for (const each of [b, c]) ring.kill(each)
@@ -171,7 +171,7 @@ describe('a crash', () => {
     ring.world.runUntil(() => a.present().length === 1, 20_000)
   })
 
-  it('is not declared early while a toolkit member before 0.5 is listed, even as failed', () => {
+  it('is not declared by the crash watch while a toolkit member older than 0.5 is listed, even as failed', () => {
     const ring = new Ring()
     const [a, b, c, d, old] = ring.start('abcde')
     const meta = joinMeta(new Uint8Array(), {

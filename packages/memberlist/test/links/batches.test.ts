@@ -31,7 +31,7 @@ function read(frame) {
 }
 
 describe('a batch frame of link version 3', () => {
-  it('decodes to the runs that were encoded, and so does any selection of them', () => {
+  it('decodes to the message groups that were encoded, and so does a frame with any subset of them', () => {
     fc.assert(
       fc.property(runs, fc.nat(), (messages, mask) => {
         const encoded = runsFrame(messages)

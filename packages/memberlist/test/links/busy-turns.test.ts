@@ -27,14 +27,14 @@ async function isWrittenAtOnce(turnsMs, { isOlder = false } = {}) {
   return write.mock.calls.length > 0
 }
 
-it('a pipe writes at once if every event loop turn during its handshake was long', async () => {
+it('a SocketPipe writes without first reading its socket if every event loop turn during its handshake was long', async () => {
   expect(await isWrittenAtOnce([2_000, 2_000, 2_000])).toBe(true)
 })
 
-it("an older pipe still reads before it writes, even if another's handshake saw long turns", async () => {
+it("an existing SocketPipe still reads before it writes, even if the event loop turns were long during a newer pipe's handshake", async () => {
   expect(await isWrittenAtOnce([2_000, 2_000, 2_000], { isOlder: true })).toBe(false)
 })
 
-it('a pipe reads its socket before it writes if the process was blocked only once', async () => {
+it('a SocketPipe reads its socket before it writes if the process was blocked only once', async () => {
   expect(await isWrittenAtOnce([2_000, 0, 0])).toBe(false)
 })

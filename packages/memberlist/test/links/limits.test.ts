@@ -14,7 +14,9 @@ function linked(limits, version = 3) {
   return { network, a, b }
 }
 
-it('no call with any arguments produces a frame that the peer rejects', { tags: 'slow' }, () => {
+it('a link never sends a frame that the peer rejects, whatever calls and arguments it is given', {
+  tags: 'slow',
+}, () => {
   const unit = fc.constantFrom('a', 'é', '€', '😀', '\0', '\ud800')
   const name = fc
     .tuple(unit, fc.constantFrom(0, 1, 63, 64, 85, 86, 127, 128, 255, 256, 70_000))
@@ -81,7 +83,7 @@ describe('a large number of subscriptions', () => {
   })
 
   it.each([1, 2, 3])(
-    'gets each message or a gap if a publisher of version %i leaves during the announcement',
+    'gets each message or a gap if a publisher of version %i leaves while the subscriptions are still being sent',
     { tags: 'slow' },
     (version) => {
       for (let delayMs = 0; delayMs < 200; delayMs += 10) {
@@ -122,7 +124,7 @@ describe('a large number of subscriptions', () => {
     expect(b.log('t1')).toEqual(['one'])
   })
 
-  it('causes a warning with a version 1 peer, and the excess gets a free place or a gap', () => {
+  it('causes a warning with a version 1 peer, and each subscription over its limit starts when another ends, or gets a gap', () => {
     const { network, a, b } = linked({ firstVersionSubscriptions: 2 }, 1)
     for (const name of names(4)) b.subscribe(name)
     for (const name of names(4)) a.publish(name, name)
@@ -137,7 +139,7 @@ describe('a large number of subscriptions', () => {
   })
 })
 
-it('a version 1 peer gets each message of a run exactly once, wherever the connection breaks', () => {
+it('a version 1 peer gets each message of a batch exactly once, wherever the connection breaks', () => {
   const letters = [...'abcdefghijklmnop']
   const unbatch = ({ data }) => [...data].map((byte) => ({ form: 1, data: Uint8Array.of(byte) }))
   const run = { count: 16, form: 3, data: Buffer.from(letters.join('')), unbatch }

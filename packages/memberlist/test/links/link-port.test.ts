@@ -174,7 +174,7 @@ it('frames that are written with an await between them still share socket writes
   expect(write.mock.calls.length).toBeLessThan(20)
 })
 
-describe('the tail of an encrypted connection, which an exiting process sends separately', () => {
+describe('the last frames of an encrypted connection, which an exiting process sends separately,', () => {
   /** Frames "two" and "three" stay behind. */
   async function ending() {
     const [a, b] = [await side([one]), await side([one])]
@@ -189,7 +189,7 @@ describe('the tail of an encrypted connection, which an exiting process sends se
     return { theirs, rest }
   }
 
-  it('is read once and in order, even if it arrives before the earlier bytes', async () => {
+  it('are read once and in order, even if they arrive before the earlier bytes', async () => {
     const { theirs, rest } = await ending()
     const heard = frames(theirs, 9)
     theirs.append(rest)
@@ -197,19 +197,19 @@ describe('the tail of an encrypted connection, which an exiting process sends se
     expect(await heard).toEqual(['one', 'two', 'three'])
   })
 
-  it('is not read if earlier bytes are missing', async () => {
+  it('are not read if earlier bytes are missing', async () => {
     const { theirs, rest } = await ending()
     theirs.append({ ...rest, offset: rest.offset + 1 })
     expect(await frames(theirs, 9)).toEqual(['one'])
   })
 
-  it('is not read on another connection with the same key', async () => {
+  it('are not read on another connection with the same key', async () => {
     const [{ rest }, { theirs }] = [await ending(), await ending()]
     theirs.append(rest)
     expect(await frames(theirs, 9)).toEqual(['one'])
   })
 
-  it('decodes to what was encoded, and arbitrary bytes never make the decoder throw', () => {
+  it('decode to what was encoded, and arbitrary bytes never make the decoder throw', () => {
     const bytes = fc.uint8Array().map((each) => Buffer.from(each))
     fc.assert(
       fc.property(

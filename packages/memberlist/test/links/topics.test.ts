@@ -136,7 +136,7 @@ describe('a member', () => {
     expect([a, b, c].map(({ ends }) => ends.size)).toEqual([2, 1, 1])
   })
 
-  it('with more peers than links warns once, and rotates them so each gets every message in 10 s', () => {
+  it('with more peers than it may have links warns once, and links to them in turn so that each gets every message within 10 s', () => {
     const network = new Network(1, { links: 2 })
     const [a, ...others] = network.meet('a', 'b', 'c', 'd', 'e')
     for (const each of others) each.subscribe('t')
@@ -242,7 +242,7 @@ describe('a publisher', () => {
   })
 })
 
-it('a message that left the log before it was sent is reported with zero receivers', () => {
+it("a message that is dropped from the publisher's log before it was sent is reported with zero receivers", () => {
   const network = new Network(1, { logBytes: 600, waitingBytes: 100 })
   network.logShareBytes = 3_000
   const [a, b] = network.meet('a', 'b')

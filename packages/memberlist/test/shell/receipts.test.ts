@@ -36,7 +36,7 @@ describe('a stream whose message is not delivered is reset', () => {
     expect(await ended).toBe('ECONNRESET')
   })
 
-  it('if it arrives while the receiver releases its watches', async () => {
+  it('if it arrives while the receiver is closing its crash watch connections', async () => {
     await using list = await Memberlist.create({ bind })
     const { ended } = open(list.bound)
     vi.spyOn(list['node'].watches, 'end').mockReturnValue(ended)

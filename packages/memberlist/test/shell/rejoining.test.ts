@@ -101,7 +101,7 @@ describe('the address of a failed member', () => {
     expect(names(rest[0])).toEqual(['a', 'b', 'heir', 'other'])
   })
 
-  it('is not joined if the member is back there in a cluster that the delegates refuse', async () => {
+  it('is not joined if that member has restarted there in another cluster, which the merge delegate refuses', async () => {
     await using cluster = new VirtualCluster()
     const of = (owner: string) => ({
       ...hasty,
@@ -115,7 +115,7 @@ describe('the address of a failed member', () => {
     expect([names(a), names(again)]).toEqual([['a'], ['b']])
   })
 
-  it('heals a partition through the seed, after reconnecting to the failed members has ended', async () => {
+  it('is no longer retried, but a partition still heals through the seed', async () => {
     await using cluster = new VirtualCluster()
     const options = { ...hasty, reconnectTimeoutMs: 0 }
     const lists = await cluster.startAll(['seed', 'a', 'b', 'c'], options)

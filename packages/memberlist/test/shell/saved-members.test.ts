@@ -51,7 +51,7 @@ describe('a member that restarts from saved addresses', () => {
   })
 
   it.each([[['x']], [['x', 'y']]])(
-    'never joins the strangers %j at a saved address, not even in a search',
+    'never joins the unrelated members %j at a saved address, not even when it searches for members',
     { tags: 'slow' },
     async (others) => {
       await using cluster = new VirtualCluster()

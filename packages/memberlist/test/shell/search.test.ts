@@ -56,7 +56,7 @@ describe.each([{}, { label: 'shop' }])('a search for members, with the options %
 })
 
 describe('a search for members', () => {
-  it('does not join a stranger at an address that is no longer listed', async () => {
+  it('does not join an unrelated member at an address that is no longer listed', async () => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, ['x'])
     a.internal.addSeeds(await a.internal.resolve([addressOf(heir)]), 100)
@@ -142,7 +142,7 @@ describe('reconnecting to the address of the former member b', () => {
   })
 })
 
-it('does not merge two clusters through an address that discovery still lists', async () => {
+it('a member does not join another cluster that has taken over an address which discovery still lists', async () => {
   await using cluster = new VirtualCluster()
   const [seed, a] = await cluster.startAll(['seed', 'a', 'b'], passive)
   a.internal.addSeeds(await a.internal.resolve([addressOf(seed)]), 60_000)

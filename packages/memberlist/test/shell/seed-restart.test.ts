@@ -153,7 +153,7 @@ describe('a seed that has left but keeps running', () => {
   })
 })
 
-it('the seed tracker listens for join events only while a seed has no member', async () => {
+it('the seed tracker listens for join events only while no member is present at a seed address', async () => {
   await using cluster = new VirtualCluster()
   const [seed, a] = await cluster.startAll(['seed', 'a'], rare)
   const isListening = () => a['node'].events.wants('join')

@@ -3,7 +3,7 @@ import { MemberlistError } from '../../src/errors.ts'
 import { SendWindow } from '../../src/shell/streams/send-window.ts'
 import { refusals } from '../../src/wire/stream-refusal.ts'
 
-it('the send window stays at twelve streams for 30 s after the peer has refused a stream', async () => {
+it('a sender opens at most twelve streams at a time for 30 s after the peer has refused a stream', async () => {
   let now = 0
   const window = new SendWindow({ now: () => now, defer: () => undefined }, 10_000)
   const flood = async () => {

@@ -68,7 +68,7 @@ describe('the limit on incoming streams', () => {
     expect(gone()).toEqual([late])
   })
 
-  it("counts streams from a member's host as fractions, and still bounds them", () => {
+  it("allows many more streams from a known member's host, but still a bounded number", () => {
     const { enter, gone } = party(256)
     for (let count = 0; count < 4_000; count++) enter('member')
     expect(gone()).toEqual([])

@@ -56,7 +56,7 @@ describe('a member that its peers know under an older address of the same machin
   })
 })
 
-it('joins a member that pinged it before it had chosen its address', async () => {
+it('a member can join a peer that pinged it earlier and learned an address that it no longer advertises', async () => {
   await using cluster = new VirtualCluster()
   const { network } = cluster
   const secretKey = new Uint8Array(32)

@@ -38,7 +38,7 @@ describe('the stream reader', () => {
     ["PostgreSQL's request for TLS", fromHex('00000008 04d2162f')],
     ['a header of the PROXY protocol', bytesOf('\r\n\r\n\0\r\nQUIT\n')],
     ['a newline', bytesOf('\n')],
-  ])('blames neither the key nor the label for %s', (_, bytes) => {
+  ])('does not report a wrong key or label when it receives %s', (_, bytes) => {
     for (const role of ['request', 'reply']) {
       for (const security of [plain, keyed, labelled]) {
         expect(rejectionOf(bytes, security, role)).toMatch(/^(unknown-type|malformed|truncated)$/)
@@ -50,7 +50,7 @@ describe('the stream reader', () => {
     ['ping', pingMessage()],
     ['push/pull', pushPullMessage(3, new Uint8Array(0))],
     ['user message', userMessage(bytesOf('hello'))],
-  ])("still blames the key or the label for a member's %s", (_, message) => {
+  ])("still reports a key or label mismatch in a real member's %s", (_, message) => {
     expect(rejectionOf(seal(message, plain), keyed)).toBe('plaintext')
     expect(rejectionOf(seal(message, keyed), plain)).toBe('no-key')
     expect(rejectionOf(seal(message, plain), labelled)).toBe('label-missing')

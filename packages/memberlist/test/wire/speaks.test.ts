@@ -5,7 +5,7 @@ import { joinMeta, splitMeta, takesFailureAsProof } from '../../src/wire/speaks.
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'hex')
 
-describe('the Speaks record at the end of the metadata', () => {
+describe('the record of supported protocols at the end of the metadata', () => {
   it('contains flags, link versions, the link port, its length and a marker', () => {
     expect(hex(joinMeta(bytes('61'), { map: true, links: undefined }))).toBe(
       '61020000' + '0004f5686c',
