@@ -44,7 +44,9 @@ describe('node-cron during a shutdown', () => {
     expect(warnings).toEqual([expect.stringContaining('The job "report" is still running')])
   })
 
-  it('takes a run during delayMs only if no other process does', { tags: 'slow' }, async () => {
+  it('runs a scheduled job during delayMs only if no other process claims that run', {
+    tags: 'slow',
+  }, async () => {
     const { network, members } = await virtualCluster(2)
     const [old, stays] = members.map((cluster) => createCoordinator({ cluster }))
     members[0].shutDownOnSignal([], { delayMs: 10_000 })
@@ -120,7 +122,7 @@ it('mqemitter reports a message after leave() as failed', async () => {
   expect(await emit()).toMatchObject({ code: 'ERR_CLOSED' })
 })
 
-it('NestJS leaves after the hook of a global module that was imported earlier', async () => {
+it('a NestJS app leaves the cluster only after the shutdown hook of a global module that was imported earlier', async () => {
   const published = []
   class Events {
     cluster

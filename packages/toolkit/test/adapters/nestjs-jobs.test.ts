@@ -82,7 +82,7 @@ describe('the name of a NestJS job', () => {
     return [...byInstance.values()].flatMap((names) => [...names.values()])
   }
 
-  it("is the instance's class and the method, and an overridden method has none", async () => {
+  it("consists of the instance's class name and the method name, and a method that a subclass overrides is not a job", async () => {
     const Reports = await declare('Reports')
     class Daily extends Reports {}
     class Manual extends Reports {

@@ -23,24 +23,24 @@ async function warningsAfter(durationsMs: number[], { turnMs = 1, fails = false 
   return warn.mock.calls.flat()
 }
 
-it('warns when three renewals in a row take over half of their timeout', async () => {
+it('SlowRenewals warns when three lease renewals in a row take over half of their timeout', async () => {
   expect(await warningsAfter([1_400, 1_400, 1_400])).toEqual([
     expect.stringMatching(/^MySQL keeps taking over 1333 ms .* At 2667 ms.*`leaseMs`/),
   ])
 })
 
-it('does not warn of slow renewals with a quicker one between them', async () => {
+it('SlowRenewals does not warn if a quicker renewal comes between the slow ones', async () => {
   expect(await warningsAfter([2_000, 2_000, 1_300, 2_000, 2_000])).toEqual([])
 })
 
-it('repeats the warning of slow renewals every ten minutes', async () => {
+it('SlowRenewals repeats its warning every ten minutes', async () => {
   expect(await warningsAfter(Array(450).fill(2_000), { turnMs: 100 })).toHaveLength(2)
 })
 
-it('does not blame the database for a blocked event loop', async () => {
+it('SlowRenewals does not blame the database for a blocked event loop', async () => {
   expect(await warningsAfter([2_500, 2_500, 2_500], { turnMs: 2_500 })).toEqual([])
 })
 
-it('does not report an outage as slow renewals', async () => {
+it('SlowRenewals does not warn about renewals that fail in an outage', async () => {
   expect(await warningsAfter([2_667, 2_667, 2_667], { fails: true })).toEqual([])
 })

@@ -98,7 +98,7 @@ describe('the discovery search', () => {
     expect([search.isExhaustive, host.logger.warn.mock.calls]).toEqual([true, []])
   })
 
-  it('is not exhaustive while a member answers joins but is missing from the member list', async () => {
+  it('does not count as complete while a member answers joins but is missing from the member list', async () => {
     const { search, host, started } = searching({ join: () => ['a self', 'b joined'] })
     await started
     host.members = () => [host.self()]

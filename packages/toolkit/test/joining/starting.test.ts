@@ -15,7 +15,7 @@ describe('a process whose sidecar starts late', () => {
     return { world, pod, refuse }
   }
 
-  it('is joining until it has the maps, and does not win an old claim', async () => {
+  it('stays in the status "joining" until it has the maps, and does not win a claim that is already taken', async () => {
     const { world, pod, refuse } = await start()
     const claiming = pod.cluster.claim('nightly', { ...anHour, timeoutMs: 30_000 })
     await world.advance(10_000)
@@ -33,7 +33,7 @@ describe('a process whose sidecar starts late', () => {
     expect(pod.cluster.health().status).toBe('joining')
   })
 
-  it('does not win an old claim even after bootstrapTimeoutMs', async () => {
+  it('does not win a claim that is already taken, even after bootstrapTimeoutMs', async () => {
     const { world, pod } = await start({ bootstrapTimeoutMs: 5_000 })
     await world.advance(10_000)
     expect(codesOf(pod)).toContain('bootstrap-timeout')

@@ -35,7 +35,7 @@ describe('processes whose event loops are all blocked at the same moment', () =>
   )
 
   it.each([2, 3])(
-    'do not win a claim again that the only running process of %i won meanwhile',
+    'do not win a claim that the only unblocked process out of %i won while they were blocked',
     { tags: 'simulation' },
     async (count) => {
       const { world, all } = await deploy(count)

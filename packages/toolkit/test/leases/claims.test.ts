@@ -207,7 +207,7 @@ it('a claim that cannot be decided returns false after timeoutMs, and logs a war
   expect(all[0].warnings).toContainEqual(expect.stringMatching(/"job".*`minimum`/))
 })
 
-it('a claim in a leaving process counts as lost if another process claims the key, and otherwise warns', async () => {
+it('a leaving process loses a claim silently if another process claims the key, and warns if no other process does', async () => {
   const { world, all } = await deploy(3)
   const [worker, web, otherWorker] = all
   await world.during(worker.node.drain(100))

@@ -34,7 +34,7 @@ function nameOf(first: VirtualCoordinator) {
 }
 
 describe('a restored copy of the coordinator database', () => {
-  it('decides nothing while processes use the original, and takes over when they have left', {
+  it('grants nothing while other processes use the original, and takes over when they have left', {
     tags: 'slow',
   }, async () => {
     const { world, original, copy } = await inUse()
@@ -61,7 +61,7 @@ describe('a restored copy of the coordinator database', () => {
     expect([runs.running.length, runs.overlaps]).toEqual([1, 0])
   })
 
-  it("is distinguished from a second copy after the original's processes have left", async () => {
+  it("and a second copy still give a claim only one winner after the original's processes have left", async () => {
     const { world, original, copy } = await inUse()
     const old = await world.join({ coordinator: original })
     const join = [old.machine.host]
@@ -116,7 +116,7 @@ describe('a restored copy of the coordinator database', () => {
     },
   )
 
-  it('makes a claim warn that it is waiting for the store check, when only processes on the copy are left', {
+  it('delays a claim, with a warning, until the remaining processes have checked that they all use this copy', {
     tags: 'slow',
   }, async () => {
     const { world, original, copy } = await inUse()
@@ -142,7 +142,7 @@ describe('a restored copy of the coordinator database', () => {
 })
 
 describe('a coordinator database that all processes share', () => {
-  it('is not mistaken for a copy when a failover loses the trial claim of the copy check', {
+  it('is not mistaken for a copy when a failover loses the test claim with which the processes check for copies', {
     tags: 'slow',
   }, async () => {
     const { world, original, copy } = await inUse()

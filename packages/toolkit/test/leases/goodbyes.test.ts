@@ -33,7 +33,7 @@ async function withNamesake({ world, all }, options = {}) {
   return { paused, holder, leases, goodbyes }
 }
 
-describe('a process that gossip wrongly reports as left, because of the goodbye of a predecessor with its name,', () => {
+describe('a process that gossip wrongly reports as left, because an earlier process with the same name said goodbye,', () => {
   const links = ['intact', 'cut before', 'reset after']
   it.each(links.flatMap((link) => [0, 1].map((waiter) => ({ link, waiter }))))(
     'does not have its lock given to a waiter (links $link, waiter $waiter)',
@@ -55,7 +55,7 @@ describe('a process that gossip wrongly reports as left, because of the goodbye 
     },
   )
 
-  it('is not replaced by a recovery when it leads a cluster of two and its links are cut', {
+  it('keeps a single lock holder and a single claim winner in a cluster of two that it leads, even if its links are cut', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -113,43 +113,46 @@ describe('a process that gossip wrongly reports as left, because of the goodbye 
   })
 })
 
-describe.each(['stop', 'exit'])('a lock holder with its links cut that ends by %s', (end) => {
-  async function waitAfterEnd(count, index, arrange) {
-    const { world, all } = await deploy(count)
-    const [holder, waiter] = [all[index], all[1 - index]]
-    holder.cluster.lock('x', untilAborted).catch(() => undefined)
-    await world.advance(2_000)
-    const ran = waiter.cluster.lock('x', () => world.now)
-    let leftAt = Number.NaN
-    waiter.cluster.on('leave', () => (leftAt = world.now))
-    arrange?.(all)
-    cutLinks(holder)
-    await holder[end]()
-    return (await ran) - leftAt
-  }
-
-  it.each([
-    [2, 0],
-    [2, 1],
-    [3, 0],
-    [3, 1],
-  ])(
-    'frees its lock through its gossiped goodbye (%i processes, holder %i)',
-    { tags: 'simulation' },
-    async (count, index) => {
-      expect(await waitAfterEnd(count, index)).toBeLessThan(end === 'stop' ? 500 : 2_000)
-    },
-  )
-
-  it('frees its lock even if its first goodbye packet is lost', {
-    tags: 'simulation',
-  }, async () => {
-    const loseFirst = (all) => {
-      for (const { node } of all) vi.spyOn(node.membership.byes, 'emit').mockReturnValueOnce()
+describe.each(['stop', 'exit'])(
+  'a lock holder whose links are cut, and that then calls %s(),',
+  (end) => {
+    async function waitAfterEnd(count, index, arrange) {
+      const { world, all } = await deploy(count)
+      const [holder, waiter] = [all[index], all[1 - index]]
+      holder.cluster.lock('x', untilAborted).catch(() => undefined)
+      await world.advance(2_000)
+      const ran = waiter.cluster.lock('x', () => world.now)
+      let leftAt = Number.NaN
+      waiter.cluster.on('leave', () => (leftAt = world.now))
+      arrange?.(all)
+      cutLinks(holder)
+      await holder[end]()
+      return (await ran) - leftAt
     }
-    expect(await waitAfterEnd(3, 1, loseFirst)).toBeLessThan(end === 'stop' ? 1_000 : 2_000)
-  })
-})
+
+    it.each([
+      [2, 0],
+      [2, 1],
+      [3, 0],
+      [3, 1],
+    ])(
+      'frees its lock through its gossiped goodbye (%i processes, holder %i)',
+      { tags: 'simulation' },
+      async (count, index) => {
+        expect(await waitAfterEnd(count, index)).toBeLessThan(end === 'stop' ? 500 : 2_000)
+      },
+    )
+
+    it('frees its lock even if its first goodbye packet is lost', {
+      tags: 'simulation',
+    }, async () => {
+      const loseFirst = (all) => {
+        for (const { node } of all) vi.spyOn(node.membership.byes, 'emit').mockReturnValueOnce()
+      }
+      expect(await waitAfterEnd(3, 1, loseFirst)).toBeLessThan(end === 'stop' ? 1_000 : 2_000)
+    })
+  },
+)
 
 describe('a lease holder that exits', () => {
   it('keeps its lock until its gossip port closes, if its links are cut', {
@@ -187,7 +190,7 @@ describe('a lease holder that exits', () => {
     },
   )
 
-  it('frees its lock even if its restarted successor answers a late ping', {
+  it('frees its lock even if a new process with the same name and address answers a late ping', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3, { leaseMs: 60_000 })

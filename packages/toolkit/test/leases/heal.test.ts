@@ -40,7 +40,7 @@ describe('after a network split heals', () => {
   )
 
   it.each([0, 1])(
-    'an overtaken lock holder is aborted even if the leader of side %i was replaced during the split',
+    'a lock holder is aborted if the other side granted the same lock later, even if the leader of side %i was replaced during the split',
     async (index) => {
       const { world, all } = await deploy(2)
       const [{ cluster }, other] = [all[1 - index], all[index]]

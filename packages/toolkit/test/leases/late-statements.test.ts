@@ -86,7 +86,7 @@ it.each(cases)(
   },
 )
 
-it('a delayed release of a lock that was granted out of turn does not free the next grant', {
+it('a release that reaches the store late does not free the lock after the same process has acquired it again', {
   tags: 'slow',
 }, async () => {
   const { world } = await deploy(0)

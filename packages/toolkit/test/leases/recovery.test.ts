@@ -329,7 +329,7 @@ describe('after all acceptors have left', () => {
     return { world, walled }
   }
 
-  it('a process that they could not reach warns that their claims may be lost', {
+  it('a process that the acceptors could not reach warns that their claims may be lost', {
     tags: 'simulation',
   }, async () => {
     const { walled } = await besideWalled()
@@ -337,7 +337,7 @@ describe('after all acceptors have left', () => {
     expect(recoveriesOf(walled)).toHaveLength(1)
   })
 
-  it('a new process warns of lost claims if it learns of the departures from a process that they could not reach', {
+  it('a new process warns of lost claims if it hears of their leaving only from a process that the acceptors could not reach', {
     tags: 'simulation',
   }, async () => {
     const { world, walled } = await besideWalled()

@@ -3,7 +3,7 @@ import { CoordinatedStore } from '../../src/leases/switch/coordinated-store.ts'
 import { Reservations } from '../../src/leases/switch/reservations.ts'
 import { deployWithCoordinator, forever } from './support.ts'
 
-it('a lost lease is released as the same object that was renewed, so that its reservation is recognized', async () => {
+it('releasing a lost lease passes the same object as renewing it did, so that the matching lease at the peers can be found', async () => {
   const renew = vi.spyOn(CoordinatedStore.prototype, 'renew')
   const release = vi.spyOn(Reservations.prototype, 'release')
   onTestFinished(() => void vi.restoreAllMocks())

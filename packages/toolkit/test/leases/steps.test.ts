@@ -19,7 +19,7 @@ function workInSteps(process: VirtualProcess, stepMs: number) {
 }
 
 it.each([0, 700, 1_400, 2_100])(
-  'a holder keeps a 12 s lease through repeated blocks of 4.8 s that begin after %i ms',
+  'a lock holder keeps a 12 s lease while its event loop repeatedly blocks for 4.8 s, starting after %i ms',
   { tags: 'simulation' },
   async (delayMs) => {
     const { world, all } = await deploy(3, { leaseMs: 12_000 })
@@ -35,7 +35,7 @@ it.each([0, 700, 1_400, 2_100])(
 )
 
 it.each([0, 1])(
-  'a holder keeps its lease through repeated blocks of 2.4 s while acceptor %i leaves',
+  'a lock holder whose event loop repeatedly blocks for 2.4 s keeps its lease while acceptor %i leaves',
   { tags: 'simulation' },
   async (index) => {
     const { world, all } = await deploy(7)
@@ -239,7 +239,7 @@ describe.each(['stop', 'exit', 'crash'])(
   },
 )
 
-it('a holder whose blocks are long enough for it to count as lost does not cause a new epoch with every block', {
+it('a lock holder whose event loop repeatedly blocks for 12 s does not make the cluster start a new epoch each time', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(2, { leaseMs: 60_000 })

@@ -59,7 +59,7 @@ describe('a process with a coordinator that cannot reach the other members', () 
     expect(task.warnings).toContainEqual(expect.stringMatching(/"report".*Only 1 of the 2/))
   })
 
-  it('wins claims without discovery if it has `join: []`, but does not mark the store as established', async () => {
+  it('wins claims without discovery if it has `join: []`, but does not record that the coordinator now decides alone', async () => {
     const { world } = await deploy(0)
     const coordinator = world.coordinator()
     const connect: typeof coordinator.connect = async (context) => {
@@ -99,7 +99,7 @@ describe('a process with a coordinator that cannot reach the other members', () 
     }
   })
 
-  it('decides claims as soon as another process has marked the store as established', async () => {
+  it('decides claims as soon as another process has recorded that the coordinator now decides alone', async () => {
     const { world, all } = await deploy(1)
     all[0].powerOff()
     const coordinator = world.coordinator()
@@ -195,7 +195,7 @@ describe('processes with different coordinator stores', () => {
 })
 
 // To the newcomer, the former store looks as if it were merely cut off from other users of that store.
-describe('a new process with a coordinator, after the coordinator was removed without any of its users noticing,', () => {
+describe('a new process with a coordinator, after an earlier deploy removed the coordinator without recording that in its store,', () => {
   it.each([
     ['waits for the peers if it uses an empty store', true, 0],
     ['wins a claim a second time if it uses the former store, as the manual warns', false, 1],

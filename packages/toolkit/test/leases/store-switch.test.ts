@@ -42,7 +42,7 @@ function makeOlder({ node }: VirtualProcess) {
 
 const impatient = { bootstrapTimeoutMs: 5_000 }
 
-describe('a process that joins without the coordinator', () => {
+describe('in a cluster that uses a coordinator, a process that joins without it', () => {
   /** The holder blocks when the newcomer has heard of it, but it has not heard of the newcomer. */
   async function joinBeside(world: Deployment, holder: VirtualProcess, blockMs: number) {
     const newcomer = world.start()
@@ -109,7 +109,7 @@ describe('a process that joins without the coordinator', () => {
   const hearOldGoodbye = ({ node }: VirtualProcess, name: string) =>
     node.membership.receive({ type: 'absent', name, how: 'left' })
 
-  it('still waits for a holder after an old goodbye from an earlier process with the same name', {
+  it("keeps waiting for a lock holder although it hears the goodbye of an earlier process with the holder's name", {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -120,7 +120,7 @@ describe('a process that joins without the coordinator', () => {
     expect(newcomer.node.use(Leasing).backend.gate.obstacle).toContain(all[2].name)
   })
 
-  it('is told to wait for a holder after an old goodbye with its name, but not for a holder that really left', {
+  it('is told to wait for a holder if only an earlier process with that name said goodbye, but not for a holder that really left', {
     tags: 'simulation',
   }, async () => {
     const { all } = await deployWithCoordinator(3)
@@ -134,7 +134,7 @@ describe('a process that joins without the coordinator', () => {
     expect(announcedWait(all[0])).toBeGreaterThan(10_000)
   })
 
-  it('does not share a lock with a suspected holder that it never met, and passes the wait on to later processes', {
+  it('does not share a lock with a suspected holder that it never met, and tells later processes to wait too', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -195,7 +195,7 @@ describe('a process that joins without the coordinator', () => {
     [false, 'stop'],
     [false, 'exit'],
   ])(
-    'is recorded at the coordinator, or else a warning is logged (database up: %s, ended by %s)',
+    'makes a departing process record its arrival at the coordinator, or warn if it cannot (database up: %s, ended by %s)',
     { tags: 'simulation' },
     async (isUp, end) => {
       const { world, coordinator, all } = await deployWithCoordinator(1)
@@ -323,7 +323,7 @@ describe('a process that joins without the coordinator', () => {
     expect(await newcomer.cluster.lock('y', () => 'ran', { timeoutMs: 100 })).toBe('ran')
   })
 
-  it('does not cost a holder its lease when a third process briefly reserves the same name at the peers', {
+  it('does not cost a holder its lease when a third process that polls for the lock briefly reserves it at the peers', {
     tags: 'simulation',
   }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(3)
@@ -423,7 +423,7 @@ it('a process that was paused during the switch to a coordinator does not win it
   expect(await sleeper.cluster.lock('y', () => 'ran')).toBe('ran')
 })
 
-describe('a process that joins with a coordinator', () => {
+describe('in a cluster without a coordinator, a process that joins with one', () => {
   it.each([
     { end: 'powerOff', warnings: 1 },
     { end: 'stop', warnings: 0 },
@@ -465,7 +465,7 @@ describe('a process that joins with a coordinator', () => {
     },
   )
 
-  it('finishes the switch even though it stores a lease for a process of version 0.2', async () => {
+  it('finishes the switch to the coordinator even though it stores a lease for a process of version 0.2', async () => {
     const { world, all } = await deploy(1)
     const { node } = await world.join({ coordinator: world.coordinator() })
     const { driver, backend } = node.use(Leasing)
@@ -475,7 +475,7 @@ describe('a process that joins with a coordinator', () => {
     expect(backend.involvesPeers).toBe(false)
   })
 
-  it('does not win a claim that the peers had given to another process, even if it expired while the call waited', async () => {
+  it('does not win a claim that the peers had given to another process, even if that claim expired while the call waited', async () => {
     const { world, all } = await deploy(1)
     const coordinator = world.coordinator()
     const newcomer = await world.join({ coordinator })

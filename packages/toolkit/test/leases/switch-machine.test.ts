@@ -27,7 +27,7 @@ const steps = Object.keys(STATES).flatMap((from) =>
   }),
 )
 
-describe('the store switch, in every state and for all inputs,', () => {
+describe('the state machine that switches leases between the peers and a coordinator, in every state and for all inputs,', () => {
   it.each(['hasVoter', 'hasUncopiedClaims', 'othersSwitch'])(
     'asks the peers at once if %s is true',
     (fact) => {
@@ -37,7 +37,7 @@ describe('the store switch, in every state and for all inputs,', () => {
     },
   )
 
-  it('lets processes without the coordinator decide only while its leases are registered with the peers', () => {
+  it("lets processes without the coordinator decide only while this process's leases are registered with the peers", () => {
     expect(steps.filter(({ to, isRegistered }) => to === 'registered' && !isRegistered)).toEqual([])
   })
 

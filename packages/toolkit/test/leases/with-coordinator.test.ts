@@ -178,7 +178,7 @@ describe('when a lease holder with a coordinator exits', () => {
     expect(await cluster.lock('x', () => 'ran', { ifAvailable: true })).toBe('ran')
   })
 
-  it('the process that releases its leases does so before leaving itself', async () => {
+  it("another process that is about to leave first releases the exited holder's leases", async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     void all[0].cluster.lock('x', forever)
     await world.advance(2_000)
@@ -292,7 +292,7 @@ it.each([
   },
   { fault: 'ignores', since: 'now', statement: { delayMs: Infinity }, agoMs: 0, mostMs: 1_500 },
 ])(
-  'a singleton skips a successor whose requests the coordinator $fault (outage since: $since)',
+  'a singleton does not wait for a successor whose requests the coordinator $fault (outage since: $since)',
   { tags: 'simulation' },
   async (given) => {
     const { world, coordinator, all } = await deployWithCoordinator(3)

@@ -51,7 +51,7 @@ describe('an HTTP handler whose client has disconnected', () => {
     expect(await stop()).toEqual(seconds)
   })
 
-  it('after the signal gets 5 s from then, and is named in a warning when the final wait begins', async () => {
+  it('after the signal gets 5 s from the disconnect to finish, and is named in a warning during the final wait', async () => {
     const { clock, warnings, request, stop } = await serve()
     clock.after(7_000, request().cancel)
     let logged: string[] = []

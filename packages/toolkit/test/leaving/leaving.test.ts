@@ -96,7 +96,7 @@ describe('the successors of a leaving process', () => {
   })
 })
 
-describe('the node', () => {
+describe('a process that calls leave()', () => {
   async function withFeature(hooks) {
     const { world, all } = await deploy(2)
     const [{ node }] = all
@@ -112,7 +112,7 @@ describe('the node', () => {
     return { world, process: all[0], calls }
   }
 
-  it('gives up its keys after the grace period and finishes leaving, even if hooks hang or throw', async () => {
+  it("stops owning keys once the time for draining is over, and finishes leaving even if its features' hooks hang or throw", async () => {
     const { world, process, calls } = await withFeature({
       drain: () => new Promise(() => undefined),
       handOver: () => Promise.reject(new Error('Broken.')),

@@ -121,7 +121,7 @@ it('when a process joins, the existing processes send no handover announcements 
   }
 })
 
-it('a take does not wait longer when its process is closing the link to a blocked owner', async () => {
+it("limiter.take() answers within 100 ms even while its process is closing the link to the key's blocked owner", async () => {
   await using world = new Deployment(1)
   const [caller, owner] = [await world.join(), await world.join()]
   const limiter = caller.cluster.limiter('logins', { limit: 5, windowMs: 60_000 })

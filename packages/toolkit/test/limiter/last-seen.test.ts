@@ -42,7 +42,7 @@ async function start(host, size = 3, machine = {}, options = {}) {
   return { world, all, join, passed, tryAt, useUp }
 }
 
-it('a process announces at most its own share of a limit, even if its takes wait in several requests', async () => {
+it('a process sets aside at most its own share of a rate limit for unanswered take() calls, even across several requests', async () => {
   const { all } = await start(hosts['cluster.limiter'], 1)
   const { clock, memory } = all[0].node
   const seen = new LastSeen(clock, memory.shares.limiters)
@@ -211,7 +211,7 @@ describe.each(NEVER_EARLY)('%s, after the owner stalled late in a window,', (nam
 })
 
 it.each(['set', 'extend'])(
-  'correcting a guessed window end does not override the end from a later %s',
+  'correcting the estimated end of a rate limit window keeps an end that a later %s has set',
   async (operation) => {
     const { all } = await start(hosts['cluster.limiter'], 1)
     const { clock, memory } = all[0].node
@@ -224,7 +224,7 @@ it.each(['set', 'extend'])(
   },
 )
 
-it("a process sends a key's owner the count of the takes that never reached it", async () => {
+it("a process later sends a rate limit key's owner the count of the take() calls that never reached that owner", async () => {
   const { world, all, passed, tryAt } = await start(hosts['express-rate-limit'], 2)
   const { links } = all[1].node
   const { request, canReach } = links
@@ -326,7 +326,7 @@ describe.each(Object.entries(hosts))('a rate limit through %s', (name, host) => 
   })
 })
 
-it("a last seen count prefers this process's former count to late takes, and the owner's answer to both", async () => {
+it("a cached rate limit count prefers the count from when this process owned the key to peers' unanswered calls, and the owner's answer to both", async () => {
   const { all } = await start(hosts['cluster.limiter'], 1)
   const { clock, memory } = all[0].node
   const seen = new LastSeen(clock, memory.shares.limiters)
@@ -350,7 +350,7 @@ it('a rate limit reset is not undone by a count that a leaving process has yet t
   expect(await tryAt([all[0]])).toBe(keys.length)
 })
 
-it("while the owner's release is unknown, only the keys that have used up their limits are refused", async () => {
+it("while the version of the key's owner is unknown, a limiter refuses only the keys that have used up their limits", async () => {
   const { world, all, useUp } = await start(hosts['cluster.limiter'], 2)
   await useUp(all[1])
   all[1].node.use(Limiters).counts.entries.sweep(Number.POSITIVE_INFINITY, keys.length)
@@ -362,7 +362,7 @@ it("while the owner's release is unknown, only the keys that have used up their 
   expect(await world.during(Promise.all(tries))).toEqual(expected)
 })
 
-it('below `minimum` and with an earlier release present, a process keeps all its counts locally', async () => {
+it('with fewer processes than `minimum` and a peer on an earlier release, a process keeps all its rate limit counts locally', async () => {
   const { all, useUp } = await start(hosts['cluster.limiter'], 2, {}, { minimum: 3 })
   const { peers, counts } = all[0].node.use(Limiters)
   peers.isEarlierRelease = (name) => name === all[1].name

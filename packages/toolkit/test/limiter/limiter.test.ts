@@ -154,8 +154,8 @@ describe('a limiter', () => {
   })
 })
 
-describe('the cache of refusals', () => {
-  it('has a maximum size, and forgets a refusal when its window ends', () => {
+describe("the limiter's cache of refused keys", () => {
+  it('has a maximum size, and forgets a refused key when its window ends', () => {
     const clock = { now: () => 0 }
     const refusals = new Refusals(clock, 2)
     const take = { cost: 1, limit: 1, windowMs: 1_000, operation: 'add' }
@@ -195,7 +195,7 @@ describe('the table of rate limit windows', () => {
   })
 })
 
-describe('the codec for a batch of takes', () => {
+describe('the codec for a batch of limiter.take() calls', () => {
   const positive = fc.double({ min: 0.1, max: 1e300, noNaN: true })
   const take = fc.record({
     key: fc.string({ unit: 'binary' }),
@@ -216,7 +216,7 @@ describe('the codec for a batch of takes', () => {
     )
   })
 
-  it('preserves the takes and their order, and the results too', () => {
+  it('preserves the calls and their order, and the results too', () => {
     fc.assert(
       fc.property(fc.array(take), (takes) => {
         expect(decodeCount(wire.takes, encode(wire.numberedTakes, takes, 'view'))).toEqual({
@@ -238,7 +238,7 @@ describe('the codec for a batch of takes', () => {
 })
 
 describe('a rate limit window', () => {
-  it('keeps the length from its first take, until a `set` starts a new window', () => {
+  it('keeps the length that its first take() gave it, until a `set` starts a new window', () => {
     let now = -100
     const clock = { now: () => now, wallNow: () => now }
     const counts = new Counts(clock, nodeParts(clock).memory.shares.limiters)

@@ -73,7 +73,7 @@ describe.each(Object.entries(hosts))('with `exact: false`, %s', (_name, host) =>
     expect(await everywhere('key')).toBe(LIMIT - 120)
   })
 
-  it('does not spend a reserve from the previous window in the next window', async () => {
+  it('does not spend points that were reserved in the previous window', async () => {
     const { network, everywhere } = await start(host)
     await everywhere('key', 7)
     await network.advance(WINDOW_MS)
@@ -96,7 +96,7 @@ describe.each(Object.entries(hosts))('with `exact: false`, %s', (_name, host) =>
   })
 })
 
-it('with reserves, concurrent takes of any cost never exceed the limit', async () => {
+it('with `exact: false`, concurrent take() calls of any cost never exceed the limit', async () => {
   const { members } = await start()
   let serial = 0
   const takes = fc.array(fc.tuple(fc.nat(2), fc.constantFrom(0.5, 1, 1, 3, 19)), { minLength: 5 })
@@ -113,7 +113,7 @@ it('with reserves, concurrent takes of any cost never exceed the limit', async (
   await fc.assert(property, { seed: 1, numRuns: 15 })
 })
 
-it('a rate limit reset discards every reserve, including one that is in flight', async () => {
+it('a rate limit reset discards the points that each process has reserved, including a reservation in flight', async () => {
   const { members, everywhere, passes, network } = await start()
   await everywhere('key', 7)
   await limiterAt(members[0]).reset('key')
@@ -126,14 +126,14 @@ it('a rate limit reset discards every reserve, including one that is in flight',
   }
 })
 
-it('blocking a key with rate-limiter-flexible discards every reserve', async () => {
+it('blocking a key with rate-limiter-flexible discards the points that each process has reserved', async () => {
   const { members, everywhere } = await start(hosts.flexible)
   await everywhere('key', 7)
   await flexibleAt(members[0]).block('key', 600)
   expect(await everywhere('key')).toBe(0)
 })
 
-it('a reserve is not spent after the limit was lowered, or after the machine was suspended', async () => {
+it('reserved rate limit points are not spent after the limit was lowered, or after the machine was suspended', async () => {
   const { network, members, everywhere } = await start()
   await everywhere('key', 7)
   for (const each of members) expect((await limiterAt(each, 5).take('key')).allowed).toBe(false)
@@ -144,7 +144,7 @@ it('a reserve is not spent after the limit was lowered, or after the machine was
   }
 })
 
-it('while the owner does not answer, a process counts only the request and not the reserve that it asked for', async () => {
+it("while a key's owner does not answer, a process counts only the request, and not the extra points that it asked to reserve", async () => {
   const { network, members, passes, run } = await start()
   for (const other of members.slice(1)) network.pause(other, 1_000)
   const keys = Array.from({ length: 9 }, (_, index) => `key ${index}`)
@@ -156,7 +156,7 @@ it('while the owner does not answer, a process counts only the request and not t
   for (const key of keys) expect(await run(passes[0], key)).toBeGreaterThan(0.75 * LIMIT)
 })
 
-it('reserves count against the memory budget until their window ends', async () => {
+it('reserved rate limit points count against the memory budget until their window ends', async () => {
   const { network, members, everywhere } = await start()
   const bytes = () => members.map((each) => each.stats().memory.shares.limiters.bytes)
   await everywhere('key', 2)
@@ -206,7 +206,7 @@ describe("with `exact: false`, NestJS's throttler", () => {
     expect(times.length).toBeLessThanOrEqual(limit)
   })
 
-  it('discards its reserves when an operator resets the client', async () => {
+  it('discards its reserved points when an operator resets the client', async () => {
     const { members, everywhere } = await start(throttler(0), 0.05)
     await everywhere('key', 2)
     const request = { limiter: 'api', key: 'key', reset: true }

@@ -78,7 +78,7 @@ describe.each(CLOCKS)(
     })
 
     it.each(ORDERS)(
-      'repeat a call whose logical time is too low, so that %s and then %s apply in order',
+      'retry a call whose logical timestamp is too low, so that %s and then %s apply in order',
       async (first, second, count) => {
         // Without notices, a process hears the others' numbers only from answers.
         const { all, each } = await start(flexible, hours, ({ node }) => {
@@ -175,7 +175,7 @@ it.each([
   ['block', 'before', ['five requests'], LIMIT + 1],
   ['five requests', 'after', [], LIMIT],
 ])(
-  "the count from %s %s the owner's crash survives the return of a process that knew an earlier reset followed by %j",
+  "a rate limit count set by %s %s the owner's crash is kept when a cut-off process returns that only knows an earlier reset followed by %j",
   async (call, when, inStall, count) => {
     const { world, all } = await start(flexible, [0, 0, 0, 0])
     const [owner, b, c, away] = all
@@ -214,7 +214,7 @@ it("requests counted while a key's owner was cut off survive its return, even th
   expect(await each(countAt(c))).toEqual([LIMIT])
 })
 
-it('a rate limit block wins over an earlier reset during which the blocking machine was suspended', async () => {
+it('a rate limit block wins over an earlier reset, even if the machine that sets the block was suspended during the reset', async () => {
   const { world, all, each } = await start(flexible)
   const [owner, b, c] = all
   await each(countAt(b))
@@ -228,7 +228,7 @@ it('a rate limit block wins over an earlier reset during which the blocking mach
   expect(await each(countAt(b))).toEqual([LIMIT + 1])
 })
 
-it('a process sends no rate limit notice until a limiter is created', async () => {
+it('a process sends its peers no rate limit messages until a limiter is created', async () => {
   const senders = new Set()
   const { all } = await start(
     () => undefined,

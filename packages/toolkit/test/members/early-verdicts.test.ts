@@ -55,7 +55,7 @@ describe('when a process crashes', () => {
     },
   )
 
-  it('a claim waits as long as it would for a dead host', async () => {
+  it('a claim still waits 6 to 7 s, as long as it would if the whole host had died', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
     all[0].crash()
@@ -114,7 +114,7 @@ describe('a false failure report', () => {
     },
   )
 
-  it('is not confirmed by time during which the observing process was paused', async () => {
+  it('does not become final through time that passes while the observing process is paused', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
     const restart = stopTunnel(all[0])
@@ -166,7 +166,7 @@ describe('a false failure report', () => {
   })
 })
 
-describe('an early failure report about a process whose link is still open', () => {
+describe('a provisional failure report about a process whose link is still open', () => {
   /**
    * Stops the gossip proxy of `accused`, and resolves when `witness` has received a provisional
    * failure for it.

@@ -10,7 +10,7 @@ const collect = runInNewContext('gc') as () => void
 
 const stoppedClock = { now: () => 0, after: () => () => undefined }
 
-it('Named releases unused objects, but still returns one that the application references', () => {
+it('the Named cache releases unused objects, but still returns one that the application references', () => {
   const named = new Named<{ isInUse: boolean }>(stoppedClock)
   const used = { isInUse: true }
   const held = { isInUse: false }
@@ -22,7 +22,7 @@ it('Named releases unused objects, but still returns one that the application re
   expect(named.get('held')).toBe(held)
 })
 
-it('Named checks at most eight objects per call, and keeps the number of unused ones bounded', () => {
+it('the Named cache checks at most eight objects per call, and keeps the number of unused ones bounded', () => {
   const named = new Named(stoppedClock)
   const checks = new Uint32Array(50_000)
   let call = 0
@@ -37,7 +37,7 @@ it('Named checks at most eight objects per call, and keeps the number of unused 
   expect([...named.values()].length).toBeLessThan(14_000)
 })
 
-it('Named forgets the names of garbage-collected objects as new ones are added', async () => {
+it('the Named cache forgets the names of garbage-collected objects as new ones are added', async () => {
   const named = new Named(stoppedClock)
   for (let round = 0; round < 4; round++) {
     for (let user = 0; user < 12_000; user++) named.keep(`${round} ${user}`, { isInUse: false })

@@ -197,7 +197,7 @@ describe('a concurrent object in a deploy', () => {
   )
 
   it.each([1, 3])(
-    'accepts only the calls that result from its own close while that runs (%i processes)',
+    'accepts, while its close function runs, only the calls that this function causes (%i processes)',
     async (count) => {
       const { world, open, scripts, saved, errors } = await setUp(count, { concurrent: true })
       const { home, away } = await open()
@@ -353,7 +353,7 @@ describe('a process in which `open` keeps failing', () => {
     expect(all[3].cluster.stats().objects.open).toBeGreaterThan(25)
   })
 
-  it('stays avoided after an invalid id has failed in every process, and callers get that error', async () => {
+  it('still gets no new objects after an invalid id has failed to open in every process, and callers get that error', async () => {
     const { all, scripts, fails, counters } = await setUpBroken()
     for (const id of upTo(40)) await fails(id, 0)
     scripts.open = ({ home, id }) =>

@@ -148,7 +148,7 @@ describe('an object', () => {
     }
   })
 
-  it('can be located, and does not close when idle while a local location is in use', {
+  it('is found by locate(), and stays open while idle until a locate() result in its own process is disposed of', {
     tags: 'slow',
   }, async () => {
     const { world, open, events } = await setUp(2, { idleMs: 1_000 })

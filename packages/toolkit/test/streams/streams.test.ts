@@ -265,7 +265,7 @@ describe('the source of a stream', () => {
   }
 
   it.each(Object.keys(sources))(
-    'is closed on cancel if it is %s that is silent or is returned late',
+    'is closed on cancel if it is %s that yields nothing, even if the producer returns it only after the cancel',
     async (kind) => {
       const { world, all } = await deploy(2)
       for (const delayMs of [0, 1_000]) {
