@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { load } from '../../scripts/typescript-hooks.mjs'
 
-it('loads TypeScript although Windows refuses to replace the file in the cache', () => {
+it('the TypeScript loader works although Windows refuses to replace the file in its cache', () => {
   const folder = fs.mkdtempSync(join(tmpdir(), 'hearsay-'))
   const source = join(folder, 'answer.ts')
   fs.writeFileSync(source, 'export const answer: number = 42')

@@ -14,7 +14,7 @@ import {
   temporaryFolder,
 } from './index.ts'
 
-it.concurrent('lets one of three hosts win a claim', async () => {
+it.concurrent('the test helpers start members on three hosts, of which one wins a claim', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
   const members = await Promise.all(hosts.map((host) => startMember({ host })))
@@ -22,7 +22,7 @@ it.concurrent('lets one of three hosts win a claim', async () => {
   expect((await Promise.all(claims)).sort()).toEqual([false, false, true])
 })
 
-it.concurrent('cuts and heals the network between hosts', async ({ expect }) => {
+it.concurrent('the test helpers cut and heal the network between hosts', async ({ expect }) => {
   const network = await createNetwork()
   const [one, two] = network.publish(network.hosts(2))
   const member = await startMember({ host: one })
@@ -36,7 +36,7 @@ it.concurrent('cuts and heals the network between hosts', async ({ expect }) => 
   await expect.poll(names).toContain('agent')
 })
 
-it.concurrent('lets a host reach PostgreSQL', async () => {
+it.concurrent('the test helpers let a host reach PostgreSQL', async () => {
   const [network, server] = await Promise.all([createNetwork(), startPostgres()])
   const [host] = network.hosts(1)
   const member = await startMember({ host, env: { HEARSAY_JOIN: undefined } })
@@ -49,7 +49,7 @@ it.concurrent('lets a host reach PostgreSQL', async () => {
   expect(await member.run(query, url)).toEqual([{ one: 1 }])
 })
 
-it.concurrent('passes results, errors and events, and rejects when a program ends', async () => {
+it.concurrent('startProgram passes on results, errors and events, and rejects calls when the program ends', async () => {
   const file = join(temporaryFolder(), 'program.ts')
   const source = `
     console.log('{"type":"printed"}')
@@ -66,12 +66,12 @@ it.concurrent('passes results, errors and events, and rejects when a program end
   await expect(run(['no-such-program'])).rejects.toThrow('ENOENT')
 })
 
-it.concurrent('kills what a test has started', async () => {
+it.concurrent('withCleanup kills the processes that a test has started', async () => {
   const sleeper = await withCleanup(async () => new Process(['sleep', '600']))
   expect(await sleeper.ended).toBe('SIGKILL')
 })
 
-it.concurrent('runs installers outside the namespaces of the suite', async () => {
+it.concurrent('runOutside runs a command outside the network namespace of the suite', async () => {
   const outside = await runOutside(['readlink', '/proc/self/ns/net'])
   expect(outside).toMatch(/^net:/)
   expect(outside).not.toBe(readlinkSync('/proc/self/ns/net'))

@@ -26,7 +26,7 @@ beforeAll(async () => {
   web = await start('web')
 })
 
-it('gives each of many concurrent HTTP requests one trace through three processes', async () => {
+it('OpenTelemetry gives each of many concurrent HTTP requests one trace through three processes', async () => {
   const port = await web.call('listen')
   const traceIds = Array.from({ length: ORDERS }, () => randomBytes(16).toString('hex'))
   const request = async (traceId, order) => {
@@ -74,7 +74,7 @@ it('gives each of many concurrent HTTP requests one trace through three processe
   expect(JSON.stringify(spans())).not.toContain('secret')
 })
 
-it('exports the statistics as metrics', async () => {
+it('the OpenTelemetry instrumentation exports the statistics as metrics', async () => {
   expect(await web.call('metrics')).toMatchObject({
     'hearsay.members': 3,
     'hearsay.requests.asked': ORDERS,
@@ -90,7 +90,7 @@ it('exports the statistics as metrics', async () => {
   })
 })
 
-it('marks the spans of a failed request at both ends', async () => {
+it('the OpenTelemetry instrumentation marks the spans of a failed request at both ends', async () => {
   await expect(web.call('ask', 'stock', 'fail')).rejects.toMatchObject({ mayHaveRun: true })
   expect(await web.event({ name: 'fail' })).toMatchObject({
     status: { code: 2 },
@@ -102,7 +102,7 @@ it('marks the spans of a failed request at both ends', async () => {
   })
 })
 
-it("continues a request's trace in the producer of a stream", async () => {
+it("the OpenTelemetry instrumentation continues a request's trace in the producer of a stream", async () => {
   await web.call('produce')
   const names = ['chat', 'answers.start', 'answers.produce', 'generate']
   const chain = await Promise.all(names.map((name) => web.event({ name })))
@@ -111,7 +111,7 @@ it("continues a request's trace in the producer of a stream", async () => {
   )
 })
 
-it('continues traces in another process with Sentry as the SDK', async () => {
+it('a trace continues in another process with Sentry as the OpenTelemetry SDK', async () => {
   const installed = await installNpm('sentry', '@sentry/node@11', '@opentelemetry/api@1.9')
   const project = await createProject(installed, ['@sentry', '@opentelemetry'])
   const start = (name) => startProgram(join(project, 'sentry.mjs'), { cwd: project, args: [name] })
@@ -124,7 +124,7 @@ it('continues traces in another process with Sentry as the SDK', async () => {
   }
 })
 
-it('records no spans after the instrumentation is stopped', async () => {
+it('the OpenTelemetry instrumentation records no spans after it is stopped', async () => {
   await web.call('stop')
   const { length } = web.events
   await web.call('publish', 'orders', { order: 1_000 })

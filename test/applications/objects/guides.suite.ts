@@ -132,7 +132,7 @@ class Chat extends AbstractChat {
   }
 }
 
-it('resumes a chat of the AI SDK after a reload and a deploy, and shows a crash as an error', async () => {
+it('an AI SDK chat resumes after a reload and a deploy, and shows a crash as an error', async () => {
   const addition = "cluster.on('fail', () => console.log('FAILED'))"
   const [leaving, crashing, staying] = await start('streams', 'streamText', 3, addition)
   const resumed = async (id) => {
@@ -167,7 +167,7 @@ it('resumes a chat of the AI SDK after a reload and a deploy, and shows a crash 
   expect([late.status, late.error.message]).toEqual(cutOff)
 })
 
-it('stops an AI SDK answer without an error, and relays large files and tool results', async () => {
+it('an AI SDK answer can be stopped without an error, and can carry large files and tool results', async () => {
   const addition = `
     const counting = model.doStream
     const tool = { toolCallId: 'c', toolName: 'mean', providerExecuted: true, dynamic: true }

@@ -66,7 +66,7 @@ describe('the shutdown waits for', () => {
     expect(steps().slice(-2)).toEqual(['afterLeave', 'finished'])
   })
 
-  it('a handler whose client has disconnected, but only while Node has other work', async () => {
+  it("a handler whose client has disconnected, but only until Node's event loop has nothing left to do", async () => {
     const server = await start()
     await abandon(server, get(server.url))
     expect(await server.child.stop()).toBe(0)

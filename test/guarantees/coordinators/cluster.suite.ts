@@ -38,7 +38,7 @@ it('PostgreSQL keeps claims through a restart of all processes, and keeps applic
   expect(await call('cron', 'tuesday')).toBe(true)
 })
 
-it('aborts a holder that cannot reach PostgreSQL before another process takes over', async () => {
+it('a lease holder that cannot reach PostgreSQL is aborted before another process takes over', async () => {
   const app = { HEARSAY_LABEL: unique() }
   const start = (n: number) =>
     startReplica(n, app, { database: [urlOf(server), { leaseMs: 4_000 }] })
@@ -83,7 +83,7 @@ it('no job or singleton runs twice while a rolling deploy switches the coordinat
   expect(mostAtOnce(all)).toBe(1)
 })
 
-it('makes at most one query a second in an idle process with 100 singletons', async () => {
+it('an idle process with 100 singletons sends PostgreSQL at most one query a second', async () => {
   const app = newApp()
   const named = { ...app, HEARSAY_COORDINATOR: `${urlOf(server)}?application_name=idle` }
   const replicas = await Promise.all([startReplica(1, named), startReplica(2, app)])

@@ -122,7 +122,7 @@ describe.each(ways)('PostgreSQL %s', (way) => {
 })
 
 // pgbouncer 1.18 dies if the sender of a request to cancel hangs up before the server has taken it.
-it('does not crash pgbouncer when the server is slow to accept a cancel request', async () => {
+it('the PostgreSQL coordinator does not crash pgbouncer when the server is slow to accept a cancel request', async () => {
   const name = unique()
   const url = urlAt(ports['behind pgbouncer'])
   const connection = await connect(postgres(`${url}?application_name=${name}`))
@@ -151,7 +151,7 @@ it('does not crash pgbouncer when the server is slow to accept a cancel request'
   expect(await sql(url, 'SELECT 1 AS one')).toEqual([{ one: 1 }])
 })
 
-it('renews on its only connection while the database is at its connection limit, and reports that cause', async () => {
+it('the PostgreSQL coordinator renews leases on its only connection while the database is at its connection limit, and reports that cause', async () => {
   await sql(server.url, 'CREATE DATABASE shop OWNER limited')
   await sql(server.url, 'ALTER ROLE limited CONNECTION LIMIT 1')
   const { leases, lease } = await holding(urlAt(server.port, 'shop', `limited:${PASSWORD}`))
@@ -170,7 +170,7 @@ it('renews on its only connection while the database is at its connection limit,
     .toContain('too many connections')
 })
 
-it('renews at the second attempt after a firewall has silently dropped every connection', async () => {
+it('the PostgreSQL coordinator renews leases at the second attempt after a firewall has silently dropped every connection', async () => {
   const sockets: Socket[] = []
   const firewall = createServer((socket) => {
     const onward = dial(server.port, '127.0.0.1')

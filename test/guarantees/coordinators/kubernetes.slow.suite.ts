@@ -80,7 +80,7 @@ it('the Kubernetes coordinator picks up a rotated token', async () => {
   expect(await leases.claim({ ...job, ttlMs: Number.POSITIVE_INFINITY }, never())).toBe(true)
 })
 
-it('backs off from a server that refuses its token, and logs that', async () => {
+it('the Kubernetes coordinator backs off from a server that refuses its token, and logs that', async () => {
   const [warn, refusal] = [vi.fn(), { isOn: false, count: 0 }]
   const url = await proxy(() => refusal.isOn && ++refusal.count > 0 && 401)
   const { leases } = await connect(coordinator({ url }), unique(), warn)
@@ -99,7 +99,7 @@ it('the Kubernetes coordinator waits for the Retry-After of an HTTP 429', async 
   expect(times[1] - times[0]).toBeGreaterThan(900)
 })
 
-it('finds the Service of a pod, its gossip port, and pods that are not ready', async () => {
+it('the Kubernetes coordinator finds the Service of a pod, its gossip port, and pods that are not ready', async () => {
   const { discovery } = await connect(coordinator())
   await addSlice('other', ['192.0.2.9'])
   await expect(discovery.lookup(pod('192.0.2.1'))).rejects.toThrow('selects this pod (192.0.2.1)')
@@ -135,7 +135,7 @@ it.each([
   expect((await leases.acquire(lock('two'), never()))[0] !== undefined).toBe(isTaken)
 })
 
-it('keeps a lease that a controller labels, and then renews it with one request', async () => {
+it('the Kubernetes coordinator keeps a Lease to which a controller adds a label, and then renews it with one request', async () => {
   const requests: unknown[] = []
   const url = await proxy(
     ({ method, url = '' }) => url.includes('/leases/') && !requests.push(method) && 0,
@@ -158,7 +158,7 @@ it('keeps a lease that a controller labels, and then renews it with one request'
   expect(await objectOf()).toBeUndefined()
 })
 
-it("keeps a Lease's owner reference and finalizer, and still frees it at once on release", async () => {
+it("the Kubernetes coordinator keeps a Lease's owner reference and finalizer, and still frees it at once on release", async () => {
   const app = unique()
   const { leases } = await connect(coordinator(), app)
   const lease = { ...lock('one')[0], token: 0n, ...(await leases.acquire(lock('one'), never()))[0] }
@@ -180,7 +180,7 @@ it("keeps a Lease's owner reference and finalizer, and still frees it at once on
   expect((await objectOf()).metadata).toMatchObject(added)
 })
 
-it('keeps a separate store record for each namespace', async () => {
+it('the Kubernetes coordinator keeps a separate store record for each namespace', async () => {
   await server.admin('POST', '/api/v1/namespaces', { metadata: { name: 'staging' } })
   const staging = { namespace: 'staging', tokenFile: server.write('admin', 'admin') }
   const all = await Promise.all([{}, {}, staging].map((each) => connect(coordinator(each), 'shop')))
@@ -192,7 +192,7 @@ it('keeps a separate store record for each namespace', async () => {
   expect((await read()).map((each) => each?.isEstablished)).toEqual([true, true, false])
 })
 
-it('finds the IPv6-only Service of a dual-stack pod', async () => {
+it('the Kubernetes coordinator finds the IPv6-only Service of a dual-stack pod', async () => {
   execFileSync('ip', ['address', 'add', '2001:db8::77/128', 'dev', 'lo'])
   await addSlice('six', ['2001:db8::77', '2001:db8::78'], { addressType: 'IPv6' })
   const { discovery } = await connect(coordinator())
@@ -205,23 +205,26 @@ it('finds the IPv6-only Service of a dual-stack pod', async () => {
 it.each([
   ['without looking for others', 12, { join: [] }, []],
   ['while it looks for others', 13, {}, ['discovery-failed', 'joining']],
-])('grants claims to a Job that no Service selects, %s', async (_, number, cluster, codes) => {
-  const app = unique()
-  await (await connect(coordinator(), app)).registry?.setEstablished(true, never())
-  const variables = { HEARSAY_LABEL: app, HEARSAY_BOOTSTRAP_TIMEOUT_MS: '600000' }
-  const task = await startReplica(number, variables, { kubernetes: server.access, cluster })
-  expect(await task.call('claim', 'report')).toBe(true)
-  await untilTogether([task], () => codes)
-})
+])(
+  'the Kubernetes coordinator grants claims to a Job that no Service selects, %s',
+  async (_, number, cluster, codes) => {
+    const app = unique()
+    await (await connect(coordinator(), app)).registry?.setEstablished(true, never())
+    const variables = { HEARSAY_LABEL: app, HEARSAY_BOOTSTRAP_TIMEOUT_MS: '600000' }
+    const task = await startReplica(number, variables, { kubernetes: server.access, cluster })
+    expect(await task.call('claim', 'report')).toBe(true)
+    await untilTogether([task], () => codes)
+  },
+)
 
-it('does not bring back a Lease that was deleted', async () => {
+it('the Kubernetes coordinator does not bring back a Lease that was deleted', async () => {
   const { leases } = await connect(coordinator())
   const [grant] = await leases.acquire(lock('one'), never())
   await server.admin('DELETE', LEASES)
   expect(await leases.renew([{ ...lock('one')[0], token: 0n, ...grant }], never())).toEqual([false])
 })
 
-it("sweeps old claims, and leaves recent ones and other programs' Leases", async () => {
+it("the Kubernetes coordinator deletes old claims, and keeps recent ones and other programs' Leases", async () => {
   await server.admin('POST', LEASES, { metadata: { name: 'foreign' } })
   const past = await connect(coordinator({ url: await proxy(() => false, -3_600_000) }))
   await past.leases.claim({ ...job, name: 'old claim' }, never())

@@ -44,12 +44,15 @@ it.concurrent.for([
   ['crashes, with the CommonJS build', 'process.exit(1)', required],
   ['exits with 0', 'process.exit(0)', cron],
   ['gets SIGTERM', 'process.kill(process.pid); await new Promise(() => {})', cron],
-] as const)('frees the lock if a background job %s', async ([, work, host], { expect }) => {
-  const { locks } = await schedule(work, {}, host)
-  await expect.poll(locks).toBe('free')
-})
+] as const)(
+  "the node-cron adapter frees a job's lock if a background job %s",
+  async ([, work, host], { expect }) => {
+    const { locks } = await schedule(work, {}, host)
+    await expect.poll(locks).toBe('free')
+  },
+)
 
-it.concurrent('keeps the lock of a stopped background job until it has ended', async ({
+it.concurrent('the node-cron adapter keeps the lock of a stopped background job until that job has ended', async ({
   expect,
 }) => {
   const { task, locks, flag } = await schedule(`fs.writeFileSync(flag, '')
@@ -61,7 +64,9 @@ it.concurrent('keeps the lock of a stopped background job until it has ended', a
   await expect.poll(locks).toBe('free')
 })
 
-it.concurrent('keeps the lock of a stopped inline job until it has ended', async ({ expect }) => {
+it.concurrent('the node-cron adapter keeps the lock of a stopped inline job until that job has ended', async ({
+  expect,
+}) => {
   const ends: (() => void)[] = []
   const { task, locks } = await schedule(() => new Promise<void>((end) => ends.push(end)))
   await next(task, 'execution:skipped')
@@ -77,7 +82,7 @@ it.concurrent.for([
   ['an inline', () => undefined],
   ['a background', ''],
 ] as const)(
-  'frees the lock if %s job is stopped during its random delay',
+  'the node-cron adapter frees the lock if %s job is stopped during its random delay',
   async ([, work], { expect }) => {
     const { task, locks } = await schedule(work, {
       maxRandomDelay: 2 ** 30,
@@ -91,7 +96,7 @@ it.concurrent.for([
   },
 )
 
-it.concurrent('abandons an undecided claim before a background job stops waiting for the answer', async ({
+it.concurrent('the node-cron adapter abandons an undecided claim before a background job stops waiting for the answer', async ({
   expect,
 }) => {
   const { cluster, warnings } = await schedule('', { distributedLease: 600_000 }, cron, 2)
@@ -103,7 +108,7 @@ it.concurrent.for([
   ['done', ''],
   ['failed', 'throw new Error()'],
   ['lost', 'process.exit(1)'],
-])('records a background run as %s', async ([outcome, work], { expect }) => {
+])('the node-cron adapter records a background run as %s', async ([outcome, work], { expect }) => {
   const { cluster } = await schedule(work)
   const oldest = async () => (await cluster.overview()).jobs[0]?.runs.at(-1)?.outcome
   await expect.poll(oldest).toBe(outcome)

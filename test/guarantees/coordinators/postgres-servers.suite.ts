@@ -56,7 +56,7 @@ beforeAll(async () => {
 // The faults all strike within the first 500.
 testDatabase('PostgreSQL', () => server, { increments: IS_ALL ? 10_000 : 500 })
 
-it('follows a failover to a standby', async () => {
+it('the PostgreSQL coordinator follows a failover to a standby', async () => {
   const [name, standby] = [await nameOf(server), await startBackup('-R')]
   await checkFailover(name.url, async () => {
     const [{ lsn }] = await sql(server.url, 'SELECT pg_current_wal_lsn() AS lsn')
@@ -69,7 +69,7 @@ it('follows a failover to a standby', async () => {
   })
 })
 
-it('backs off from a server that is down or refuses the login, and logs both', async () => {
+it('the PostgreSQL coordinator backs off from a server that is down or refuses the login, and logs both', async () => {
   const role = unique()
   await sql(server.url, `CREATE ROLE ${role} LOGIN SUPERUSER`)
   const url = server.url.replace(/\/\/\w+/, `//${role}`)
@@ -79,7 +79,7 @@ it('backs off from a server that is down or refuses the login, and logs both', a
   })
 })
 
-it('keeps its tables through a drizzle-kit push, or warns that they were dropped', async () =>
+it('the PostgreSQL coordinator keeps its tables through a drizzle-kit push, or warns that they were dropped', async () =>
   checkDrizzlePush('postgresql', await server.newDatabase()))
 
 const codesOf = (member: Member) =>

@@ -174,13 +174,13 @@ describe.each(ways)('PostgreSQL %s', (way) => {
   })
 })
 
-it('names a database that does not exist', async () => {
+it('the PostgreSQL coordinator names the database in its error if that database does not exist', async () => {
   await expect(firstClaim(postgres(urlAt(server.port, 'shpo')))).rejects.toThrow(
     'PostgreSQL cannot be used with these settings: database "shpo" does not exist.',
   )
 })
 
-it('gives each schema and each copy of a database an identity of its own', async () => {
+it('the PostgreSQL coordinator gives each schema and each copy of a database an identity of its own', async () => {
   const [database, copy] = [await newDatabase(), unique()]
   const url = urlAt(server.port, database)
   const first = await connect(postgres(url), 'shop')
@@ -199,7 +199,7 @@ it('gives each schema and each copy of a database an identity of its own', async
   for (const each of others) expect((await recordAt(each))?.id).not.toBe(record?.id)
 })
 
-it("warns about Prisma's schema parameter and about tables in another schema, without changing its own schema", async () => {
+it("the PostgreSQL coordinator warns about Prisma's schema parameter and about tables in another schema, without changing its own schema", async () => {
   const url = urlAt(server.port, await newDatabase())
   const warningsWith = async (query: string) => {
     const warn = vi.fn()
@@ -219,27 +219,27 @@ it("warns about Prisma's schema parameter and about tables in another schema, wi
   ])
 })
 
-it('reads tokens although the application has set pg.defaults.binary', async () => {
+it('the PostgreSQL coordinator reads fencing tokens although the application has set pg.defaults.binary', async () => {
   defer(() => Object.assign(pg.defaults, { binary: false }))
   Object.assign(pg.defaults, { binary: true })
   const { leases, lease } = await holding(server.url)
   expect(await leases.renew([lease], never())).toEqual([true])
 })
 
-it('refuses a setting that the server does not know', async () => {
+it('the PostgreSQL coordinator refuses a setting that the server does not know', async () => {
   await expect(
     firstClaim(postgres(`${server.url}?options=-c%20serch_path%3Dshop`)),
   ).rejects.toThrow(/cannot be used with these settings: .*serch_path/)
 })
 
-it('warns if commits are not durable', async () => {
+it('the PostgreSQL coordinator warns if commits are not durable', async () => {
   const warn = vi.fn()
   const url = urlAt(server.port, await newDatabase('synchronous_commit = off'))
   await (await connect(postgres(url), 'shop', warn)).leases.claim(job, never())
   expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('synchronous_commit off'))
 })
 
-it('lists the processes of one application until they withdraw or expire', async () => {
+it('the PostgreSQL coordinator lists the processes of one application until they withdraw or expire', async () => {
   const open = async (app: string) => (await connect(postgres(server.url), app)).discovery
   const [one, two, stranger] = await Promise.all(['shop', 'shop', 'blog'].map(open))
   const at = (host: string, port: number) => ({ name: 'web', host, port, signal: never() })
@@ -258,19 +258,23 @@ it('lists the processes of one application until they withdraw or expire', async
 it.each([
   ['127.0.0.1', 'HEARSAY_KEY'],
   ['172.17.0.2', 'HEARSAY_ADVERTISE'],
-])('warns once if a running process also registers %s', async (host, setting) => {
-  const [app, warn] = [unique(), vi.fn()]
-  const { discovery: ours } = await connect(postgres(server.url), app, warn)
-  const { discovery: theirs } = await connect(postgres(server.url), app, vi.fn())
-  const self = { name: 'web', host, port: 7946, signal: never() }
-  // So far the other may be a predecessor that has crashed.
-  for (const each of [theirs, ours, ours]) expect(await each.lookup(self)).toEqual([`${host}:7946`])
-  expect(warn).not.toHaveBeenCalled()
-  for (const each of [theirs, ours, theirs, ours]) await each.lookup(self)
-  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(setting))
-})
+])(
+  'the PostgreSQL coordinator warns once if a running process also registers %s',
+  async (host, setting) => {
+    const [app, warn] = [unique(), vi.fn()]
+    const { discovery: ours } = await connect(postgres(server.url), app, warn)
+    const { discovery: theirs } = await connect(postgres(server.url), app, vi.fn())
+    const self = { name: 'web', host, port: 7946, signal: never() }
+    // So far the other may be a predecessor that has crashed.
+    for (const each of [theirs, ours, ours])
+      expect(await each.lookup(self)).toEqual([`${host}:7946`])
+    expect(warn).not.toHaveBeenCalled()
+    for (const each of [theirs, ours, theirs, ours]) await each.lookup(self)
+    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(setting))
+  },
+)
 
-it('closes the connection of a login that has no password', async () => {
+it('the PostgreSQL coordinator closes the connection of a login that has no password', async () => {
   const user = unique()
   await sql(server.url, `CREATE ROLE ${user} LOGIN PASSWORD '${PASSWORD}'`)
   const socket = new Socket()
@@ -279,7 +283,7 @@ it('closes the connection of a login that has no password', async () => {
   expect(socket.destroyed).toBe(true)
 })
 
-it('sweeps old rows, and tokens still grow if the clock was set back', async () => {
+it('the PostgreSQL coordinator deletes old rows, and fencing tokens still grow if the clock was set back', async () => {
   const url = urlAt(server.port, await newDatabase())
   await firstClaim(postgres(url))
   const future = 2n ** 60n
@@ -298,7 +302,7 @@ it('sweeps old rows, and tokens still grow if the clock was set back', async () 
   expect(grant?.token).toBeGreaterThan(future)
 })
 
-it('looks a lease up by index, although the table was tiny when the plan was made', async () => {
+it('the PostgreSQL coordinator looks a lease up by index, although the table was tiny when the query was planned', async () => {
   const url = urlAt(server.port, await newDatabase())
   const connection = await connect(postgres(url), 'shop')
   const acquire = (n: number) => connection.leases.acquire([{ name: `${n}`, holder: 'x' }], never())
@@ -317,7 +321,7 @@ it.each([
   [true, 'REVOKE SELECT ON pg_locks FROM PUBLIC'],
   [true, 'REVOKE EXECUTE ON FUNCTION pg_lock_status FROM PUBLIC'],
 ])(
-  'without any fence, a member lookup scans the lease table: %s after %s',
+  'whether a member lookup scans the lease table while no transaction is fenced is %s after %s',
   async (scans, setup) => {
     const database = await newDatabase()
     const url = urlAt(server.port, database)
@@ -337,7 +341,7 @@ it.each([
   },
 )
 
-it('warns of renewals that stay slow, and names the likely cause', async () => {
+it('the PostgreSQL coordinator warns of renewals that stay slow, and names the likely cause', async () => {
   const [url, warn] = [urlAt(server.port, await newDatabase()), vi.fn()]
   const { leases } = await connect(postgres(url, { leaseMs: 1_000 }), unique(), warn)
   const lease = { name: 'lock', holder: 'one' }
@@ -351,7 +355,7 @@ it('warns of renewals that stay slow, and names the likely cause', async () => {
   expect(warn.mock.calls.join()).toMatch(/^PostgreSQL keeps taking over 167 ms .* pg_dump/)
 })
 
-it('lists the processes while the table of leases is locked', async () => {
+it('the PostgreSQL coordinator lists the processes while the table of leases is locked', async () => {
   const url = urlAt(ports.directly, await newDatabase())
   const { leases, discovery } = await connect(postgres(url))
   await leases.claim(job, never())
@@ -362,7 +366,7 @@ it('lists the processes while the table of leases is locked', async () => {
   for (let left = 5; left > 0; left--) expect(await discovery.lookup(self)).toEqual(['127.0.0.1:1'])
 })
 
-it('cancels a blocked statement when its caller aborts, and keeps renewing meanwhile', async () => {
+it('the PostgreSQL coordinator cancels a blocked statement when its caller aborts, and keeps renewing leases meanwhile', async () => {
   const { leases, lease, client } = await holding(server.url)
   await client.query('BEGIN; LOCK TABLE hearsay_claims')
   const callers = Array.from({ length: 8 }, () => new AbortController())

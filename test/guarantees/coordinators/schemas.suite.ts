@@ -39,7 +39,7 @@ async function start(url: string, app = 'shop') {
   }
 }
 
-describe("behind a pooler, with another client's settings on the session", () => {
+describe("the PostgreSQL coordinator behind a pooler, with another client's settings on the session,", () => {
   it.each(['SET search_path TO tenant', "SET search_path TO ''"])(
     'uses the existing tables after %s',
     async (setting) => {
@@ -103,7 +103,7 @@ describe("behind a pooler, with another client's settings on the session", () =>
   })
 })
 
-it('follows a search path in the URL, and refuses one without a schema', async () => {
+it('the PostgreSQL coordinator follows a search path in the URL, and refuses one that names no existing schema', async () => {
   const { direct } = await newDatabase()
   await start(direct)
   expect((await start(`${direct}?options=-c%20search_path%3Dtenant`)).schema).toBe('tenant')
@@ -111,7 +111,7 @@ it('follows a search path in the URL, and refuses one without a schema', async (
 })
 
 it.each(['is listed', 'holds a lease'])(
-  'warns of a process of the same application that %s in another schema',
+  'the PostgreSQL coordinator warns of a process of the same application that %s in another schema',
   async (sign) => {
     const { direct } = await newDatabase()
     const [old, ended] = [await start(direct), await start(`${direct}?hearsay_schema=ended`)]

@@ -12,7 +12,7 @@ writeFileSync(join(folder, 'package.json'), '{"name":"adapters"}')
 const runs = new Map()
 const servers = []
 
-it('runs Socket.IO and node-cron while one process is killed and all are replaced', async () => {
+it('the Socket.IO and node-cron adapters keep working while one process is killed and all are replaced', async () => {
   for (let index = 0; index < 3; index++) await start()
   await chat('three servers')
   const from = nextSecond()

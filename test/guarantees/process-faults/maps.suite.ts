@@ -13,7 +13,7 @@ async function startThree() {
   return members
 }
 
-it('releases a lock while a process is blocked, which then reads the write under that lock', async () => {
+it("a lock is released while another process is blocked, and that process sees the holder's map write when it takes the lock", async () => {
   const [writer, , blocked] = await startThree()
   // It reads from a pipe, so that the block lasts until the release is done.
   const gate = `${temporaryFolder()}/gate`

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createNetwork, startAgent, startMember } from '../../support/index.ts'
 
-it('joins the one live member behind 64 silent addresses', async () => {
+it('a process joins the one live member in a list that starts with 64 addresses that never answer', async () => {
   const network = await createNetwork()
   const [seed, one, other, silent] = network.hosts(4)
   network.cut([silent], [one, other])

@@ -3,7 +3,7 @@ import { type Agent, createNetwork, startAgent, until } from '../../support/inde
 
 const headers = { authorization: 'Bearer a-token-for-this-test' }
 
-it('keeps the last agent in service with --ready-when-cut-off, and only with it', async () => {
+it('the last surviving agent stays ready with --ready-when-cut-off, and only with that flag', async () => {
   const network = await createNetwork()
   const [near, far] = network.hosts(2)
   const start = (host: typeof near, port: number, ...flags: string[]) =>

@@ -40,7 +40,7 @@ it.for([
 )
 
 it.for(Object.entries(EXCUSED))(
-  'the checker needs the excuse "%s" for the plan that is pinned to it',
+  'the checker tolerates the fixed fault plan for the known limitation "%s", and reports that limitation',
   async ([excuse, plan]) => {
     const { excuses, violations } = await runPlan(plan, pinnedBuilds)
     expect(violations).toEqual([])
@@ -49,7 +49,7 @@ it.for(Object.entries(EXCUSED))(
 )
 
 it.for(Object.entries(GUARDED))(
-  'the checker finds no violation and needs no excuse if %s',
+  'the checker finds neither a violation nor a known limitation if %s',
   async ([, plan]) => {
     expect(await runPlan(plan, pinnedBuilds)).toMatchObject({ violations: [], excuses: [] })
   },

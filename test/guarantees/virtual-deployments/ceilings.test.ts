@@ -27,14 +27,14 @@ it.each([
   [2_000, 300],
   [100_000, 12_000],
 ])(
-  'a run of %i seeds fails if %i of them need an exemption that usually only one in twenty needs',
+  'a run of %i seeds fails if %i of them hit a tolerated violation that usually occurs in only one seed in twenty',
   (seeds, users) => {
     expect(tallyOf(seeds, users).excessive).toEqual(['claimInSplit'])
   },
 )
 
 it.each([1, 60, 300, 2_000])(
-  'the limits on exemptions, set from a small sample, do not fail a run of %i seeds by chance',
+  'the limits on tolerated violations, even if derived from only 200 seeds, do not fail a run of %i seeds by chance',
   (seeds) => {
     const draws = new Generator(seeds, 'ceilings')
     for (const share of [0.002, 0.02, 0.1, 0.4]) {
@@ -48,7 +48,7 @@ it.each([1, 60, 300, 2_000])(
   },
 )
 
-it('the limit on exemptions in one seed grows with its number of processes', () => {
+it('the limit on tolerated violations in one seed grows with its number of processes', () => {
   expect(excessesOfSeed([['claimInSplit', 600]], 3, usual)).toEqual([])
   expect(excessesOfSeed([['claimInSplit', 601]], 30, usual)).toEqual([])
   expect(excessesOfSeed([['claimInSplit', 601]], 3, usual)).toEqual([
@@ -57,7 +57,7 @@ it('the limit on exemptions in one seed grows with its number of processes', () 
 })
 
 it.each(Object.entries(usualExcuses))(
-  'a run fails if any exemption applies to all of 60 seeds: %s',
+  'a run fails if any kind of tolerated violation occurs in all of 60 seeds: %s',
   (_, real) => {
     const names = Object.keys(EXCUSES)
     const counts = names.map((name) => [name, 1])
@@ -68,7 +68,7 @@ it.each(Object.entries(usualExcuses))(
   },
 )
 
-it('the limit on exemptions catches broken claims that an overly broad exemption hides from the checker', async () => {
+it('a run in which every process wins every claim fails for too many tolerated violations, even if the checker tolerates each one', async () => {
   const { start } = Fleet.prototype
   vi.spyOn(Fleet.prototype, 'start').mockImplementation(function (...given) {
     const replica = start.apply(this, given)

@@ -73,7 +73,7 @@ function sabotage(cluster) {
 
 describe('random deployments', () => {
   // Each has found a fault. Its plan is kept, so that it outlasts changes in how plans are drawn.
-  it.each(Object.entries(keptPlans))('keep every promise with seed %s', async (seed, kept) => {
+  it.each(Object.entries(keptPlans))('keep every guarantee with seed %s', async (seed, kept) => {
     expect((await runSeed(Number(seed), kept)).violations).toEqual([])
   })
 
@@ -134,7 +134,7 @@ describe('random deployments', () => {
     expect(violations).toEqual([expect.stringMatching(/^lockedWrites: p3 reads undefined/)])
   })
 
-  it('fail when the lease vote starts a recovery although its quorum was not lost', async () => {
+  it('fail when the processes start a lease recovery although a majority of the acceptors was not lost', async () => {
     vi.spyOn(Proposer.prototype, 'possibleFounders').mockReturnValue(['p9'])
     const { violations } = await runSeed(1, { ...plan, checkers: ['recovery'] })
     expect(violations).toEqual([expect.stringMatching(/^recovery: p\d recovers although/)])
@@ -169,7 +169,7 @@ describe('random deployments', () => {
   })
 })
 
-describe('checker exemptions that no sampled seed needs', () => {
+describe('a kind of tolerated violation that no sampled seed produces', () => {
   const pinned = {
     leaseLostAfterDrain: {
       seed: 1,
@@ -203,7 +203,7 @@ describe('checker exemptions that no sampled seed needs', () => {
   const isRare = (name: string) => samples.every(({ excuses }) => !excuses[name]?.seeds)
 
   it.each(Object.keys(EXCUSES).filter(isRare))(
-    '%s is needed by a fixed test plan',
+    '(%s) is produced by a fixed test plan',
     async (name) => {
       expect(pinned).toHaveProperty(name)
       const { seed, ...situation } = pinned[name]
@@ -214,7 +214,7 @@ describe('checker exemptions that no sampled seed needs', () => {
   )
 })
 
-describe('the seeds that CI runs find the faults of earlier versions, if they are put back', {
+describe('the seeds that CI runs detect a reintroduced bug in which', {
   timeout: 600_000,
 }, () => {
   /** Skipping seeds that lack the situation, and the other checkers, only saves time. */
@@ -250,7 +250,7 @@ describe('the seeds that CI runs find the faults of earlier versions, if they ar
     expect(await finds(/holds the singleton with/, (each) => hasOnly(each, 'isolation'))).toBe(true)
   })
 
-  it('a recovery is reported for a minute', async () => {
+  it('a process stays unhealthy for a minute because of a recovery', async () => {
     const { conclude } = Proposer.prototype
     vi.spyOn(Proposer.prototype, 'conclude').mockImplementation(function (proposal) {
       const outcome = conclude.call(this, proposal)
@@ -262,7 +262,7 @@ describe('the seeds that CI runs find the faults of earlier versions, if they ar
   })
 })
 
-describe('plans with the situation find the rarer faults, if they are put back', {
+describe('test plans made for the purpose detect a reintroduced rare bug in which', {
   timeout: 600_000,
 }, () => {
   const oneByOne = (...names: string[]) => names.map((name) => ({ faults: [name] }))

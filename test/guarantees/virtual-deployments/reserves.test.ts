@@ -46,7 +46,10 @@ it.each([
     /was refused after/,
     () => changeRefills(({ amount }) => ({ amount: 4 * amount })),
   ],
-])("the limiter's checker fails when reserves %s", async (_name, violation, sabotage) => {
-  sabotage()
-  expect((await runSeed(1, plan)).violations).toEqual([expect.stringMatching(violation)])
-})
+])(
+  "the limiter's checker fails when the reserves of points that processes hold %s",
+  async (_name, violation, sabotage) => {
+    sabotage()
+    expect((await runSeed(1, plan)).violations).toEqual([expect.stringMatching(violation)])
+  },
+)

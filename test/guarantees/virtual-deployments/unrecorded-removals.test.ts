@@ -50,9 +50,9 @@ async function remove(how: 'stop first' | 'overlap' | 'overlap in an outage' | '
   return { fleet, start, old, voter, judge, setMark }
 }
 
-describe("the checker's exemption for a coordinator that was removed without a record", () => {
+describe('the rule that tolerates two winners after a coordinator was removed without a record in its database', () => {
   it.each(['stop first', 'overlap in an outage'])(
-    'applies to a new process after: %s',
+    'applies to a new process if the kind of removal was "%s"',
     async (how) => {
       const { fleet, start, voter, judge } = await remove(how)
       fleet.world.partition([voter.process])
@@ -62,18 +62,21 @@ describe("the checker's exemption for a coordinator that was removed without a r
     },
   )
 
-  it.each(['overlap', 'never used'])('does not apply to a new process after: %s', async (how) => {
-    const { start, voter, judge } = await remove(how)
-    expect(judge(await start(true, 0), voter)).toEqual(NONE)
-  })
+  it.each(['overlap', 'never used'])(
+    'does not apply to a new process if the kind of removal was "%s"',
+    async (how) => {
+      const { start, voter, judge } = await remove(how)
+      expect(judge(await start(true, 0), voter)).toEqual(NONE)
+    },
+  )
 
-  it('does not apply if a process saw a voter, but silently left the database marked as in use', async () => {
+  it('does not apply if a process met a peer without the coordinator, but silently left the database marked as in use', async () => {
     const { start, voter, judge, setMark } = await remove('overlap')
     setMark(true)
     expect(judge(await start(true, 0), voter)).toEqual(NONE)
   })
 
-  it('does not apply to a return to an empty database', async () => {
+  it('does not apply if the coordinator is added again with an empty database', async () => {
     const { start, voter, judge, setMark } = await remove('stop first')
     setMark(false)
     expect(judge(await start(true, 0), voter)).toEqual(NONE)
@@ -88,7 +91,7 @@ describe("the checker's exemption for a coordinator that was removed without a r
     expect(judge(otherVoter, voter)).toEqual(NONE)
   })
 
-  it('ends when the newcomer meets a voter, and one lease later for a lease that it held', async () => {
+  it('stops applying to claims when the new process meets a peer without the coordinator, and to its leases one lease length later', async () => {
     const { fleet, start, voter, judge } = await remove('stop first')
     const newcomer = await start(true, 3_000)
     expect(judge(newcomer, voter)).toEqual(NONE)

@@ -127,6 +127,6 @@ it('the Alertmanager example mutes by a matcher in the form that it prints, and 
 })
 
 it.each(['job', 'job=', 'job=""', 'job!=a', 'job=~"a"', "job='a'", 'a=b,c=d', 'a="b" c="d"'])(
-  'refuses to mute %s, which is not one label with one value',
+  'the Alertmanager example refuses to mute %s, which is not one label with one value',
   (label) => expect(() => newSilence(label, 1, '')).toThrow('Cannot mute'),
 )

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { Objects } from '../../../examples/object-index/objects.ts'
 import { defer, root, run, startProgram, temporaryFolder, until } from '../../support/index.ts'
 
-it('repairs a copy that was damaged while its node was down, and needs three nodes for a put', async () => {
+it('the object index example repairs a copy that was damaged while its node was down, and needs three nodes for a put', async () => {
   const folder = temporaryFolder()
   const start = (name) =>
     startProgram(join(root, 'examples/object-index/node.ts'), {

@@ -6,7 +6,7 @@ import { openChat } from '../../../examples/production/src/chat.ts'
 import { Sessions } from '../../../examples/production/src/sessions.ts'
 import { defer, installDebian } from '../../support/index.ts'
 
-it("keeps a user of the production example's page logged in through a reload, until the session ends", async () => {
+it("the production example's page keeps a user logged in through a reload, until the session ends", async () => {
   const cluster = await joinCluster({ logger: false, thread: false })
   defer(() => cluster.leave())
   const sessions = new Sessions('a secret for tests')

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { hearsayOf, root, run, startAgent, temporaryFolder } from '../../support/index.ts'
 
-it("the image's variables do not make `kv get` load more files", async () => {
+it("the Docker image's environment variables do not make `kv get` load more modules", async () => {
   const agent = await startAgent()
   await agent.fetch('/v1/kv/a', { method: 'PUT', body: 'x' })
   const filesLoadedWith = async (variables) => {

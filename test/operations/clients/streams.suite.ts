@@ -53,15 +53,18 @@ it.each([
   ['kv watch', (agent) => put(agent, 'a'), { type: 'put', key: 'a' }],
   ['events', (agent) => setMeta(agent, 'a'), { event: 'update' }],
   ['sub news', publish, { event: 'gap', reason: 'reconnected' }],
-])('a quiet `%s` reports what happened while it was disconnected', async (line, act, wanted) => {
-  const agent = await startAgent()
-  await put(agent, 'earlier')
-  const { command, proxy } = await follow(agent, line.split(' '))
-  await proxy.interruptDuring(() => act(agent))
-  expect(await command.event(() => true)).toMatchObject(wanted)
-})
+])(
+  '`%s` reports what happened while it was disconnected, even if it had received no event before',
+  async (line, act, wanted) => {
+    const agent = await startAgent()
+    await put(agent, 'earlier')
+    const { command, proxy } = await follow(agent, line.split(' '))
+    await proxy.interruptDuring(() => act(agent))
+    expect(await command.event(() => true)).toMatchObject(wanted)
+  },
+)
 
-it('a quiet `kv watch` shows a write that was made while its agent restarted', async () => {
+it('`kv watch` shows a write that was made while its agent restarted, even if it had received no event before', async () => {
   const other = await startAgent(['--name', 'other'])
   const flags = ['--name', 'watched', '--join', other.gossip]
   const agent = await startAgent(flags)
@@ -75,7 +78,7 @@ it('a quiet `kv watch` shows a write that was made while its agent restarted', a
   expect(command.events).toMatchObject([{ type: 'reset' }, { type: 'put', last: true }])
 })
 
-it('a quiet `kv watch` loses no write at an agent of the last release', async () => {
+it('`kv watch` that has received no event yet loses no write at an agent of the last release', async () => {
   const agent = await startAgent([], { hearsay: await lastRelease() })
   const { command, proxy } = await follow(agent, ['kv', 'watch'])
   await proxy.interruptDuring(() => put(agent, 'a'))
@@ -86,10 +89,17 @@ it.each([
   ['kv watch', (agent) => put(agent, 'a'), { type: 'put', key: 'a' }],
   ['events', (agent) => setMeta(agent, 'a'), { event: 'update' }],
   ['sub news', publish, { event: 'message', data: 1 }],
-])('`%s` of the last release prints nothing for the position', async (line, act, wanted) => {
-  const agent = await startAgent()
-  const { command } = await follow(agent, [...line.split(' '), '--count', '1'], await lastRelease())
-  await act(agent)
-  expect(await command.ended).toBe(0)
-  expect(command.events).toMatchObject([wanted])
-})
+])(
+  '`%s` of the last release prints only real events, and not the resume position that opens the stream',
+  async (line, act, wanted) => {
+    const agent = await startAgent()
+    const { command } = await follow(
+      agent,
+      [...line.split(' '), '--count', '1'],
+      await lastRelease(),
+    )
+    await act(agent)
+    expect(await command.ended).toBe(0)
+    expect(command.events).toMatchObject([wanted])
+  },
+)
