@@ -1,8 +1,8 @@
 import { inspect } from 'node:util'
 
 /**
- * @internal Prints a warning about a mistake of the application that no logger or listener
- * receives.
+ * @internal Prints a warning about a mistake in the application. It is used when no logger or
+ * listener would receive the warning.
  */
 export function printWarning(text: string, error?: unknown): void {
   const all = error === undefined ? text : `${text}\n${detailOf(error)}`
@@ -11,8 +11,8 @@ export function printWarning(text: string, error?: unknown): void {
 }
 
 /**
- * @internal Returns the message of any thrown value. `String` fails on an object without a
- * prototype.
+ * @internal Returns the message of any thrown value. It avoids `String()`, which throws for an
+ * object without a prototype.
  */
 export function reasonOf(error: unknown): string {
   if (error instanceof Error) return error.message

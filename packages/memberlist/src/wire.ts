@@ -1,5 +1,5 @@
-// The entry point for our own packages that read and write bytes without being a member: the map,
-// the agent's `inspect`, the simulator's reports.
+// The entry point for hearsay's own packages that encode or decode bytes without running a member,
+// such as the replicated map, the agent's `inspect` command and the simulator's reports.
 
 export * from './wire/accusation.ts'
 export * from './wire/ack.ts'

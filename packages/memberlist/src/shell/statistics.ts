@@ -20,7 +20,10 @@ export class StreamCounters {
   blocked = 0
   bytesSent = 0
   bytesReceived = 0
-  /** The sizes of our last state and the peer's: Go's `memberlist.size.local` and `.remote`. */
+  /**
+   * The sizes of the states that we last sent and received in a push/pull (Go:
+   * `memberlist.size.local` and `memberlist.size.remote`).
+   */
   lastLocalStateBytes = 0
   lastRemoteStateBytes = 0
   pushPulls = 0

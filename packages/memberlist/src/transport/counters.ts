@@ -11,9 +11,9 @@ export class TransportCounters {
   /** Packets that arrived before `start`. */
   packetsEarly = 0
   /**
-   * Packets that could not be sent, by the system's error code. We set EMSGSIZE and EADDRNOTAVAIL
-   * without asking the system. Failures of packets to the latest sender's host are only sampled.
-   * See `udp.ts`.
+   * The number of packets that could not be sent, by the system's error code. We detect EMSGSIZE
+   * and EADDRNOTAVAIL ourselves, before sending. For packets to the host that we last received
+   * from, only a sample of the failures is counted (see `udp.ts`).
    */
   readonly sendFailures: Record<string, number> = {}
   /** Errors while reading from the packet socket. */

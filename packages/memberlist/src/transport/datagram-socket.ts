@@ -17,7 +17,10 @@ export interface DatagramSocket {
 /** The error codes of ICMP replies to a packet for a crashed process or machine. */
 const icmpErrors = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'EHOSTDOWN'])
 
-/** The maximum attempts per packet. Each round of retries halves the refused packets of a burst. */
+/**
+ * The maximum number of attempts to send a packet. In a burst, each round of retries halves the
+ * number of packets that fail because of an earlier packet's ICMP error.
+ */
 const SEND_ATTEMPTS = 12
 
 /**

@@ -3,7 +3,8 @@ import { canonicalHost, endpointText } from './address.ts'
 import type { Endpoint } from './transport.ts'
 
 /**
- * Creates the error for a fired signal: ERR_TIMEOUT for `AbortSignal.timeout`, else ERR_ABORTED.
+ * Creates the error for an aborted signal: ERR_TIMEOUT if the signal came from
+ * `AbortSignal.timeout`, and ERR_ABORTED otherwise.
  */
 export function abortedError(signal: AbortSignal | undefined, doing: string): MemberlistError {
   const cause: unknown = signal?.reason

@@ -13,12 +13,12 @@ export interface JoinAddress {
 }
 
 /**
- * Reads an address to join:
+ * Parses a join address, which has one of these forms:
  *
  *     [name "/"] host [":" port]        host, host:7946, db-3/10.0.0.2, db-3/host:7946
  *     [name "/"] "[" host "]" [":" port]    for IPv6, but any host is allowed, as in Go
  *     [name "/"] IPv6                   without brackets there is no room for a port
- *     [name "/"] "_" service "._tcp." domain    the port stands in the SRV record
+ *     [name "/"] "_" service "._tcp." domain    the port comes from the SRV record
  *
  * @throws MemberlistError ERR_ADDRESS
  */

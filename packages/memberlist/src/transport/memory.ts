@@ -18,14 +18,17 @@ import type {
 export type PacketFate = 'lost' | number
 
 export interface MemoryNetworkOptions {
-  /** What becomes of each packet. Default: 0, delivered in order. Can be changed at any time. */
+  /**
+   * Decides whether each packet is lost, or how long it is delayed. It can be changed at any time.
+   * Default: no delay, so packets are delivered in order.
+   */
   readonly packetFate?:
     | ((from: Endpoint, to: Endpoint, bytes: Uint8Array) => PacketFate)
     | undefined
   /**
-   * Runs a task later: with a delay of 0 after the caller has returned, in the order of the calls.
-   * Default: the next turn of the event loop, or a timer. A test with a clock of its own passes its
-   * own function.
+   * Runs a task after a delay. Tasks with a delay of 0 must run after the caller has returned, in
+   * the order in which they were scheduled. A test with its own clock passes its own function.
+   * Default: the next turn of the event loop, or a timer if there is a delay.
    */
   readonly schedule?: ((task: () => void, delayMs: number) => void) | undefined
 }
@@ -35,7 +38,10 @@ export interface MemoryTransportOptions {
   readonly maxStreams?: number | undefined
   /** The deadline that each stream starts with, in milliseconds. Default 10,000. */
   readonly streamTimeoutMs?: number | undefined
-  /** How many bytes of packets may be on their way here. More are lost. Default 2 MiB. */
+  /**
+   * How many bytes of packets may be in transit to this transport. Further packets are lost.
+   * Default 2 MiB.
+   */
   readonly receiveBufferBytes?: number | undefined
   /** The size of the largest packet. Default: 65,507, as for UDP over IPv4. */
   readonly maxPacketBytes?: number | undefined
@@ -46,7 +52,7 @@ export interface MemoryTransportOptions {
  * without sockets. Everything is delivered asynchronously and in order, so that each run is the
  * same.
  *
- * Bound: the receive buffers and high-water marks of its transports.
+ * Its memory is limited by the receive buffers and high-water marks of its transports.
  */
 export class MemoryNetwork {
   packetFate: (from: Endpoint, to: Endpoint, bytes: Uint8Array) => PacketFate
@@ -119,7 +125,10 @@ export class MemoryNetwork {
     return this.transports.get(endpointText(host, port))
   }
 
-  /** Frees a transport's address, as closing it does. */
+  /**
+   * Frees a transport's address, so that it can be bound again. Closing the transport does this
+   * too.
+   */
   release({ local }: MemoryTransport): void {
     this.transports.delete(endpointText(local.host, local.port))
   }

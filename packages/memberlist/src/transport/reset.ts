@@ -1,7 +1,10 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-/** Resets a connection. The sender would mistake a normal close for confirmation of its message. */
+/**
+ * Closes a connection with a TCP reset, because the sender would take a normal close as
+ * confirmation that its message was read.
+ */
 export function reset(socket: Duplex & Partial<Pick<Socket, 'resetAndDestroy'>>): void {
   try {
     socket.resetAndDestroy?.()

@@ -30,9 +30,9 @@ const SERVICE_CONCURRENCY = 8
 const MAX_ENDPOINTS = 4_096
 
 /**
- * Finds all endpoints that an address to join stands for.
+ * Resolves a join address to all of its endpoints.
  * @throws MemberlistError ERR_ADDRESS (malformed, or does not resolve), ERR_ABORTED, ERR_TIMEOUT
- * (the signal is one of `AbortSignal.timeout`)
+ * (if the signal came from `AbortSignal.timeout`)
  */
 export async function resolveJoinAddress(
   text: string,
@@ -53,7 +53,8 @@ async function resolveParsed(
   if (kind === 'literal') return { name, endpoints: [{ host, port }] }
   const unresolved = (problem: string, reason: string, cause?: unknown): MemberlistError => {
     const address = withoutSecrets(text)
-    // If the text has a secret, the host may be a part of it, and the resolver's error repeats the host.
+    // If the address contains a secret, the parsed host may be part of that secret. So leave out
+    // the host, and also the resolver's error, which repeats the host.
     const safe = address === text ? { host, cause } : { host: address }
     return new MemberlistError('ERR_ADDRESS', `"${safe.host}" ${problem}.`, {
       data: { address, host: safe.host, reason },
@@ -65,7 +66,8 @@ async function resolveParsed(
     if (kind === 'service') await resolveService(found, host, resolver, signal)
     else {
       const addresses = await resolver.addresses(host, signal).catch(async (error: unknown) => {
-        // ECS puts SRV records at a plain name, which then has no addresses of its own.
+        // Amazon ECS publishes SRV records under an ordinary host name that has no A or AAAA
+        // records, so try SRV if the name is unknown.
         const mayBeService = host.includes('.') && text.endsWith(host) && isUnknownName(error)
         if (mayBeService) await resolveService(found, host, resolver, signal).catch(() => undefined)
         if (found.size === 0) throw error

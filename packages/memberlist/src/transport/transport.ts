@@ -2,13 +2,13 @@ import type { RejectionReason } from '../wire/rejection.ts'
 import type { TransportCounters } from './counters.ts'
 
 /**
- * A network for a member: packets that may be lost, and streams that carry one request and at most
- * one reply. To use another network than UDP and TCP, implement this interface and pass it as the
- * option `transport`. `@hearsay/memberlist/transport` has parts to make it of, and `transportChecks`,
- * which every transport has to pass.
+ * The network that a member uses. It carries packets, which may be lost, and streams, which have
+ * one request and at most one reply. To use a network other than UDP and TCP, implement this
+ * interface and pass it as the option `transport`. `@hearsay/memberlist/transport` exports building
+ * blocks for a transport, and `transportChecks`, which every transport has to pass.
  *
- * A transport is already bound when the member gets it, because the member tells others its port.
- * It delivers nothing before `start`.
+ * A transport is already bound when the member gets it, because the member advertises its port. It
+ * delivers nothing before `start`.
  */
 export interface Transport extends AsyncDisposable {
   /** The address and port that the transport is bound to. Packets and streams use the same port. */
@@ -18,9 +18,9 @@ export interface Transport extends AsyncDisposable {
   /** The transport's traffic counters. The object keeps changing, so copy it for a snapshot. */
   readonly counters: Readonly<TransportCounters>
   /**
-   * Whether the member can detect a peer's crash at once. Set it only if packets need no
-   * connection, a crash ends the peer's streams, and dialling it then fails with `data.reason`
-   * ECONNREFUSED.
+   * Whether the member can detect a peer's crash at once. Set it only if all of these hold: packets
+   * need no connection, a crash ends the peer's streams, and dialling a crashed peer fails with
+   * `data.reason` ECONNREFUSED.
    */
   readonly reportsCrashes?: boolean | undefined
 
@@ -31,10 +31,11 @@ export interface Transport extends AsyncDisposable {
   start(handler: TransportHandler): void
 
   /**
-   * Sends one packet at once. Does not wait and does not throw. Returns false if the packet is
-   * already known not to arrive: the transport is closed, the packet is too large, the host cannot
-   * be reached from here, or the kernel found no route for the last packet to it (then the packet
-   * is sent anyway). The bytes must not change afterwards.
+   * Sends one packet at once. It neither waits nor throws. The bytes must not change afterwards.
+   *
+   * Returns false if the packet is known to be undeliverable: the transport is closed, the packet
+   * is too large, or the host cannot be reached from here. It also returns false if the kernel
+   * found no route for the previous packet to that host, but then the packet is sent anyway.
    */
   sendPacket(bytes: Uint8Array, host: string, port: number): boolean
 
@@ -81,9 +82,15 @@ export interface TransportHandler {
   failed(error: Error): void
   /** The transport has dropped input that does not fit its own framing. */
   rejected?(reason: RejectionReason, host: string, port: number): void
-  /** Tells the operator of a problem, in whole sentences. The member suppresses repetitions. */
+  /**
+   * Reports a problem to the operator. The text should be whole sentences. The member suppresses
+   * repeated warnings.
+   */
   warn?(text: string, host?: string): void
-  /** The address at which others reach the member, for framings that name the sender. */
+  /**
+   * Returns the member's advertised address, for wire formats that put the sender's address into
+   * each packet.
+   */
   advertised?(): Endpoint
 }
 
@@ -113,8 +120,8 @@ export interface StreamConnection {
   deadline(timeoutMs: number): void
   /**
    * Ends our side after everything was sent, and ignores what the peer still sends. Resolves when
-   * everything is flushed. Throws as `read` if the stream breaks meanwhile. Does nothing if the
-   * stream was broken or destroyed before.
+   * everything is flushed. If the stream breaks meanwhile, it throws the same errors as `read`.
+   * Does nothing if the stream was already broken or destroyed.
    */
   close(): Promise<void>
   /** Closes the stream at once, and discards all buffered data. */

@@ -25,7 +25,10 @@ const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 /** After this many receive errors in a row, the socket counts as failed. */
 const MAX_RECEIVE_ERRORS = 100
 
-/** One in this many packets is always sent with a callback, and checks the send queue's size. */
+/**
+ * One in this many packets is always sent with a callback that reports errors. The size of the send
+ * queue is checked at the same rate.
+ */
 const SAMPLE = 64
 
 /**
@@ -34,7 +37,9 @@ const SAMPLE = 64
  */
 const MAX_DRAIN_TURNS = 256
 
-/** Hosts that are remembered as unreachable. If there are more, the oldest is forgotten. */
+/**
+ * The maximum number of hosts that are remembered as unreachable. The oldest is forgotten first.
+ */
 const MAX_UNREACHABLE = 1_024
 
 /** The error codes that mean that the host is unreachable, and not just that one packet failed. */
@@ -124,7 +129,8 @@ export class PacketSocket {
   }
 
   /**
-   * Sends while some hosts are unreachable. A successful send marks its host as reachable again.
+   * Sends a packet while any host is marked as unreachable. Returns false if this packet's host is
+   * marked. A successful send removes the mark.
    */
   private sendWatched(bytes: Uint8Array, address: string, host: string, port: number): boolean {
     if (!this.unreachable.has(host)) {
@@ -163,7 +169,8 @@ export class PacketSocket {
   }
 
   /**
-   * Counts a socket error. Errors from earlier packets are normal, but a long series means failure.
+   * Counts a socket error. Occasional errors caused by earlier packets are normal, but after
+   * `MAX_RECEIVE_ERRORS` in a row the socket is reported as failed.
    */
   private receiveFailed(error: Error): void {
     if (this.closed !== undefined) return

@@ -15,7 +15,10 @@ export class ByteWriter {
   /** The start of the current piece. The bytes before it were already returned by `take`. */
   private start = 0
   private end = 0
-  /** The normal-sized buffer, in which small pieces continue after a large piece got its own. */
+  /**
+   * The buffer of normal size. A large piece of output gets a buffer of its own, and writing
+   * returns to this buffer afterwards.
+   */
   private shared: Buffer
   private sharedEnd = 0
 
@@ -100,8 +103,8 @@ export class ByteWriter {
   /** Returns the bytes written since the previous call. */
   take(): Uint8Array {
     const bytes = this.buffer.subarray(this.start, this.end)
-    // A buffer that grew for one large piece is left to that piece, so that they are freed
-    // together.
+    // Stop using a buffer that was enlarged for one large piece, so that the buffer is freed
+    // together with that piece.
     if (this.buffer.length > this.capacity) {
       this.buffer = this.shared
       this.end = this.sharedEnd

@@ -11,8 +11,8 @@ import { snappyDecompress } from './snappy.ts'
 export const PACKET_DECOMPRESSED_BYTES = 1024 * 1024
 
 /**
- * The maximum decompressed size for a packet of this size. It rises only for those too large for
- * UDP.
+ * Returns the maximum decompressed size for a packet of this size. The limit exceeds
+ * `PACKET_DECOMPRESSED_BYTES` only for packets that are too large for UDP.
  */
 export function decompressedLimit(packetBytes: number): number {
   return Math.min(11 * 1024 * 1024, Math.max(PACKET_DECOMPRESSED_BYTES, 16 * packetBytes))
@@ -44,11 +44,15 @@ export function decompress(
   return lzwDecompress(buffer.bytes, maxBytes, buffer.start, buffer.end)
 }
 
-/** Below this size we estimate before compressing. Longer packets nearly always shrink anyway. */
+/**
+ * For packets below this size, we first estimate whether compression can help. Longer packets
+ * nearly always shrink.
+ */
 const LOOK_FIRST_BYTES = 512
 
 /**
- * Returns the bytes as a compress message, or undefined if that is no smaller or would be refused.
+ * Returns the bytes as a compress message. Returns undefined if that message is no smaller, or if
+ * it would exceed the receiver's limit on decompressed size.
  */
 export function shrink(bytes: Uint8Array, start: number, end: number): Uint8Array | undefined {
   const isShort = end - start < LOOK_FIRST_BYTES

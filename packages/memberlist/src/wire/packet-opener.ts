@@ -44,7 +44,10 @@ export class PacketOpener {
     return false
   }
 
-  /** Rejects a packet that lacks our key or label. Only a member's packet gets that reason. */
+  /**
+   * Rejects a packet that lacks our key or label. If the packet does not look like memberlist's
+   * protocol at all, the reason is 'unknown-type' instead.
+   */
   private rejectMismatch(reason: RejectionReason): boolean {
     return this.reject(beginsLikePacket(this.bytes, this.start) ? reason : 'unknown-type')
   }

@@ -19,12 +19,15 @@ import { copyBytes } from './span.ts'
 export interface Speaks {
   /** Whether the member keeps the replicated map of `@hearsay/kv`. */
   readonly map: boolean
-  /** How to reach the member's links, or undefined if it accepts none. */
+  /**
+   * How to open a link (hearsay's long-lived connection between two members) to this member, or
+   * undefined if it accepts no links.
+   */
   readonly links?: SpokenLinks | undefined
 }
 
 export interface SpokenLinks {
-  /** The TCP port for links, on the member's own address. */
+  /** The TCP port on which the member accepts links. The host is the member's gossip address. */
   readonly port: number
   /**
    * The range of TLS handshakes that the member supports: 1 uses a pre-shared key, 2 a certificate.
@@ -35,7 +38,10 @@ export interface SpokenLinks {
   readonly isStuck: boolean
   /** @internal A code from 1 to 15 for the store that the member's toolkit relies on for leases. */
   readonly storeUse?: number | undefined
-  /** @internal A 16-bit tag that distinguishes the member's coordinator store from other stores. */
+  /**
+   * @internal A 16-bit tag of the store in which the member coordinates leases. Members with
+   * different tags use different stores.
+   */
   readonly storeTag?: number | undefined
 }
 
@@ -85,8 +91,9 @@ export function splitMeta(bytes: Uint8Array): SplitMeta {
 }
 
 /**
- * Whether this may be a toolkit member before 0.5. Its lease vote drops an acceptor as soon as that
- * is reported as failed, so a false report is unsafe.
+ * Whether this may be a toolkit member older than 0.5. When such a member collects votes for a
+ * lease, it drops a voter as soon as that voter is reported as failed, so a false failure report is
+ * unsafe.
  */
 export function takesFailureAsProof(meta: Uint8Array): boolean {
   const hasLinks = splitMeta(meta).speaks?.links !== undefined

@@ -5,7 +5,8 @@ import { EMPTY } from './span.ts'
  * most streams have only one. Further chunks are copied into a buffer that doubles in size.
  *
  * For n received bytes it holds at most 2n, or 3n while it moves to a larger buffer. It never
- * allocates in advance, whatever length a peer announces. `needs` gives the amount before `join`.
+ * allocates in advance, whatever length a peer announces. `needs` tells the caller how much memory
+ * the next `join` requires.
  */
 export class StreamBuffer {
   bytes: Uint8Array = EMPTY

@@ -145,7 +145,10 @@ export class StreamReader {
     }
   }
 
-  /** The rejection of a stream that lacks our key or label. Only a member's stream gets that reason. */
+  /**
+   * Creates the rejection of a stream that lacks our key or label. If the stream does not look like
+   * memberlist's protocol at all, the reason is 'unknown-type' instead.
+   */
   private *mismatch(reason: RejectionReason, reply?: string): Steps<StreamRejection> {
     const { arrived, position } = this
     while (arrived.length < position + SIGNATURE_LENGTH && !this.isComplete) yield 'more'
@@ -279,7 +282,8 @@ export class StreamReader {
   }
 
   /**
-   * Returns 'more' for the caller to yield when bytes are missing, or throws if none can follow.
+   * Returns 'more', which the caller yields to wait for further bytes. Throws if no further bytes
+   * can arrive.
    */
   private more(): 'more' {
     if (!this.isComplete) return 'more'

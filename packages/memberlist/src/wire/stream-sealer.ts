@@ -18,16 +18,24 @@ import { FRAME_LENGTH, type StreamRole, streamAdditional, writeFrame } from './s
 // The length counts all of `encrypted`. Its additional authenticated data is 0a, the length and the
 // label. That also applies to replies, although they do not carry the label.
 
-/** A shorter message is compressed without sampling, since too few samples would fit into it. */
+/**
+ * From this size on, we compress a few samples first to see whether compressing the message pays
+ * off. A shorter message has room for too few samples, and is always compressed.
+ */
 const SAMPLED_FROM_BYTES = 8 * 1024
-/** The samples are at most this share of a message, which bounds what they add to its cost. */
+/**
+ * The samples cover at most this fraction of a message, which limits the extra cost of sampling.
+ */
 const SAMPLED_SHARE = 1 / 8
 const MAX_SAMPLES = 8
-/** In a shorter sample, even text does not shrink. */
+/** The minimum size of a sample. In a shorter sample, even text does not shrink. */
 const MIN_SAMPLE_BYTES = 256
 /** LZW starts afresh after some 4,000 codes, so a longer sample would show nothing new. */
 const MAX_SAMPLE_BYTES = 4_096
-/** Short samples shrink less than the whole message, so they must grow by more than this factor. */
+/**
+ * Compression is skipped only if the samples grow by more than this factor. The margin is needed
+ * because short samples compress worse than the whole message.
+ */
 const CLEAR_GROWTH = 1.05
 
 /**
@@ -106,9 +114,9 @@ export class StreamSealer {
 }
 
 /**
- * Whether samples of a message grow when they are compressed. Data that is already compressed or
- * encrypted grows by over a third, and doubles the CPU time on both sides. Go compresses it anyway,
- * but reads both forms.
+ * Whether a message is better sent uncompressed, because samples of it grow when compressed.
+ * Compressing data that is already compressed or encrypted adds over a third to its size, and
+ * doubles the CPU time on both sides. Go compresses such data anyway, but reads both forms.
  */
 function isBetterPlain(message: Uint8Array): boolean {
   const { length } = message

@@ -37,7 +37,10 @@ export function bytesFromText(text: string): Uint8Array {
   return Uint8Array.from(parts)
 }
 
-/** Decodes a name with invalid UTF-8. It avoids exceptions, since one packet may have hundreds. */
+/**
+ * Decodes a name with invalid UTF-8. It does so without throwing and catching errors, since one
+ * packet may contain hundreds of such names.
+ */
 function escapedText(bytes: Uint8Array): string {
   const characters: string[] = []
   for (let start = 0; start < bytes.length; ) {

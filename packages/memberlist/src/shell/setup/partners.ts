@@ -17,8 +17,8 @@ import type { Parts } from './parts.ts'
  * await Memberlist.create({ meta: Buffer.from('eu-west-1a'), delegate: { choosePartners } })
  * ```
  *
- * @param zoneOf the zone of a member; undefined or empty if it is not known. It is asked once
- * for each snapshot of a member.
+ * @param zoneOf the zone of a member; undefined or empty if it is not known. It is called once
+ * for each `Member` object, and the result is cached.
  * @throws MemberlistError ERR_CONFIG
  */
 export function preferOwnZone(
@@ -44,7 +44,8 @@ export function preferOwnZone(
 }
 
 /**
- * Adapts the delegate's `choosePartners` to the engine. If it fails, partners are drawn at random.
+ * Adapts the delegate's `choosePartners` hook to the engine. If the hook fails, the partners are
+ * chosen at random.
  */
 export function partnerHook(parts: Parts): ChoosePartners<KnownMember> {
   // Cache the snapshots. Creating one per member in every round would cost more than the gossip.
@@ -56,7 +57,8 @@ export function partnerHook(parts: Parts): ChoosePartners<KnownMember> {
     cache.set(known.record, { of: known, member })
     return member
   }
-  // Cache whole lists too, because `flush` chooses many times among the same candidates.
+  // Cache whole lists too, because `Memberlist.flush` chooses partners many times from the same
+  // candidates.
   const lists = new WeakMap<readonly KnownMember[], readonly Member[]>()
   const ask: ChoosePartners<KnownMember> = (choice) => {
     const candidates = lists.get(choice.candidates) ?? choice.candidates.map(snapshot)

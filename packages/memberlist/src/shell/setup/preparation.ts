@@ -26,8 +26,8 @@ interface Checked {
   readonly bind: BindOptions & { readonly host: string }
   readonly security: PacketSecurity
   /**
-   * The allow list's test. Undefined if all addresses are allowed, which saves converting them to
-   * text.
+   * Whether the allow list contains a host. Undefined if all addresses are allowed, so that callers
+   * need not convert an address to text.
    */
   readonly allowsAddress: ((host: string) => boolean) | undefined
 }
@@ -71,7 +71,8 @@ export function named(checked: Checked, bound: Endpoint): Prepared {
 }
 
 /**
- * Returns the default port for join addresses: our own port, as in Go, unless it was picked for us.
+ * Returns the default port for join addresses. As in Go, this is our own port, unless the options
+ * leave our port to be chosen automatically. Then it is `DEFAULT_PORT`.
  */
 export function joinPort({ bind, transport }: CreateOptions): number {
   return bind?.port || (transport?.local.port ?? DEFAULT_PORT)
@@ -258,14 +259,18 @@ function noAddress(option: string, host: string): MemberlistError {
   )
 }
 
-/** How many ports are tried, from the default one on, before we take any free port. */
+/**
+ * How many consecutive ports we try, starting at `DEFAULT_PORT`, before we let the system choose
+ * one.
+ */
 const PORTS_TRIED = 64
 
 export async function openTransport(checked: Checked, options: CreateOptions): Promise<Transport> {
   try {
     return await bindTransport(checked)
   } catch (error) {
-    // A machine without IPv6 can advertise the IPv6 address of a gateway that translates for it.
+    // If this machine has no IPv6, bind to IPv4 instead. It can still advertise the IPv6 address of
+    // a gateway that translates for it.
     const lacksIPv6 = error instanceof MemberlistError && error.data['reason'] === 'EAFNOSUPPORT'
     if (!lacksIPv6 || options.bind?.host !== undefined) throw error
     return await bindTransport({ ...checked, bind: { ...checked.bind, host: '0.0.0.0' } })

@@ -174,7 +174,10 @@ export class Exchanges {
     this.ownAddress.verify(record)
   }
 
-  /** Sends a packet on a stream. Resolves with false if the peer answers, but ignores the packet. */
+  /**
+   * Tunnels a packet over a TCP stream. Resolves with false if the peer replies with a plain ack,
+   * which means that it ignored the packet.
+   */
   sendPacket(to: Endpoint, packet: Uint8Array): Promise<boolean> {
     const { name, port } = this.parts.engine.self.record
     const message = encodeTunnelled({ packet, sourceNode: name.bytes, sourcePort: port })

@@ -9,7 +9,10 @@ import type { LimitedStream, StreamLimiter } from './stream-limiter.ts'
 const ROOM_POLL_MS = 20
 const POLLED_STREAMS = 256
 const READS_PER_HOST = 4
-/** With more open streams than this, small requests are queued per host too. */
+/**
+ * If more streams than this are open, small requests also wait in a queue for their host, as large
+ * requests always do.
+ */
 const MANY_STREAMS = 32
 const LARGE_BYTES = 64 * 1024
 /**
@@ -42,8 +45,8 @@ export class ReadPacer {
   }
 
   /**
-   * Reads an incoming request. Go sends a burst all at once, so we read only a few per host at a
-   * time.
+   * Reads an incoming request. Go's memberlist opens all streams of a burst at once, so we read
+   * only a few requests per host at a time.
    */
   async request(
     limited: LimitedStream,
@@ -102,7 +105,8 @@ export class ReadPacer {
     const { clock, prepared } = this.parts
     const until = clock.now() + prepared.settings.tcpTimeoutMs
     do {
-      // Each check scans all streams, so the more streams are open, the less often they check.
+      // Each check for free memory scans all streams, so the pause between checks grows with the
+      // number of open streams.
       const pauseMs = ROOM_POLL_MS * Math.max(1, this.limiter.size / POLLED_STREAMS) ** 2
       await new Promise<void>((resolve) => clock.after(pauseMs, resolve, true))
       if (this.parts.isClosed || limited.isEvicted || clock.now() > until) {

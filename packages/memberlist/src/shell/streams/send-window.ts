@@ -2,22 +2,29 @@ import type { Clock } from '../../clock.ts'
 import { limits } from '../../limits.ts'
 import { isPeerFull } from './framing.ts'
 
-/** The minimum window. Twenty senders with this many streams each fit the default `maxStreams`. */
+/**
+ * The minimum number of concurrent streams to one peer. Twenty senders that each open this many
+ * stay within the receiver's default `maxStreams`.
+ */
 const MIN_STREAMS = 12
 /** The most bytes that the open streams to one peer may carry together. */
 const MAX_OPEN_BYTES = 16 * 1024 * 1024
-/** How long the window stays narrow after a refusal, since refusing is work for the peer too. */
+/**
+ * How long we keep the number of concurrent streams low after a peer refused a stream as
+ * overloaded. Refusing streams costs the peer time too.
+ */
 const BACK_OFF_MS = 30_000
 
 /**
- * Decides how many streams may carry messages to one peer at a time.
+ * Decides how many streams may carry messages to one peer at a time. That number is called the
+ * window, and the backlog is the number of unfinished messages to the peer.
  *
  *   a stream fails or is slow                          the window halves
  *   a stream succeeds, and the backlog has grown       the window widens by one
  *
- * Only a growing backlog widens the window, because it would end in `ERR_OVERLOAD`. A single burst,
- * or callers that await their messages, lose nothing by waiting, and wider windows of many such
- * senders would overrun the peer.
+ * The window widens only while the backlog grows, because sends would otherwise end up failing with
+ * `ERR_OVERLOAD`. A single burst, or a caller that awaits its messages, loses nothing by waiting.
+ * If many such senders widened their windows, they would overload the peer.
  */
 export class SendWindow {
   private readonly clock: Clock
@@ -25,25 +32,33 @@ export class SendWindow {
   /** The window size, always between `MIN_STREAMS` and `limits.backlogStreams`. */
   private streams = MIN_STREAMS
   private narrowUntil = 0
-  /** The longest backlog so far, plus the calls refused because it was full. It never decreases. */
+  /**
+   * The largest number of unfinished messages so far, plus the number of sends that we refused
+   * because the queue was full. It never decreases.
+   */
   private demand = 0
   /** The round-trip time, estimated as the shortest time that connecting has taken. */
   private roundTripMs: number | undefined
 
   constructor(clock: Clock, timeoutMs: number) {
     this.clock = clock
-    // The peer closes a stream that it cannot read within its timeout, and the window can double
-    // before a stream shows the effect.
+    // A stream counts as slow after a third of the timeout. The margin is needed because the peer
+    // closes a stream that it cannot read within its timeout, and the number of streams can double
+    // before any of them slows down.
     this.slowMs = timeoutMs / 3
   }
 
   widthFor(bytes: number): number {
-    // A message takes two round trips, so this allows 1,000 a second to a distant peer too.
+    // A message takes two round trips, so two streams per millisecond of round-trip time allow
+    // 1,000 messages a second, even to a distant peer.
     const forDistance = Math.min(2 * (this.roundTripMs ?? 0), limits.distantStreams)
     return Math.min(Math.max(this.streams, forDistance), MAX_OPEN_BYTES / bytes)
   }
 
-  /** Records a new call, which found `backlog` unfinished messages ahead of its own. */
+  /**
+   * Records an attempt to send a message. `backlog` is the number of earlier messages to this peer
+   * that are still unfinished.
+   */
   offered(backlog: number, isRefused: boolean): void {
     this.demand = isRefused ? this.demand + 1 : Math.max(this.demand, backlog)
   }
@@ -68,8 +83,9 @@ export class SendWindow {
   }
 
   /**
-   * Returns the function to call once connected. The time counts only after the event loop has polled
-   * the socket once, so that a busy process does not mistake its peer for a distant one.
+   * Starts timing a connection attempt, and returns the function to call once it has connected. The
+   * timing begins only after the event loop has polled the socket once, so that our own busy event
+   * loop does not make the peer look distant.
    */
   private timeDial(): () => void {
     const { clock } = this

@@ -8,7 +8,9 @@ const SMALL_BYTES = 512 * 1024
 const IDLE_MS = 1_000
 
 /**
- * The first few streams count fully, because checking their host may scan the whole member list.
+ * Until this many incoming streams are open, each counts as a whole stream towards `maxStreams`.
+ * Later streams count less if their host runs a member, but checking that may scan the whole member
+ * list.
  */
 const FEW_STREAMS = 4
 
@@ -19,7 +21,8 @@ export interface LimitedStream {
   /** How much the stream counts towards `maxStreams`. Outgoing streams count as 0. */
   readonly places: number
   /**
-   * True if we opened the stream or have read its request, which requires the gossip key, if any.
+   * True if we opened the stream, or have read a valid request from it. In an encrypted cluster,
+   * such a request proves that the peer has the gossip key.
    */
   isTrusted: boolean
   /** True once we need no more input from the peer, so closing the stream would free nothing. */
@@ -49,8 +52,9 @@ export interface Shortage {
  *   a large reservation   evicts a stream of a host that uses more memory, or an idle stream of a
  *                         host that uses as much. If there is no such stream, it waits
  *
- * Several streams from a member's host share one place. Go opens all streams of a burst before it
- * writes to any, and never notices that one was closed.
+ * An incoming stream normally takes one place, but several streams from a known member's host share
+ * one. This is because Go's memberlist opens all streams of a burst before it writes to any of
+ * them, and would not notice that we had closed one.
  */
 export class StreamLimiter {
   /** The open streams, longest idle first. `maxStreams` limits the incoming streams among them. */
@@ -81,7 +85,10 @@ export class StreamLimiter {
     return this.streams.size
   }
 
-  /** Call `remove` when the stream has ended. The new stream may itself be evicted. */
+  /**
+   * Registers a stream, and evicts streams if `maxStreams` is exceeded. The new stream may itself
+   * be evicted. Call `remove` when the stream has ended.
+   */
   add(stream: StreamConnection, isInbound: boolean): LimitedStream {
     const limited: LimitedStream = {
       stream,

@@ -22,11 +22,12 @@ interface Peer {
 }
 
 /**
- * Sends the application's messages no faster than each peer reads them, unlike Go.
+ * Sends the application's messages over streams. Unlike Go's memberlist, it sends no faster than
+ * each peer reads.
  *
- * A message times out if the peer finishes no earlier message for `tcpTimeoutMs`, whether it still
- * waits for its turn or has an open stream. So a slow peer causes no errors while it keeps reading,
- * and later messages cannot keep a stuck stream open.
+ * A message, whether queued or already on an open stream, times out if the peer finishes no earlier
+ * message for `tcpTimeoutMs`. So a slow peer causes no errors while it keeps reading, and later
+ * messages cannot keep a stuck stream open.
  */
 export class UserStreams {
   /** The unfinished messages that had to wait for their turn. */

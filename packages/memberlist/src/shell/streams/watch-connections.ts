@@ -13,10 +13,14 @@ import type { Parts } from '../setup/parts.ts'
 import { writeMessage } from './framing.ts'
 
 /**
- * The timeout of a watch stream. A watcher renews its watch long before, unless its host has died.
+ * The timeout of a stream with which a peer watches this member for a crash. The peer renews its
+ * watch long before this, unless its host has died.
  */
 const LONGEST_WATCH_MS = 2 * WATCH_RENEWAL_MS
-/** How long to wait for the write of the byte that releases a watch. */
+/**
+ * The timeout for writing the `RELEASED` byte, which tells a watching peer that we are closing its
+ * stream on purpose and have not crashed.
+ */
 const RELEASE_MS = 200
 
 /**
@@ -64,7 +68,10 @@ export class WatchConnections implements WatchStreams {
     await this.released
   }
 
-  /** Accepts a peer's watch, and resolves when the watch has ended. */
+  /**
+   * Accepts a stream with which a peer watches this member for a crash. Resolves when that stream
+   * has ended.
+   */
   async hold(stream: StreamConnection): Promise<void> {
     const [oldest] = this.inbound
     if (this.inbound.size >= limits.watchers) void this.releaseWatch(oldest)

@@ -20,9 +20,15 @@ export interface TlsOptions {
   readonly certFile: string
   /** The file with the private key for `certFile`. */
   readonly keyFile: string
-  /** The authorities that may sign the certificates of peers. Those of the system do not count. */
+  /**
+   * The file with the certificate authorities that may sign peers' certificates. The system's
+   * authorities are not trusted.
+   */
   readonly caFile: string
-  /** The name that the certificate of a peer we dial must have. Default: its IP address. */
+  /**
+   * The name that a peer's certificate must contain when we connect to that peer. Default: the
+   * peer's IP address.
+   */
   readonly serverName?: string | undefined
 }
 

@@ -62,7 +62,8 @@ export class FramedTransport implements TcpTransport {
     const transport = new FramedTransport({ host, port }, streamSettings(options), framing, sockets)
     transport.local = { host, port: await listen(transport.server, host, port) }
     transport.server.on('error', () => transport.counters.acceptErrors++)
-    // Deadlines count ticks, so a process that was blocked does not time out all its peers at once.
+    // Deadlines are measured in ticks of this timer, not in clock time, so that a process that was
+    // blocked does not time out all its peers at once.
     transport.ticker = setInterval(() => transport.tick(), 1_000).unref()
     return transport
   }
@@ -162,8 +163,8 @@ export class FramedTransport implements TcpTransport {
   }
 
   /**
-   * Dials a stream. The preamble gets its own write, as Alertmanager discards the rest of that TLS
-   * record.
+   * Opens a stream. The preamble is written separately, because Alertmanager discards anything that
+   * follows it in the same TLS record.
    */
   private connectStream(to: Endpoint): Socket {
     const socket = this.sockets.connect(to, () => {

@@ -17,8 +17,9 @@ export const tcpLimits = {
   /** The timeout for a handshake, or for sending or receiving one frame. */
   frameSeconds: 10,
   /**
-   * The age at which we replace a connection for packets. After a partition, TCP's backoff could
-   * otherwise keep it silent for minutes. It also puts renewed certificates to use.
+   * The age at which we replace a connection that carries packets. After a partition, TCP's backoff
+   * could otherwise keep the old connection silent for minutes. A new connection also picks up
+   * renewed certificates.
    */
   reuseSeconds: 30,
   /** How long closing waits for queued packets, which may include our leave message. */

@@ -15,7 +15,10 @@ interface Peer {
   isBusy: boolean
 }
 
-/** The ticks at which a connection is replaced, and at which its current operation times out. */
+/**
+ * When a connection is replaced, and when its current operation times out. Both are counted in
+ * ticks, which are one second apart.
+ */
 interface Deadlines {
   readonly retireAt: number
   failAt: number
@@ -102,7 +105,10 @@ export class Outbound {
     else if (hasWork) this.write(peer, socket)
   }
 
-  /** Writes one frame at a time, because Alertmanager loses a frame that shares a TLS record. */
+  /**
+   * Writes one frame at a time, because Alertmanager loses a frame if it shares a TLS record with
+   * another frame.
+   */
   private write(peer: Peer, socket: Socket): void {
     peer.isBusy = true
     socket.write(peer.frames[0], (error) => {
@@ -115,7 +121,8 @@ export class Outbound {
   }
 
   /**
-   * Ends our side of a connection. The peer closes it, since closing first could reset unread data.
+   * Ends our side of a connection, and leaves it to the peer to close. If we closed it first, a TCP
+   * reset could discard data that the peer has not read yet.
    */
   private retire(peer: Peer, socket: Socket): void {
     socket.end()

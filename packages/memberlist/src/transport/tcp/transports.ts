@@ -18,7 +18,10 @@ export interface TlsTransportOptions extends UdpTcpOptions {
   readonly tls: TlsOptions
 }
 
-/** The settings that dskit changes, because each of its packets costs a connection. */
+/**
+ * The memberlist settings that Grafana's dskit overrides, because it opens a TCP connection for
+ * every packet.
+ */
 export const dskitSettings = {
   probeIntervalMs: 5_000,
   probeTimeoutMs: 2_000,
