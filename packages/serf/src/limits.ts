@@ -20,7 +20,8 @@ export const serfLimits = {
    */
   stateValues: 262_144,
   /**
-   * How many ticks an event or a query may be behind the Lamport clock. Older messages are ignored.
+   * How far the Lamport time of an event or a query may be behind our Lamport clock. Older messages
+   * are ignored.
    */
   historyTicks: 512,
   /**
@@ -29,8 +30,8 @@ export const serfLimits = {
    */
   historyEntries: 2_048,
   /**
-   * Our new events wait in the queue while one of our events that is still being gossiped is this
-   * many ticks behind the clock.
+   * Limits how far sending may run ahead of gossip. New events wait in the queue while the oldest
+   * of our events that is still being gossiped is this far behind the Lamport clock.
    */
   gossipedTicks: 128,
   /**
@@ -39,8 +40,8 @@ export const serfLimits = {
    */
   waitingEvents: 4_096,
   /**
-   * How long an event may wait for this member to join a cluster. After a later join, the event is
-   * dropped and counted as unsent.
+   * How long a queued event may wait for this member to join a cluster. If the join takes longer,
+   * the event is dropped and counted as unsent.
    */
   eventWaitMs: 60_000,
   /**
@@ -50,7 +51,7 @@ export const serfLimits = {
   clockJump: 2 ** 32,
   /**
    * The maximum number of stored join and leave messages about members that we do not know yet. The
-   * oldest are dropped first.
+   * oldest messages are dropped first.
    */
   earlyIntents: 4_096,
   /** How many failed and left members are remembered. The oldest are forgotten first. */

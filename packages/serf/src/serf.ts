@@ -216,7 +216,10 @@ export class Serf implements AsyncDisposable {
     name: string,
     payload: string | Uint8Array = '',
     options: {
-      /** Lets Go members that coalesce events deliver only the latest of this name. Default: false. */
+      /**
+       * Lets Go members that coalesce events deliver only the latest event with this name. Default:
+       * false.
+       */
       readonly coalesce?: boolean | undefined
     } = {},
   ): void {
@@ -338,7 +341,10 @@ export class Serf implements AsyncDisposable {
     return this
   }
 
-  /** @internal Node's `once` and `on` of `node:events` remove their listeners by this name. */
+  /**
+   * @internal An alias of `off`. The helpers `once` and `on` of `node:events` call it to remove
+   * their listeners.
+   */
   removeListener<Type extends SerfEvent['type']>(type: Type, listener: SerfListener<Type>): this {
     return this.off(type, listener)
   }

@@ -109,8 +109,9 @@ export class SerfEngine {
     this.outbox.found()
     const state = this.members.state()
     const intentTimes = new Map(state.intentTimes)
-    // Peers read each of these times as a join intent. A peer that got the time of our leave intent
-    // this way would later ignore the leave intent itself as old.
+    // Leave out our own time while we are leaving. Peers treat each time in this map as a join
+    // intent (a message that the member joined), and would then ignore our leave intent, which has
+    // the same time, as old.
     if (this.self.status === 'leaving') intentTimes.delete(this.name)
     return encodeState({
       intentTimes,
@@ -142,9 +143,9 @@ export class SerfEngine {
     this.events.clock.witness(state.eventTime - 1)
     this.queries.history.clock.witness(state.queryTime - 1)
     this.mergeIntents(now, state)
-    // We announce our join after the first merge, because only then is our clock ahead of the
-    // intents of an earlier process with our name. We announce it again if the peer has a later
-    // time for us than we do, which means that it has a leave intent about us that we never
+    // Announce our join after the first merge, because only then is our Lamport clock ahead of the
+    // join and leave messages of an earlier process with our name. Announce it again if the peer
+    // has a later time for us than we do: the peer then has a leave message about us that we never
     // received.
     const isOutdated = (state.intentTimes.get(this.name) ?? 0) > this.members.timeOf(this.name)
     if (!this.hasSynced || isOutdated) this.announce(now)
@@ -189,8 +190,8 @@ export class SerfEngine {
   private takeIntent(now: number, intent: Intent): boolean {
     this.memberClock.witness(intent.time)
     if (intent.name !== this.name) return this.members.apply(now, intent)
-    // Refute a leave intent about us even if its time only equals that of our join, because the
-    // leave wins at every member that received it first.
+    // Refute a leave message about us even if its Lamport time only equals that of our join. With
+    // equal times, a member that received the leave first would ignore the join.
     if (intent.type === 'leave' && intent.time >= this.members.timeOf(this.name)) this.announce(now)
     return false
   }

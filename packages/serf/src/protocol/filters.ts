@@ -6,8 +6,8 @@ import type { SerfMember } from './membership.ts'
 type Predicate = (member: Pick<SerfMember, 'name' | 'tags'>) => boolean
 
 /**
- * The size that a Unicode class or range counts as. Compiling one walks Unicode tables, which takes
- * as long as matching this many characters.
+ * How much a Unicode class or range adds to the estimated size of an expression. Compiling one
+ * scans Unicode tables, which takes as long as matching this many characters.
  */
 const UNICODE_CLASS_SIZE = 64
 const UNICODE_RANGE_SIZE = 512

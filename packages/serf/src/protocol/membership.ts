@@ -15,14 +15,15 @@ export type MemberEventType = `member-${'join' | 'update' | 'leave' | 'failed' |
 
 interface Entry {
   member: SerfMember
-  /** The Lamport time of the latest intent about this member. */
+  /** The Lamport time of the latest intent (join or leave message) about this member. */
   time: number
   /** Whether to forget the member as soon as it has left. */
   prune: boolean
 }
 
 /**
- * Combines what memberlist detects with the intents of members:
+ * Derives each member's status from memberlist's reports and from intents, the messages with which
+ * members announce a join or a leave. "Gone" means that memberlist reported a failure or a leave.
  *
  *     alive ── leave intent ──▶ leaving ── gone ──────────▶ left
  *           ◀── join intent ───
@@ -32,7 +33,10 @@ export class SerfMembership {
   private readonly entries = new Map<string, Entry>()
   /** When each failed or left member departed, by name, oldest first. */
   private readonly departed = new Map<string, number>()
-  /** Intents about members that memberlist has not reported yet, by name, oldest first. */
+  /**
+   * Intents (join and leave messages) about members that memberlist has not reported yet, by name,
+   * oldest first.
+   */
   private readonly early = new Map<string, { readonly intent: Intent; readonly at: number }>()
   private readonly changed: (type: MemberEventType, member: SerfMember) => void
 

@@ -27,7 +27,7 @@ export interface State {
   readonly memberTime: number
   readonly eventTime: number
   readonly queryTime: number
-  /** The Lamport time of the latest intent about each member, by name. */
+  /** The Lamport time of the latest intent (join or leave message) about each member, by name. */
   readonly intentTimes: ReadonlyMap<string, number>
   readonly left: ReadonlySet<string>
   readonly events: readonly EventMessage[]
