@@ -1,7 +1,10 @@
 import type { Settings } from '@hearsay/memberlist'
 import { pushPullIntervalMs, suspicionTimeoutMs } from '@hearsay/memberlist/engine'
 
-/** The pause between attempts to reach a failed member grows to this many intervals. */
+/**
+ * The pause between attempts to reach a failed member grows to at most this many reconnect
+ * intervals.
+ */
 const RECONNECT_BACKOFF = 8
 
 /**
@@ -11,13 +14,13 @@ const RECONNECT_BACKOFF = 8
 const PROBE_PERIODS = 30
 
 /**
- * How long after the heal all live members of a cluster of so many must agree, by its settings, in
- * ms. Each part is the longest that the part of the protocol takes, one after the other:
+ * How long a cluster of `nodes` members may take to agree after all faults have ended, in ms. It is
+ * the sum of the worst cases of these stages. The numbers are for the default settings:
  *
- *   health back to good, and a probe of everybody      (8 + min(2n, 30)) probe intervals
- *   a suspicion that nobody confirms                   its longest time
- *   failed members and join addresses tried again      8 + 2 reconnect intervals
- *   what gossip missed, by push/pull                   2 intervals, and a time-out
+ *   local health recovers, and every member is probed   (8 + min(2n, 30)) probe intervals
+ *   an unconfirmed suspicion expires                    the maximum suspicion timeout
+ *   failed members and join addresses are retried       8 + 2 reconnect intervals
+ *   push/pulls repair what gossip missed                2 push/pull intervals and a TCP timeout
  */
 export function livenessBoundMs(settings: Settings, nodes: number): number {
   const { probeIntervalMs, awarenessMaxMultiplier, suspicionMultiplier } = settings

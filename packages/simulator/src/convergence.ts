@@ -32,7 +32,7 @@ export class AgreementWatch {
 
 /** Whether each of these members sees exactly these members as alive, with their current state. */
 function agreesIn(live: readonly SimulatedMember[]): boolean {
-  // Compare the counts first: they are cheap, and mostly show a difference.
+  // Compare the member counts first. That is cheap, and usually enough to find a disagreement.
   for (const { running } of live) {
     const { alive, suspect } = running.statistics().members
     if (alive !== live.length || suspect > 0) return false

@@ -1,7 +1,10 @@
-// Names of the first release, kept so that its scenarios still run.
+// The rule names of the first release, which are kept so that scenarios written for it still run.
 import type { Rules } from '@hearsay/memberlist/engine'
 
-/** The switches that `beyondGo` replaced. */
+/**
+ * The old switches for individual protocol improvements. The single switch `beyondGo` has replaced
+ * them.
+ */
 export const deprecatedRules = [
   'earlyNack',
   'refuteAgain',

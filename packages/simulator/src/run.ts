@@ -20,7 +20,7 @@ export interface SimulateOptions {
 export type Observer = (event: RunEvent) => void
 
 export type RunEvent =
-  /** A packet keeps its `id` from sending to arrival. A duplicate has the same one. */
+  /** A packet was sent. It keeps its `id` until it arrives, and a duplicate has the same `id`. */
   | {
       readonly type: 'sent'
       readonly at: number
@@ -81,7 +81,7 @@ export type RunEvent =
       readonly from: string
       readonly reason: string
     }
-  /** A fault of the scenario: a crash, a partition, the heal. */
+  /** The scenario caused a fault, such as a crash or a partition, or ended all faults. */
   | {
       readonly type: 'fault'
       readonly at: number
@@ -120,9 +120,15 @@ export interface Measures {
   readonly spreads: readonly SpreadMeasure[]
   readonly topic: TopicMeasure
   readonly traffic: Traffic
-  /** When all members first knew each other, with `start: 'bootstrap'`. Undefined: never. */
+  /**
+   * When all members first knew each other, in a scenario with `start: 'bootstrap'`. Undefined if
+   * they never did.
+   */
   readonly bootstrapMs: number | undefined
-  /** The time from the heal until all live members agreed for good. Undefined: never. */
+  /**
+   * The time from the end of the faults until all live members agreed and kept agreeing. Undefined
+   * if they never did.
+   */
   readonly convergenceMs: number | undefined
   /** Joins, failures and leaves that members reported after all had started. */
   readonly viewChanges: number
@@ -151,9 +157,9 @@ export interface CrashMeasure {
 }
 
 /**
- * Members that were declared failed although they were alive. `about` and `at` say whether the
- * subject and the observer had been hit by a fault of their own (a pause, slowness, loss, a
- * partition).
+ * Counts how often a live member was declared failed. In the field names, `about` is the accused
+ * member and `at` is the observer. Each is "disturbed" if a fault had hit it (a pause, slowness,
+ * loss or a partition), and "healthy" otherwise.
  */
 export interface FalsePositives {
   aboutHealthyAtHealthy: number

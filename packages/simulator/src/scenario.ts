@@ -21,7 +21,10 @@ export type Time = number | Range
  */
 export type Standstill = 'process' | 'traffic'
 
-/** One step of a scenario. `forMs` is how long it lasts. Default: until the heal. */
+/**
+ * One step of a scenario. `forMs` is how long it lasts. Default: until all faults end, at
+ * `safetyMs`.
+ */
 export type Step = { readonly at: Time } & (
   | {
       readonly do: 'crash'
@@ -43,7 +46,9 @@ export type Step = { readonly at: Time } & (
       readonly memory?: boolean
       readonly staggerMs?: number
     }
-  /** The member pauses, and then catches up. */
+  /**
+   * The member's process pauses, and afterwards handles the input and timers that have piled up.
+   */
   | {
       readonly do: 'pause'
       readonly who: Choice
@@ -176,17 +181,18 @@ export interface Scenario {
   readonly start: 'joined' | 'bootstrap'
   /** With `joined`: how long to run before the steps and measurements begin. */
   readonly settleMs: number
-  /** The largest error of the monotonic clocks' speed, as a share. Default: 0. */
+  /** The largest error in the speed of a member's monotonic clock, as a fraction. Default: 0. */
   readonly clockDrift?: number
   readonly steps: readonly Step[]
   /** How long faults last. Then the network is healed, and every pause ends. */
   readonly safetyMs: number
   /**
-   * How long after the heal all members must agree. Default: `livenessBoundMs` of the settings.
-   * With 0, the run ends without a heal, and the final checks are skipped.
+   * How long after the faults end all members must agree. Default: `livenessBoundMs` of the
+   * settings. With 0, the run ends while the faults are still active, and the final checks are
+   * skipped.
    */
   readonly livenessMs?: number
-  /** How long after the safety phase the run ends. Default: `livenessMs`. */
+  /** How long the run continues after the faults end. Default: `livenessMs`. */
   readonly endsAfterMs?: number
   readonly checkers: 'all' | readonly CheckerName[]
   /** Whether members have a key/value replica, which gets random writes. Default: false. */

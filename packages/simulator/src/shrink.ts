@@ -18,9 +18,9 @@ export interface Shrunk {
 }
 
 /**
- * Makes a failing run smaller, as far as the same checker still fails with the same seed: fewer
- * steps, fewer members, a better network, shorter faults, a shorter run. Greedy; each round tries
- * everything once more, until nothing helps.
+ * Makes a failing scenario smaller, for as long as the same checker still fails with the same seed.
+ * It tries fewer steps, fewer members, a better network, shorter faults and a shorter run. The
+ * search is greedy, and repeats all these attempts until none of them helps.
  *
  * @returns undefined when the scenario does not fail in the first place
  */

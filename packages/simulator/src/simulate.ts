@@ -21,18 +21,18 @@ const LOOK_EVERY_MS = 1_000
 const CONVERGENCE_EVERY_MS = 100
 
 /**
- * How long the replicas may take to converge after all members know each other: two announcements
- * and the comparisons that follow.
+ * How long the key/value replicas may take to converge after all members know each other. In this
+ * time they must compare their contents and fetch the writes that they missed.
  */
 const KEY_VALUE_BOUND_MS = 20_000
 /**
- * How long the links may take to recover: a silence timeout, a connection attempt that hangs, and
- * the longest wait for a retry.
+ * How long the links that carry a topic may take to recover. This covers the timeout of a silent
+ * link, a connection attempt that hangs, and the longest wait for a retry.
  */
 const TOPIC_BOUND_MS = 45_000
 
 /**
- * Runs a scenario: synchronous, and the same to the byte for the same scenario and seed.
+ * Runs a scenario synchronously. The same scenario and seed always give exactly the same result.
  *
  *   settle ──▶ safety phase: steps, faults on ──▶ heal ──▶ liveness phase: all must agree ──▶ end
  *
@@ -57,13 +57,13 @@ export function livenessMsOf(scenario: Scenario): number {
   return livenessBoundMs(settingsOf(scenario), nodes) + Math.max(keyValueMs, topicMs)
 }
 
-/** The length of a run after it has settled, in virtual ms. */
+/** The length of a run in virtual ms, without the settling time before the first step. */
 export function lengthMsOf(scenario: Scenario): number {
   const livenessMs = livenessMsOf(scenario)
   return scenario.safetyMs + Math.max(livenessMs, scenario.endsAfterMs ?? 0)
 }
 
-/** One run. Tests can change its world before it starts. */
+/** One run of a scenario. Tests can modify its `World` before the run starts. */
 export class Run {
   private readonly scenario: Scenario
   private readonly seed: number

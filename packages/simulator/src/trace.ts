@@ -58,7 +58,7 @@ function membersIn({ member, text }: Violation): ReadonlySet<number> {
   return new Set(member < 0 ? named : [member, ...named])
 }
 
-/** Whether the event is one of these members changing its view of another. */
+/** Whether the event says that one of these members has changed its view of one of them. */
 function isBelief(event: RunEvent, members: ReadonlySet<number>): boolean {
   return (
     event.type === 'told' &&

@@ -1,8 +1,8 @@
 import type { Checked, Checker } from './checker.ts'
 
 /**
- * The timers allowed for an engine's periodic tasks, probe and relays. Timers for suspicions are
- * extra.
+ * How many timers an engine may have for its periodic tasks, its own probe, and the pings that it
+ * relays for other members. Timers for suspicions are counted separately.
  */
 const OWN_TIMERS = 64
 const TIMERS_FOR_EACH_MEMBER = 8

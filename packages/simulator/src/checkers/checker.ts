@@ -8,15 +8,21 @@ import type { TopicWorld } from '../world/topic-member.ts'
  * the simulated members periodically.
  */
 export interface Checker {
-  /** An engine emitted an event, perhaps about a member. Called during the engine's call. */
+  /**
+   * Called synchronously when the observer's engine emits an event. `subject` is the member that
+   * the event is about, if any.
+   */
   told?(observer: SimulatedMember, event: CoreEvent, subject: SimulatedMember | undefined): void
   /** Called when a subscriber receives a message of the topic. */
   readonly delivered?: TopicWorld['delivered']
-  /** A member's process started or ended. */
+  /** Called when a member's process has started or ended. */
   lifeChanged?(member: SimulatedMember): void
   /** Called from time to time, never during an engine's call. */
   look?(): void
-  /** Called at the end of the liveness phase. */
+  /**
+   * Called at the end of the run, after the faults have ended and the cluster has had time to
+   * recover.
+   */
   finish?(): void
 }
 

@@ -2,8 +2,8 @@ import { isGone } from '@hearsay/memberlist/engine'
 import { type Checked, type Checker, memberFor, stayed } from './checker.ts'
 
 /**
- * Completeness: at the end of the liveness phase, no view lists a member that crashed, left, or
- * never existed.
+ * Completeness: once the cluster has had time to recover from the faults, no member lists another
+ * that crashed, left, or never existed.
  */
 export function completeness(world: Checked): Checker {
   return {

@@ -9,9 +9,9 @@ interface KnownIncarnation {
 }
 
 /**
- * Incarnations only grow: a process never goes back to an older incarnation of a member, itself
- * included. The exception is a new member under the same name: after the old one was forgotten,
- * left, or has been dead for long.
+ * Incarnations only grow: the incarnation that a process knows for a member, including itself,
+ * never decreases. The exception is a new member that reuses the name of a member that was
+ * forgotten, left, or has long been dead.
  */
 export function incarnationsOnlyGrow(world: Checked): Checker {
   /**

@@ -2,8 +2,8 @@ import { stateText } from '../world/state-text.ts'
 import { type Checked, type Checker, memberFor, stayed } from './checker.ts'
 
 /**
- * No healthy member stays failed: at the end of the liveness phase, all running members see each
- * other. A false failure that was refuted in time does not count.
+ * No healthy member stays failed: once the cluster has had time to recover from the faults, all
+ * running members see each other. A false failure that was refuted in time does not count.
  */
 export function noHealthyMemberFailed(world: Checked): Checker {
   return {

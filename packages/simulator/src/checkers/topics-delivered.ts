@@ -4,10 +4,10 @@ import type { TopicRecord } from '../world/topic-record.ts'
 import { type Checked, type Checker, stayed } from './checker.ts'
 
 /**
- * Topics: a subscriber gets the messages of each publisher in order and once. If a message is
- * missing, a gap is reported before the next message. In the end the subscriber has the last
- * message of every publisher that is still running. From a publisher that has ended, it got the
- * last message, a gap, or nothing at all.
+ * Topic delivery: a subscriber gets each publisher's messages in order and once. If a message is
+ * missing, a gap is reported before the next message. In the end, the subscriber has the last
+ * message of every publisher that is still running. If a publisher has stopped, the subscriber must
+ * have its last message, a gap report, or no message from it at all.
  */
 export function topicsDelivered(
   world: Checked & Pick<TopicWorld, 'topicRecords' | 'topicMembers'>,
@@ -41,8 +41,8 @@ function problemWith(to: TopicRecord, from: TopicRecord, number: number): string
   if (number <= last) return `got message ${number} of ${from.name} after message ${last}`
   const missingAt = from.publishedAt[number - 2]
   if (missingAt < to.subscribedAt || hadGap(to, from, missingAt)) return undefined
-  // At first contact, only the publisher's clock shows whether a message preceded the subscription,
-  // and that clock has jumped.
+  // Before the first delivery from a publisher, only the publisher's clock shows whether a message
+  // is older than the subscription. If that clock has jumped since, a missing message is excused.
   if (last === 0 && missingAt <= from.jumpedAt) return undefined
   return `missed message ${number - 1} of ${from.name}, and was told of no gap`
 }

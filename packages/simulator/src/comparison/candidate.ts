@@ -9,7 +9,10 @@ import { paretoSet } from './pareto.ts'
 export interface Candidate {
   readonly label: string
   readonly scenario: Scenario
-  /** The flags that run this candidate alone, in addition to those that all have in common. */
+  /**
+   * The command-line flags that run this candidate on its own, in addition to the flags that all
+   * candidates share.
+   */
   readonly flags?: string
 }
 
@@ -24,7 +27,10 @@ export function letterOf(index: number): string {
   return index < 26 ? letter : `${letter}${Math.floor(index / 26)}`
 }
 
-/** Runs that were cut short can mislead, so they count only if there are no others. */
+/**
+ * Computes a candidate's results from its runs. Runs that were cut short can mislead, so they count
+ * only if no run is complete.
+ */
 export function outcomeOf(candidate: Candidate, runs: readonly RunSummary[]): Outcome {
   const complete = runs.filter((run) => run.complete)
   return { ...candidate, runs, results: resultsOf(complete.length > 0 ? complete : runs) }
@@ -39,7 +45,7 @@ export interface Objectives {
 
 export interface Objective {
   readonly latency: Estimate | undefined
-  /** Healthy members that were declared failed, by any member. */
+  /** The number of times that any member declared a healthy member failed. */
   readonly falsePositives: Estimate | undefined
   readonly bytes: Estimate | undefined
   /** Whether no other candidate is at least as good in all three goals, and better in one. */

@@ -2,8 +2,8 @@ import { figureNames, figures, valueText } from '../results/figures.ts'
 import { letterOf, type Objectives, type Outcome } from './candidate.ts'
 
 /**
- * A row for each figure and a column for each candidate. Candidates of the Pareto set are marked.
- * The legend explains the letters above the columns.
+ * Formats a table with a row for each figure and a column for each candidate (a set of settings).
+ * Candidates of the Pareto set are marked. The legend explains the letters above the columns.
  */
 export function comparisonTable(
   outcomes: readonly Outcome[],

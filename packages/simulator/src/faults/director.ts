@@ -42,7 +42,9 @@ export class Director {
     this.world.fault(indicesOf(members), `${namesOf(members)} ${text}`)
   }
 
-  /** Calls `end` after `forMs`. Without `forMs`, the fault lasts until the heal. */
+  /**
+   * Calls `end` after `forMs`. Without `forMs`, the fault lasts until `endFaults` ends all faults.
+   */
   during(forMs: Time | undefined, end: () => void): void {
     if (forMs !== undefined) this.world.after(this.time(forMs), end)
   }

@@ -49,8 +49,8 @@ export function crash(world: World, member: SimulatedMember, hostLives = false):
 }
 
 /**
- * Starts a new process for a member. It joins the seeds of its configuration and, with memory, also
- * the members that the old process knew.
+ * Starts a new process for a member. The process joins the configured seeds and, if `remembered` is
+ * given, also the members that the old process knew.
  */
 export function restart(
   world: World,

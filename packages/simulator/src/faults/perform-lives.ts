@@ -2,7 +2,10 @@ import type { SimulatedMember } from '../world/member.ts'
 import type { Director, Perform } from './director.ts'
 import { crash, knownHosts, restart, seedHosts } from './lives.ts'
 
-/** How long after leaving a process ends, unless the step says otherwise. */
+/**
+ * How long a process keeps running after it has left the cluster, unless the step sets
+ * `stopAfterMs`.
+ */
 const STOPS_AFTER_MS = 5_000
 
 export const performCrash: Perform<'crash'> = (director, step) => {
@@ -32,7 +35,10 @@ export const performRestartAll: Perform<'restart-all'> = (director, step) => {
   }
 }
 
-/** Restarts a member after a delay. `endFaults` restarts it earlier if the heal comes first. */
+/**
+ * Restarts a member after a delay. If all faults end before then, `endFaults` restarts the member
+ * at that point.
+ */
 function startLater(
   director: Director,
   member: SimulatedMember,

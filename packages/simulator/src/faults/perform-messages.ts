@@ -73,8 +73,8 @@ export const performUpdateMeta: Perform<'update-meta'> = (director, step) => {
 }
 
 /**
- * Makes members publish regularly, also after a restart. Long after the heal they publish one last
- * message, which has to reach every subscriber.
+ * Makes members publish regularly, even after a restart. When the cluster has recovered from the
+ * faults, they publish one last message, which has to reach every subscriber.
  */
 export const performPublish: Perform<'publish'> = (director, step) => {
   const { world } = director

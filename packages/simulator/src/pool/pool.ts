@@ -24,8 +24,8 @@ export interface PoolOptions {
 const PATIENCE_MS = 10_000
 
 /**
- * Runs all jobs in parallel threads, and reports each outcome as it comes, in any order. Resolves
- * when all are done or, after an abort, when the current ones are.
+ * Runs all jobs in parallel threads, and reports each outcome as it arrives, in any order. Resolves
+ * when all jobs are done or, after an abort, when the running jobs have ended.
  */
 export async function runJobs(
   jobs: readonly Job[],
@@ -44,7 +44,7 @@ export async function runJobs(
   })
 }
 
-/** A task for another worker file, with the type of outcome that it posts. */
+/** A task for a custom worker script, with a callback for the outcome that the worker posts. */
 export interface Task<Outcome> {
   readonly task: object
   readonly done: (outcome: Outcome) => void
@@ -100,18 +100,24 @@ async function runAll(
     await Promise.all(Array.from({ length: Math.min(workers, messages.length) }, thread))
   } finally {
     signal?.removeEventListener('abort', onAbort)
-    // If one thread fails, the others can stop.
+    // If one thread has failed, tell the other threads to stop.
     Atomics.store(stop, 0, 1)
     next = messages.length
   }
 }
 
-/** A worker file next to the caller, with the same extension: `.ts`, or that of the build. */
+/**
+ * Returns the URL of a worker script relative to the calling module. The script has the caller's
+ * extension: `.ts` in the source, or that of the built file.
+ */
 export function workerFile(path: string, from: string): URL {
   return new URL(`${path}${from.slice(from.lastIndexOf('.'))}`, from)
 }
 
-/** When run from source, the thread must also load TypeScript. */
+/**
+ * Starts a worker thread. When running from source, the thread must also be able to load
+ * TypeScript.
+ */
 function startWorker(
   file: URL,
   stop: Int32Array<SharedArrayBuffer>,

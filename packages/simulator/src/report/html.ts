@@ -22,7 +22,10 @@ export interface Report {
   readonly answers: string
   readonly outcomes: readonly Outcome[]
   readonly seeds: readonly number[]
-  /** The command that repeats everything, and the one that repeats a single seed. */
+  /**
+   * `command` repeats all runs of the report. `replay` returns the command that repeats a single
+   * seed.
+   */
   readonly command: string
   readonly replay: (seed: number, outcome: Outcome) => string
   readonly version: string

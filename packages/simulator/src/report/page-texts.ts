@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs'
 
-/** The text of a file in page/. The build puts these texts into this module. */
+/**
+ * Returns the content of a file in page/. The build replaces this module with one that embeds those
+ * files.
+ */
 export function pageText(name: string): string {
   return readFileSync(new URL(`../../page/${name}`, import.meta.url), 'utf8')
 }

@@ -16,7 +16,10 @@ export function runCharts(outcomes: readonly Outcome[]): Chart[] {
   )
 }
 
-/** Readers can tell six series apart. Further candidates are only in the table. */
+/**
+ * The maximum number of series in a chart, since readers cannot tell more apart. Further candidates
+ * appear only in the table.
+ */
 const SERIES = 6
 
 function detectionChart(outcomes: readonly Outcome[]): Chart | undefined {

@@ -13,7 +13,10 @@ const told: Readonly<Record<string, number>> = {
   forget: 0,
 }
 
-/** The kind of a packet, by its most important message. */
+/**
+ * The kinds of packet that the timeline distinguishes. A packet is classified by its most important
+ * message.
+ */
 export const messageKinds = ['ping', 'ack', 'gossip', 'suspect', 'alive', 'dead', 'user'] as const
 
 /**
@@ -33,7 +36,10 @@ export interface Timeline {
    * about the subject.
    */
   readonly messages: readonly Message[]
-  /** Messages were recorded until this time, since more would not fit. */
+  /**
+   * The time of the last recorded message. Recording stops when the timeline has no room for more
+   * messages.
+   */
   readonly messagesUntilMs: number
   readonly faults: readonly (readonly [atMs: number, text: string, isAboutSubject: 0 | 1])[]
 }
@@ -53,7 +59,7 @@ const FIRST_NEWS = messageKinds.indexOf('suspect')
 const MAX_BELIEFS = 100_000
 const MAX_MESSAGES = 40_000
 const MAX_FAULTS = 2_000
-/** How long before the first event the picture starts. */
+/** How long before the first event the timeline starts. */
 const LEAD_MS = 1_000
 
 /**

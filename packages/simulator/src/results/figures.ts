@@ -4,7 +4,7 @@ export type Unit = 'ms' | 'count' | 'per-second' | 'bytes-per-second' | 'share'
 export interface Figure {
   readonly label: string
   readonly unit: Unit
-  /** An explanation for readers who are new to this. */
+  /** An explanation of the figure, for readers of the report who do not know the protocol. */
   readonly meaning: string
 }
 
@@ -169,7 +169,10 @@ export function valueText(value: number, unit: Unit): string {
   }
 }
 
-/** Three significant digits, but all digits before the decimal point. */
+/**
+ * Formats a number with three significant digits. Digits before the decimal point are never rounded
+ * away.
+ */
 function digits(value: number): string {
   const size = Math.abs(value)
   if (Number.isInteger(value) || size >= 1_000) return Math.round(value).toLocaleString('en-US')

@@ -46,7 +46,10 @@ export function resultCells({ figure, estimate, least, most }: Result): string[]
   ]
 }
 
-/** A single run has no interval, and identical runs need none. */
+/**
+ * Formats a confidence interval. A single run gives empty text, and runs with identical results
+ * give "always".
+ */
 function intervalText({ low, high, count }: Estimate, text: (value: number) => string): string {
   if (count < 2 || !Number.isFinite(high)) return ''
   return low === high ? 'always' : `${text(low)} … ${text(high)}`

@@ -24,7 +24,10 @@ export interface RunSummary {
   readonly bytesBySecond: readonly { readonly mean: number; readonly max: number }[]
 }
 
-/** A run may have thousands of faults. The report lists the first ones. */
+/**
+ * The maximum number of faults that a summary lists. A run may have thousands, and only the first
+ * are kept.
+ */
 const FAULTS_KEPT = 200
 const CRASHES_KEPT = 1_000
 const CURVE_POINTS = 101
@@ -35,7 +38,7 @@ const CURVE_POINTS = 101
  */
 export function summarize(result: RunResult, { safetyMs, steps }: Scenario): RunSummary {
   const { seed, hash, virtualMs, complete, violations, faults, measures } = result
-  // A run that was cut short has fewer windows.
+  // A run that was cut short has measured traffic for less than `safetyMs`.
   const measuredMs = Math.min(safetyMs, virtualMs)
   const traffic = firstWindows(measures.traffic, Math.ceil(measuredMs / measures.traffic.windowMs))
   const reached = Float64Array.from(measures.spreads.flatMap(({ reachedMs }) => reachedMs)).sort()
@@ -137,7 +140,7 @@ interface Rates {
   readonly bytesIn: Float64Array
 }
 
-/** The rates of all members in all seconds, ascending. */
+/** Returns the traffic rates of every member in every second, sorted in ascending order. */
 function trafficRates(traffic: Traffic): Rates {
   const perSecond = 1_000 / traffic.windowMs
   const sum = (...columns: readonly Uint32Array[]) =>

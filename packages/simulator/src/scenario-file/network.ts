@@ -22,7 +22,10 @@ const delay = z.union(
 
 const burst = z.strictObject({ meanGoodMs: positiveMs, meanBadMs: positiveMs, loss: share })
 
-/** Every field is optional: see `defaultNetwork`. */
+/**
+ * The schema of a scenario's network. Every field is optional, and `defaultNetwork` has the
+ * defaults.
+ */
 export const networkSchema = z
   .strictObject(
     {

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 
-// The message of each schema says which values it takes. `read.ts` adds the path and the value.
+// The error message of each schema says which values it accepts. `read.ts` adds the path and the
+// rejected value.
 
 const DAY_MS = 86_400_000
 

@@ -71,7 +71,10 @@ function drawSettings(draws: Generator): Partial<Settings> {
   }
 }
 
-/** Adds publishers in one run of four. Some messages are large enough to travel in parts. */
+/**
+ * Adds publishers to one run in four. Sometimes their messages are large enough to be split into
+ * parts.
+ */
 function drawPublishing(seed: number): Step[] {
   const draws = new Generator(seed, 'swarm with a topic')
   if (!draws.chance(0.25)) return []
@@ -80,7 +83,10 @@ function drawPublishing(seed: number): Step[] {
   return [{ at: 0, do: 'publish', who, everyMs: draws.whole(200, 3_000), bytes }]
 }
 
-/** Long-tailed delays make healthy members look failed, so they end with the faults. */
+/**
+ * Draws the network's delays. Long-tailed delays make healthy members look failed, so the delays
+ * are a step, which ends together with the other faults.
+ */
 function drawDelays(draws: Generator): Step[] {
   if (!draws.chance(0.4)) return []
   const delayMs = draws.pick<Delay>([

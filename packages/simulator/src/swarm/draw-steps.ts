@@ -181,7 +181,8 @@ const kinds: readonly FaultKind[] = [
 
 /**
  * Draws the steps of a run, sorted by time.
- * @param withLiars must be false with a key/value store, which trusts every member
+ * @param withLiars whether members may forge messages. It must be false with a key/value store,
+ * which trusts every member
  */
 export function drawSteps(
   draws: Generator,
@@ -210,7 +211,10 @@ function some(draws: Generator, nodes: number, most: number): Choice {
   return { draw: draws.chance(0.4) ? 1 : draws.whole(1, Math.max(1, Math.floor(nodes * most))) }
 }
 
-/** Most crashed members come back. */
+/**
+ * Draws whether a crashed member restarts, as most do, and if so, when and whether it remembers its
+ * peers.
+ */
 function comesBack(draws: Generator): { downMs?: number; memory?: boolean } {
   if (draws.chance(0.3)) return {}
   return { downMs: draws.whole(10, 40_000), memory: draws.chance(0.5) }

@@ -18,7 +18,7 @@ export interface Spreading {
 const HEADER_BYTES = 7
 const MESSAGE = 1
 
-/** A message that one member has to get to all others. */
+/** A user message that must spread from one member to all others. */
 export interface UserMessage {
   readonly id: number
   readonly from: number
@@ -117,5 +117,5 @@ function readNumber(bytes: Uint8Array, at: number): number {
 }
 
 function nothing(): void {
-  // The outcome is checked at the receivers.
+  // The sender ignores the outcome of a broadcast. The checkers look at the receivers instead.
 }

@@ -8,8 +8,8 @@ export class PausedWork {
   /** The timers that are late. */
   readonly timers: TimerEvent[] = []
   /**
-   * The sends that wait for the end of the pause. Only timeouts send during a pause, so there are
-   * few.
+   * The sends that wait for the end of the pause. There are few, because during a pause only
+   * timeout handlers send anything.
    */
   readonly sends: (() => void)[] = []
 }

@@ -2,8 +2,8 @@ const number = new Float64Array(1)
 const words = new Int32Array(number.buffer)
 
 /**
- * A fingerprint of a whole run: every event changes it, in order. It has two halves of 32 bits with
- * different multipliers. It does not resist forgery, but any single bit changes it.
+ * A hash of all events of a run, in order. It consists of two 32-bit halves with different
+ * multipliers. It is not cryptographic, but a change to any single input bit changes it.
  */
 export class EventHash {
   private first = 0x2545f491

@@ -14,7 +14,7 @@ import { isGone } from '@hearsay/memberlist/engine'
 import { Generator } from '@hearsay/virtual'
 import type { Base } from './application.ts'
 
-/** The member that a store runs on top of. */
+/** The simulated member on which a key/value store runs. */
 export interface StoreBase extends Base {
   readonly name: string
   /** The number of this process, which distinguishes it from the member's earlier processes. */
@@ -59,7 +59,9 @@ export class Disk {
   }
 }
 
-/** The key/value store's replica in one instance of a member, with a driver in virtual time. */
+/**
+ * The key/value replica of one process of a member. It drives the real `Replica` in virtual time.
+ */
 export class KeyValueReplica implements ReplicaEffects {
   readonly replica: Replica
   private readonly world: Directory
@@ -75,7 +77,8 @@ export class KeyValueReplica implements ReplicaEffects {
     this.world = world
     this.member = member
     this.disk = disk
-    // Each instance draws a new id, because an origin's id must never repeat.
+    // Each process gets its own random sequence, and so draws a new replica id. An id that marks
+    // the origin of writes must never be reused.
     this.draws = new Generator(world.seed, `key-value ${member.life}`, member.index)
     this.replica = disk.open(this.instant, this, (below) => this.draws.below(below))
   }

@@ -69,12 +69,13 @@ export interface MemberWorld extends WatchWorld {
 }
 
 /**
- * A host in the virtual network, which runs one process after another. It does the shell's job for
- * the engine: it handles late timers, repeats joins, and runs the application.
+ * A host in the virtual network, which runs one process after another. It does for the protocol
+ * engine what `Memberlist` does in production: it handles late timers, repeats joins, and runs the
+ * application.
  */
 export class SimulatedMember implements Effects {
-  // The fields that every event reads come first, so that they are adjacent in memory. Among a
-  // thousand members, each has left the CPU cache by the time of its next event.
+  // The fields that every event reads come first, so that they are adjacent in memory. With a
+  // thousand members, a member has dropped out of the CPU cache before its next event.
   private readonly world: MemberWorld
   readonly index: number
   /** The engine of the running process, or undefined while the member is down. */
@@ -88,8 +89,8 @@ export class SimulatedMember implements Effects {
   private readonly clockRate: number
   application: MemberApplication | undefined
   /**
-   * The store's disk, which outlives a crash. A process that restarts without memory gets an empty
-   * disk.
+   * The key/value store's disk, which survives a crash. A process that restarts without the option
+   * `memory` gets an empty disk.
    */
   disk: Disk | undefined
   /** The push/pull messages that this member has sent, but whose encoding is still deferred. */
@@ -186,7 +187,8 @@ export class SimulatedMember implements Effects {
     this.startedAt = world.now
     this.joined = []
     this.refuses = false
-    // Crash watches detect only a process that dies on a live host, so other scenarios skip them.
+    // A crash watch is an idle stream that closes when the peer's process dies. That only works if
+    // the peer's host stays up, so scenarios without such a crash skip the watches.
     const isWatching = world.scenario.steps.some((step) => step.do === 'crash' && step.hostLives)
     this.watches = isWatching ? new SimulatedWatches(world, this) : undefined
     const engine = new Engine({
@@ -355,8 +357,9 @@ export class SimulatedMember implements Effects {
   }
 
   /**
-   * Ends a pause. As in the shell, if a timer is late, the sockets are read first, then the engine
-   * learns of the stall, and then the timers fire. With Go's rules, the timers fire first.
+   * Ends a pause. As in a real `Memberlist`, if a timer is late, the sockets are read first, then
+   * the engine learns of the stall, and then the timers fire. With Go's rules, the timers fire
+   * first.
    */
   wake(): void {
     if (!this.isPaused || this.engine === undefined) return
@@ -377,8 +380,8 @@ export class SimulatedMember implements Effects {
   }
 
   /**
-   * Ends a pause of only the traffic, and sends the waiting messages. The process itself has lost
-   * no time.
+   * Ends a pause that stopped only the network traffic, and sends the waiting messages. The process
+   * kept running, so the engine is not told of a stall.
    */
   private resumeTraffic(late: readonly TimerEvent[]): void {
     for (const send of this.backlog.sends.splice(0)) send()

@@ -2,7 +2,10 @@ import { Generator } from '@hearsay/virtual'
 import type { World } from './world.ts'
 
 const KEYS = 20
-/** Some values do not fit into a packet. */
+/**
+ * The size limit of the written values. It is large enough that some values do not fit into a
+ * packet.
+ */
 const LARGEST_BYTES = 4_000
 
 /** Random members write and delete a few keys while the faults last. */

@@ -32,7 +32,10 @@ interface StateOwner {
   written(state: StateMessage): void
 }
 
-/** Smaller tables are always sent and merged for real, since that costs little. */
+/**
+ * Member tables up to this size are always encoded and merged, even if the receiver would learn
+ * nothing, since that costs little.
+ */
 const SMALL_TABLE = 64
 
 /**

@@ -12,8 +12,9 @@ import { StateMessage, type StreamContent } from './state-message.ts'
 const ALL = Number.MAX_SAFE_INTEGER
 
 /**
- * Messages above this size are sealed to find their size, but are not opened again. The tests of
- * the wire format show that opening returns the same message.
+ * Messages above this size are compressed and encrypted to measure their size, but the receiver
+ * gets the original bytes without decoding. The tests of the wire format show that decoding returns
+ * the same message.
  */
 const OPENED_UP_TO_BYTES = 64 * 1024
 

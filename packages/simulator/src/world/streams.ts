@@ -7,8 +7,8 @@ import { PlainContent, StateMessage, type StreamContent } from './state-message.
 import { type Received, type Sealing, StreamLayers } from './stream-layers.ts'
 
 /**
- * The number of entries that a merge handles in one step. In virtual time there is no need for
- * slices.
+ * The number of entries that a merge handles in one step: all of them, since a long merge blocks
+ * nothing in virtual time.
  */
 const ALL = Number.MAX_SAFE_INTEGER
 
@@ -105,7 +105,7 @@ export class SimulatedStreams {
     ask(exchange.request, userState ?? EMPTY)
   }
 
-  /** Sends a forged state as a push/pull from that member, and ignores the answer. */
+  /** Sends a forged state as a push/pull from the member `from`, and ignores the reply. */
   say(from: SimulatedMember, host: string, state: Uint8Array): void {
     this.open(from, host, {
       kind: 'push-pull',
@@ -136,8 +136,9 @@ export class SimulatedStreams {
   }
 
   /**
-   * Sends a message of the store over an open link. Lost segments are retransmitted until the link
-   * times out. Returns the delay after which the sender knows the outcome.
+   * Sends a message of the key/value store over a link, the long-lived connection between two
+   * members. Lost segments are retransmitted until the link times out. Returns the delay after
+   * which the sender knows the outcome.
    */
   byLink(from: SimulatedMember, name: string, bytes: Uint8Array): number {
     const { network, now } = this.world
@@ -153,7 +154,7 @@ export class SimulatedStreams {
     return wayMs
   }
 
-  /** As in the shell and in Go, the answer is made before the peer's state is merged. */
+  /** As in a real `Memberlist` and in Go, the reply is built before the peer's state is merged. */
   private answerState(to: SimulatedMember, request: StreamContent, host: string): StreamContent {
     if (request instanceof StateMessage && this.isKnown(to, request)) {
       const userState = localStateOf(to)
@@ -198,7 +199,10 @@ export class SimulatedStreams {
     return at.running.beginMerge(bytes, start, end, host)
   }
 
-  /** Returns false if the state was refused. */
+  /**
+   * Verifies a peer's state and merges it into the member `at`. Returns false if the state was
+   * refused.
+   */
   private take(at: SimulatedMember, merge: StateMerge, host: string): boolean {
     at.beforeChange()
     merge.verify(ALL)
@@ -275,8 +279,8 @@ function localStateOf(member: SimulatedMember): Uint8Array {
 }
 
 /**
- * Wraps a push/pull message. A message with the whole table is encoded only on demand, and the
- * short ones at once.
+ * Wraps a push/pull message. A message with the whole member table is encoded only on demand. Any
+ * other message is short, and is encoded at once.
  */
 function contentOf(
   member: SimulatedMember,

@@ -57,7 +57,8 @@ export class TopicMember {
   memberChanged(name: string, isUp: boolean): void {
     if (name === this.record.name) return
     if (isUp) this.links.present(name, name, LINK_PORT)
-    // Only requests depend on whether the member left or failed, and this process sends none.
+    // Whether the member left or failed matters only to requests, and this process sends no
+    // requests.
     else this.links.absent(name, false)
   }
 
@@ -95,7 +96,10 @@ export class TopicMember {
     this.record.missed(this.world.now, from)
   }
 
-  /** `LinkNode.open` is of no use here, because a simulation never waits for a promise. */
+  /**
+   * Creates the `LinkNode` directly. `LinkNode.open` is asynchronous, and a simulation cannot wait
+   * for a promise.
+   */
   private openLinks(name: string, thread: Clock & Host): LinkNode {
     return new LinkNode(
       {

@@ -32,15 +32,16 @@ export interface WorldOptions {
 }
 
 /**
- * Members in virtual time on a virtual network: real engines, real bytes.
+ * Runs members in virtual time on a virtual network. They use the real protocol engine, and
+ * exchange real encoded messages.
  *
  *   engine ── sendPacket ──▶ VirtualNetwork: lost? cut? late? twice? ──▶ EventQueue ──▶ engine
  *          ── openStream ──▶ Streams ─────────────────────────────────▶ EventQueue ──▶ engine
  *          ── setTimer ────────────────────────────────────────────────▶ EventQueue ──▶ engine
  *          ── emit ─▶ checkers, measurements, observer; everything goes into one hash
  *
- * What an engine asks for happens later, never during its call. The steps of the scenario begin at
- * virtual time 0; before that, the members may find each other.
+ * The effects that an engine requests happen later, never during the call into that engine. The
+ * steps of the scenario begin at virtual time 0. Before that, the members may find each other.
  */
 export class World implements Checked, MemberWorld, TopicWorld {
   readonly scenario: Scenario
@@ -64,8 +65,8 @@ export class World implements Checked, MemberWorld, TopicWorld {
   readonly topicMembers = new Map<string, TopicMember>()
   readonly machines = new Map<string, VirtualMachine>()
   /**
-   * Starts a member's links, in runs with a topic. It is injected because a browser cannot load the
-   * code of the links.
+   * Creates a member's topic subscriber, in runs with a topic. It is injected because it depends on
+   * `LinkNode`, which a browser cannot load.
    */
   startTopic: ((member: SimulatedMember) => TopicMember) | undefined
   now = 0
@@ -75,7 +76,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
    * makes no difference.
    */
   skipsKnownStates = true
-  /** Whether all members have started, so that changes of their views count. */
+  /** Whether all members have started. Changes of their views are measured only from then on. */
   isSettled = false
   /** The most recent packets and the callback that records them, in runs with forged messages. */
   heard: Uint8Array[] = []

@@ -1,7 +1,8 @@
 import { ALIVE, chooseByZone, type Hooks, type KnownMember } from '@hearsay/memberlist/engine'
 
 /**
- * Builds the hooks that `preferOwnZone` sets up in the shell. Member i is in zone i mod `zones`.
+ * Builds the engine hooks that `preferOwnZone` sets up in a real `Memberlist`. Member i is in zone
+ * i mod `zones`.
  */
 export function zoneHooks(zones: number | undefined): Hooks {
   if (zones === undefined) return {}

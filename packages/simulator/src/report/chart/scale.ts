@@ -20,7 +20,10 @@ export function linearScale([from, to]: Range, pixels: Range, wanted = 6): Scale
   return { ticks, at: (value) => place((value - low) / (high - low), pixels) }
 }
 
-/** Ticks at powers of ten, and at 2 and 5 in between if there are few. Values must be above 0. */
+/**
+ * Creates a logarithmic scale with ticks at powers of ten. If it spans at most two decades, it also
+ * has ticks at 2 and 5 times each power. Values must be above 0.
+ */
 export function logScale([from, to]: Range, pixels: Range): Scale {
   const low = Math.floor(Math.log10(from) + 1e-9)
   const high = Math.max(low + 1, Math.ceil(Math.log10(to) - 1e-9))
