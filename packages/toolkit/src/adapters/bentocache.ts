@@ -20,12 +20,15 @@ interface Envelope {
 }
 
 /**
- * The id of the bus that first used a namespace. If the map's key is not the full namespace, the
- * namespace is stored with the id.
+ * A value in the replicated map of namespaces: the id of the bus that first used the namespace. If
+ * the namespace had to be altered to form a valid key, the full namespace is stored with the id.
  */
 type FirstUse = string | readonly [by: string, namespace: string]
 
-/** Beyond this many recorded namespaces, only the first segment of a new namespace is recorded. */
+/**
+ * Once this many namespaces are recorded, we record only the first segment of a new namespace, such
+ * as `shop` for `shop:users:7`.
+ */
 const MAX_NAMESPACES = 1_000
 const RETRY_MS = 2_000
 
@@ -153,7 +156,8 @@ async function open(channel: string, options: AdapterOptions) {
 }
 
 /**
- * Keeps the memory caches of all processes in step. If a process may have missed a change, it clears its own.
+ * Keeps the in-memory caches of all processes in sync. A process that may have missed a change
+ * clears its own cache.
  *
  * ```ts
  * bentostore().useL1Layer(memoryDriver()).useBus(hearsayBusDriver())
@@ -161,7 +165,8 @@ async function open(channel: string, options: AdapterOptions) {
  */
 export function hearsayBusDriver(options: AdapterOptions = {}): CreateBusDriverResult {
   calls.check('hearsayBusDriver', arguments)
-  // bentocache's own timer for retries would keep the process running after it has left.
+  // Turn off bentocache's own retry timer, which would keep the process running after it has left
+  // the cluster.
   const retryQueue = { enabled: true, retryInterval: false } as const
   return { options: { retryQueue }, factory: () => new HearsayBus(options) }
 }

@@ -36,8 +36,8 @@ class CacheSync {
   private cacheId = ''
   private readonly relay: Relay<SyncMessage>
   /**
-   * The latest pending write of each key. Writes are chained because a set takes the storage longer
-   * than a delete, so they could otherwise finish out of order.
+   * The latest pending write of each key. Writes are chained because the storage needs longer for a
+   * set than for a delete, so they could otherwise finish out of order.
    */
   private readonly writing = new Map<string, Promise<unknown>>()
 
@@ -89,7 +89,7 @@ class CacheSync {
       if (event === 'cache:set') await storage?.set(key, value, ttl)
       else if (event === DELETE) await storage?.delete(key)
     }
-    // The storage reports its errors to the cache.
+    // Errors are ignored here, because the storage already reports them to the cache.
     const written: Promise<unknown> = (writing.get(key)?.then(run) ?? run())
       .catch(() => undefined)
       .finally(() => writing.get(key) === written && writing.delete(key))
@@ -103,7 +103,8 @@ class CacheSync {
 }
 
 /**
- * Keeps the memory caches of all processes in step. If a process may have missed a change, it clears its own.
+ * Keeps the in-memory caches of all processes in sync. A process that may have missed a change
+ * clears its own cache.
  *
  * ```ts
  * const cache = inStep(new Cacheable({ namespace: 'prices' }))
