@@ -31,8 +31,8 @@ async function open(options: JoinClusterOptions, leaving: () => void): Promise<C
   const isTest = settings.discovery.by === 'nobody' && settings.discovery.isTest === true
   const problem = settings.keys.length > 0 && !isTest ? outdatedRuntime() : undefined
   if (problem !== undefined) {
-    // No release could ever start on such an old Deno, so we may throw. On other runtimes a single
-    // process works, so we only warn.
+    // No hearsay release could ever start on such an old Deno, so throwing breaks no existing
+    // application. On other outdated runtimes a single process works, so we only warn.
     if (lacksBroadcastChannel) throw new HearsayError('ERR_START', problem)
     settings.logger.warn(problem)
   }

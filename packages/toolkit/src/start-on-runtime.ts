@@ -45,8 +45,8 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
   const leasing = node.use(Leasing)
   const { backend } = leasing
   node.add(new Reachability(node))
-  // Skip this warning for local discovery. There, another application is only looking for a process
-  // that had our port before.
+  // Skip the warning about another application if discovery is limited to this machine. In that
+  // case, the other application is only looking for a process that had our port before.
   if (discovery.by !== 'machine' && discovery.by !== 'nobody') {
     node.membership.otherApps.add((host) => {
       logger.warn(
@@ -54,8 +54,9 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
       )
     })
   }
-  // Only these sources need a search for a successor. The others list every process, so a new
-  // process finds the leaving ones itself.
+  // Only with these discovery sources does a leaving process have to search for a process that can
+  // take over its state. The other sources list every process, so a new process finds the leaving
+  // ones itself.
   if (discovery.by === 'addresses' || discovery.by === 'function') {
     node.add(new SuccessorSearch(node, discovery.by === 'addresses' ? discovery.addresses : []))
   }

@@ -1,9 +1,10 @@
 import { decodeOne, encodeValue, JSON_VALUES, share } from '../codec/values.ts'
 
 // The stored format of a map value. A value that JSON can represent is stored as JSON text. Any
-// other value is stored as one `form` byte followed by its encoding (see `values.ts`). The two
-// cannot be confused, because JSON never starts with such a low byte. As a result, JSON that is
-// written to the key MAP/KEY through an agent's HTTP API is a valid map value, and vice versa.
+// other value is stored as one `form` byte, which identifies the encoding (see `values.ts`),
+// followed by the encoded data. The two cannot be confused, because JSON never starts with such a
+// low byte. As a result, JSON that is written to the key MAP/KEY through an agent's HTTP API is a
+// valid map value, and vice versa.
 
 const HIGHEST_FORM = 8
 
@@ -14,7 +15,10 @@ export function encodeStored(value: unknown): Uint8Array {
   return Buffer.concat([Uint8Array.of(encoded.form), encoded.data])
 }
 
-/** Decodes a stored value. Returns undefined if the bytes are in neither format. */
+/**
+ * Decodes a stored map value. Returns undefined if the bytes are neither JSON text nor a valid
+ * binary encoding.
+ */
 export function decodeStored(bytes: Uint8Array): unknown {
   const form = bytes.at(0) ?? JSON_VALUES
   if (form <= HIGHEST_FORM) return share(decodeOne({ form, data: bytes.subarray(1) }))

@@ -30,8 +30,8 @@ export interface Feature {
    */
   drain?(deadline: number): Promise<unknown>
   /**
-   * Called before the handover. If no other process is present, this is the last chance to find a
-   * successor.
+   * Called before a leaving process hands over its state. If no other process is present, this is
+   * the last chance to find one that can take the state.
    */
   findSuccessor?(deadline: number): Promise<unknown>
   /**

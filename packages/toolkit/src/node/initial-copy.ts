@@ -11,9 +11,9 @@ interface CopySource {
 }
 
 /**
- * Stops a new process from taking a lease before it has copied the maps, because its work would
- * miss the previous holder's writes. The process waits before it requests the lease, so it does not
- * delay other processes.
+ * Stops a new process from taking a lease before it has copied the maps, because work under that
+ * lease would miss the previous holder's writes. The process waits before it requests the lease, so
+ * it does not delay other processes.
  */
 export class InitialCopy {
   private readonly node: ClusterNode

@@ -47,8 +47,8 @@ export interface LinkOptions extends Pick<LinkNodeOptions, 'hosts' | 'security'>
   readonly port: number | undefined
   readonly advertisePort?: number | undefined
   /**
-   * The message channel of a member that the caller runs. Passing it lets that member's
-   * `sendReliable` use the links.
+   * The message channel of a gossip member that the caller has created itself. Passing the channel
+   * lets that member's `sendReliable` use the links.
    */
   readonly messages?: Memberlist['internal']['messages']
 }
@@ -376,7 +376,7 @@ export class ClusterNode {
 
   /**
    * Our goodbye packet and its recipients. Agents and plain memberlist users are excluded, because
-   * they would treat it as an application message.
+   * they would treat the packet as an application message.
    */
   private get bye(): Bye {
     const names = this.membership.peers.map(({ name }) => name)

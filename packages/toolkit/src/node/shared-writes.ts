@@ -25,8 +25,8 @@ const FETCH = 'hearsay:map-catch-up'
 const FETCH_TIMEOUT_MS = 30_000
 const PATIENCE_MS = 2_000
 /**
- * A member that takes this much longer than another member to confirm gets a notice, which is
- * repeated at this interval.
+ * If a member takes this much longer than the fastest member to confirm our map writes, we send it
+ * a notice: a packet that tells it to fetch the writes. The notice is repeated at this interval.
  */
 const NOTICE_MS = 100
 
@@ -41,11 +41,14 @@ export class SharedWrites {
   private barrier: WriteBarrier | undefined
   private readonly warnings = new WarningInterval()
   /**
-   * The members that have not confirmed our latest writes, each with the deadline for acknowledging
-   * our notice.
+   * The members that have not confirmed our latest map writes, each with the deadline by which it
+   * must acknowledge our notice that it is missing them.
    */
   private readonly lagging = new Map<string, number | undefined>()
-  /** The members that have sent us a notice, and whose writes the next fetch will get. */
+  /**
+   * The members that have told us that we are missing their map writes. The next fetch gets those
+   * writes.
+   */
   private readonly senders = new Set<string>()
   /** The members that did not answer the latest fetch. */
   private readonly silent = new Set<string>()
@@ -77,7 +80,8 @@ export class SharedWrites {
   }
 
   /**
-   * Resolves when the writes from all notices so far have been fetched, or the fetch has failed.
+   * Resolves when we have fetched all map writes that other members have so far told us we are
+   * missing, or the fetch has failed.
    */
   async catchUp(): Promise<void> {
     const { node } = this
@@ -87,13 +91,13 @@ export class SharedWrites {
 
   /**
    * Resolves when every member has confirmed the writes made after `mark`, has acknowledged a
-   * notice, or has timed out.
+   * notice that it is missing them, or has timed out.
    */
   async passOn(mark: number): Promise<void> {
     const { capabilities, clock, membership } = this.node
     const receipts = [...(this.barrier?.wait(mark, PATIENCE_MS) ?? [])]
-    // Send notices only once another member has the writes, because this process may exit before
-    // they are fetched.
+    // Tell slow members to fetch the writes only once another member has a copy, because this
+    // process may exit before they fetch.
     const copies = receipts.filter(([name]) => capabilities.has(name, 'writeNotices'))
     const isCopied = anyHolds(
       copies.map(async ([name, receipt]) => (await receipt) && membership.get(name) !== undefined),
@@ -111,8 +115,8 @@ export class SharedWrites {
   }
 
   /**
-   * Sends notices to a member that is slow to confirm our writes. Resolves with whether it
-   * acknowledged one.
+   * Repeatedly tells a member that is slow to confirm our writes that it must fetch them. Resolves
+   * with whether the member acknowledged one of these notices.
    */
   private async notify(name: string, receipt: Promise<boolean>, until: number): Promise<boolean> {
     const { lagging } = this
@@ -131,8 +135,8 @@ export class SharedWrites {
     })
     const isSettled = (): boolean => outcome !== undefined
     if (!lagging.has(name) && (await changed.until(isSettled, NOTICE_MS))) return false
-    // Keep the first deadline, so that an unreachable member delays only the first releases. Each
-    // later release still sends one notice, in case it is back.
+    // Keep the first deadline, so that an unreachable member delays only the first lease releases.
+    // Each later release still sends one notice, in case the member is back.
     const deadline = lagging.get(name) ?? until
     lagging.set(name, deadline)
     const id = instanceId + (++this.notices).toString(36)

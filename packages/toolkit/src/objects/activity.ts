@@ -14,8 +14,8 @@ export interface Watcher {
    */
   slow(task: Task | undefined): void
   /**
-   * Called when a task has run longer than `timeoutMs`, unless an older task with the same name has
-   * too.
+   * Called when a task has run longer than `timeoutMs`. It is not called if an older task with the
+   * same name is also overdue.
    */
   stuck(task: Task): void
   /** Called when a task has run longer than `stuckMs`. */

@@ -26,8 +26,9 @@ export interface Callee {
   /** Called when a call has ended. */
   used(): void
   /**
-   * Called while the object closes if its running calls may be waiting for nested calls to it.
-   * Callers should then send those nested calls to this instance.
+   * Called while the object closes, if its running calls may be waiting for nested calls (calls
+   * that objects make) to this same object. Callers should then send those nested calls to this
+   * instance.
    */
   finishing(): void
 }
@@ -59,8 +60,8 @@ const TOO_MANY = failure('ERR_OVERLOAD', 'too many calls wait for it already', f
 const TOO_LATE = failure('ERR_OVERLOAD', 'its turn came too late to answer in time', false)
 
 /**
- * While an object closes, how long a running call must have waited for another object before nested
- * calls are admitted.
+ * While an object closes, it admits calls from objects (nested calls) only once one of its running
+ * calls has waited this long for another object.
  */
 const FIRST_PAUSE_MS = 25
 const pauseMs = backoff(FIRST_PAUSE_MS, 400)
@@ -106,8 +107,8 @@ export class CallQueue implements Job {
     this.state === 'open' && this.callee.hasLease() ? this.admit(request, caller) : REFUSED
 
   /**
-   * Queues a nested call while the object closes. The call only runs if closing would otherwise
-   * hang.
+   * Queues a nested call (a call that an object makes) while this object closes. The call only runs
+   * if closing would otherwise hang.
    */
   private readonly hold: Responder<DecodedCall> = (request, caller) => this.admit(request, caller)
 
@@ -274,9 +275,9 @@ export class CallQueue implements Job {
   }
 
   /**
-   * While the object closes, periodically admits the queued nested calls if a running call seems to
-   * be waiting for them. Admitting every nested call immediately could keep a busy object from ever
-   * closing.
+   * While the object closes, periodically admits the queued nested calls (calls that objects make)
+   * if a running call seems to be waiting for them. Admitting every nested call immediately could
+   * keep a busy object from ever closing.
    */
   private unblockLater(attempt: number): void {
     const { clock, slices } = this.node

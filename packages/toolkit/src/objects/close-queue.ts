@@ -6,8 +6,9 @@ const ROUND_MS = 250
 /** How long a `close` may acceptably wait in the queue of a connection pool. */
 const QUEUED_MS = 1_000
 /**
- * If less than this fraction of the running closes ends in a round, they are slow, hanging, or
- * waiting for an object that is still queued.
+ * If less than this fraction of the running `close` calls finishes within `ROUND_MS`, those calls
+ * are slow, hanging, or waiting for an object that is still queued. The concurrency limit is then
+ * doubled.
  */
 const STALLED = 1 / 10
 /**
@@ -15,17 +16,20 @@ const STALLED = 1 / 10
  * actual setting.
  */
 const DOCKER_GRACE_MS = 10_000
-/** A safety margin for waiting until the end of a round, and for starting thousands of closes. */
+/**
+ * A safety margin before Docker kills the process. It covers the wait for the next adjustment of
+ * the concurrency limit, and the time to start thousands of `close` calls.
+ */
 const MARGIN_MS = 1_000
 
 /**
  * Limits how many `close` functions of one object type run at once while the process leaves.
  * Thousands at once would time out in the queue of the application's connection pool.
  *
- * Delaying a `close` uses up its time, though. So the limit is adjusted in rounds: it grows to the
- * number of closes that finish within `QUEUED_MS`, at most doubling per round, and it is removed
- * halfway to the deadline. Closes that are slow without waiting for each other gain nothing from a
- * limit, so for them it is removed early enough to finish before Docker kills the process.
+ * But a delayed `close` has less time before the deadline. So the limit is adjusted in rounds: it
+ * grows to the number of calls that finish within `QUEUED_MS`, at most doubling per round, and it
+ * is removed halfway to the deadline. If the calls are slow without waiting for each other, a limit
+ * does not help, so it is removed early enough for them to finish before Docker kills the process.
  */
 export class CloseQueue {
   private readonly clock: Clock
@@ -83,8 +87,9 @@ export class CloseQueue {
   }
 
   /**
-   * Whether the closes are slow without waiting for each other. If they were queueing for a pool,
-   * all of them would wait, and none would be about as fast as the first ones were.
+   * Whether the `close` calls are slow without waiting for each other. If they were queueing for a
+   * connection pool, every call in this round would wait, and none would be about as fast as the
+   * fastest call so far.
    */
   private get areIndependent(): boolean {
     // Until some close has taken this long, a pool's queue may still be building up.
@@ -93,8 +98,8 @@ export class CloseQueue {
   }
 
   /**
-   * Whether Docker's default grace period is about to end. A process that has outlived it must have
-   * a longer one.
+   * Whether Docker's default grace period is about to end. Returns false after that period, because
+   * a process that is still running must have been given a longer one.
    */
   private get isGraceEnding(): boolean {
     const leftMs = this.graceEndsAt - this.clock.now()
@@ -128,8 +133,9 @@ export class CloseQueue {
     // for may already have arrived.
     await nextTurn(clock)
     const ended = before.filter((key) => !running.has(key)).length / before.length
-    // A blocked event loop may have given the closes extra time or delayed them. So if the round
-    // ran long, both tests below assume the case that argues against raising the limit.
+    // If the round took longer than planned, a blocked event loop may have given the `close` calls
+    // extra time, or may have delayed them. Each of the two tests below assumes whichever case
+    // makes it less likely to raise the limit.
     const rounds = (clock.now() - begunAt) / ROUND_MS
     const growth = (ended / rounds) * (QUEUED_MS / ROUND_MS)
     const isLifted = clock.now() >= liftAt || (this.isGraceEnding && this.areIndependent)

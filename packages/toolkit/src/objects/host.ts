@@ -20,8 +20,8 @@ import {
 } from './protocol.ts'
 
 /**
- * How long a leaving process waits for a caller whose event loop is blocked to confirm that it has
- * no calls in flight.
+ * Before it exits, a leaving process asks each caller to confirm that it has no calls in flight.
+ * This is how long it waits for a caller whose event loop is blocked.
  */
 const CALLERS_MS = 5_000
 /**
@@ -43,7 +43,7 @@ export class ObjectHost implements Feature {
   private readonly warnSoon: () => void
   /**
    * The reasons why leases were lost in this turn of the event loop. Leases are usually all lost
-   * together, and get one warning.
+   * together, so we log one warning for all of them.
    */
   private causes: string[] = []
   private isPastDeadline = false
@@ -115,14 +115,15 @@ export class ObjectHost implements Feature {
   }
 
   /**
-   * Closes the remaining objects, at a time when their `close` can still use the other features.
+   * Closes the remaining objects. This happens early in the shutdown, so that their `close`
+   * functions can still use the other features.
    */
   drain(deadline: number): Promise<unknown> {
     const cutAt = cutTime(this.node.clock.now(), deadline)
     const { tasks } = this.parts
     tasks.isTracking = true
-    // Stop assuming that calls may be nested at `cutAt`. Otherwise one hanging call would let the
-    // last process keep opening objects until it has to drop them.
+    // From `cutAt` on, stop assuming that a call of unknown origin was made by an object. Otherwise
+    // one hanging call would let the last process keep opening objects until it has to drop them.
     tasks.guessUntil = Math.min(tasks.guessUntil, cutAt)
     this.withdraw([...this.definitions.keys()], cutAt, deadline)
     return this.untilEmpty(deadline)
@@ -169,9 +170,9 @@ export class ObjectHost implements Feature {
   }
 
   /**
-   * Sends an object type away if another process can take it, and takes it back if none can any
-   * more. A type that has come back stays, or processes that stop together would pass it back and
-   * forth.
+   * Stops hosting an object type if another process can host it, and resumes hosting it if no other
+   * process can any more. A type is given up only once, because processes that stop together would
+   * otherwise pass it back and forth.
    */
   private place(name: string, cutAt: number, deadline: number): void {
     const { node, vacated } = this

@@ -101,8 +101,8 @@ export class Instance {
   private controller: AbortController | undefined
   private isClosing = false
   /**
-   * True if `life.close()` was called during `open`. The object then serves one call first, or that
-   * call would reopen it forever.
+   * True if `life.close()` was called during `open`. The object then serves one call before it
+   * closes. Otherwise the waiting call would reopen the object forever.
    */
   private closesAfterCall = false
   /**
@@ -226,8 +226,8 @@ export class Instance {
       void this.serve(object, holding, lease)
       return { outcome: 'open' }
     } catch (error) {
-      // `open` may have thrown only because it was aborted. That is not its fault, and the next
-      // attempt may succeed.
+      // `open` may have thrown only because it was aborted. Do not count that as a failure, because
+      // the next attempt may succeed.
       if (!this.hasLease() || this.isClosing) return await this.release()
       this.parts.failures.failed(definition.name, key)
       await this.release()

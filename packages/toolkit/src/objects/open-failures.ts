@@ -2,8 +2,8 @@ import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 
 /**
- * The number of consecutive failures that trips the breaker. Fewer may be caused by the particular
- * ids, and not by this process.
+ * The number of consecutive `open` failures that trips the circuit breaker. Fewer failures may be
+ * caused by the particular object ids, and not by this process.
  */
 const FAILURES_TO_TRIP = 3
 const LONGEST_BACKOFF = 8
@@ -12,8 +12,8 @@ const REMEMBERED_MS = 60_000
 
 /**
  * A circuit breaker for `open`. A process in which `open` keeps failing has the fewest objects, so
- * callers would send it every new object. It declines them instead, except for a few that show when
- * it has recovered.
+ * callers would send it every new object. The process therefore declines new objects, but still
+ * tries a few to find out when it has recovered.
  */
 export class OpenFailures {
   private readonly node: ClusterNode
@@ -49,8 +49,8 @@ export class OpenFailures {
     if (this.keys.has(key)) return true
     const streak = this.streaks.get(name)
     if (streak === undefined || streak.failures < FAILURES_TO_TRIP) return false
-    // Try one of every few objects. Counting objects instead of time keeps the tries below this
-    // process's fair share, at any rate of new objects.
+    // Still try to open one in every few objects. Counting objects instead of time keeps these
+    // attempts below this process's fair share of objects, at any rate of new objects.
     const interval = this.node.view.joined.length * Math.min(streak.failures, LONGEST_BACKOFF)
     return ++streak.declined % interval !== 0
   }

@@ -68,7 +68,8 @@ export class Placement {
   }
 
   /**
-   * Returns the object's instance that is closing and accepts only nested calls, if there is one.
+   * Returns the object's instance that is closing and accepts only nested calls (calls that objects
+   * make), if there is one.
    */
   findFinishing({ key }: ObjectId): Entry | undefined {
     return this.directory
@@ -83,7 +84,7 @@ export class Placement {
 
   /**
    * Whether calls may be sent to an instance. A call to an unreachable process would fail with
-   * `mayHaveRun`, so it is better to keep it waiting here.
+   * `mayHaveRun`, so it is better to keep the call waiting in this process.
    */
   isUsable({ defines }: ObjectId, { member, stage, isOver }: Entry): boolean {
     const { node } = this
@@ -121,8 +122,8 @@ export class Placement {
   }
 
   /**
-   * Asks a leaving process to close this object before its others. If the request fails, the object
-   * just waits for its turn.
+   * Asks a leaving process to close this object before its other objects. If the request fails, the
+   * object just waits for its turn.
    */
   private notifyIfLeaving(member: string, object: ObjectId, attempts: Attempts): void {
     if (attempts.notified === member || this.hostsOf(object).includes(member)) return
@@ -178,8 +179,8 @@ export class Placement {
         throw new HearsayError('ERR_HANDLER', text, cause, false)
       }
       const isListed = this.directory.entriesOf(key).some((entry) => entry.member === member)
-      // `open` is still running. Ask again at once, because a failure between two requests would go
-      // unnoticed.
+      // `open` is still running. Ask again at once, because if `open` failed between two requests,
+      // we would not get its error.
       if (code === 'ERR_TIMEOUT' && isListed) return true
       result = { outcome: 'unable', problem: `${member} does not answer.` }
     }

@@ -115,8 +115,8 @@ export interface CallFailure {
 }
 
 /**
- * The reply that refuses a call. It is the same as from a process that no longer has the instance:
- * nothing ran, and the caller looks for the object again.
+ * The reply that refuses a call. A process that no longer has the instance sends the same reply. In
+ * both cases nothing ran, and the caller looks for the object again.
  */
 export const REFUSED: OutgoingResponse = { outcome: 'no-handler', form: 0, data: new Uint8Array(0) }
 

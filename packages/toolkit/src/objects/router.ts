@@ -80,8 +80,8 @@ interface Parts {
  */
 const pauseMs = backoff(5, 1_000)
 /**
- * How long later calls wait for the former instance to refuse earlier calls, so that the calls stay
- * in order.
+ * When an object has a new instance, new calls wait up to this long for the former instance to
+ * refuse the calls that were already sent to it, so that all calls stay in order.
  */
 const ORDER_MS = 1_000
 const LEAVING_POLL_MS = 5
@@ -221,9 +221,9 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Whether a call must be rejected because this is the last process and it is leaving. It only
-   * reopens objects for nested calls of work that has already begun, so that the shutdown can
-   * finish.
+   * Whether a call must be rejected because this is the last process and it is leaving. So that the
+   * shutdown can finish, such a process reopens objects only for calls made by objects whose work
+   * has already begun.
    */
   private isShutOut(object: ObjectId, isNested: boolean): boolean {
     if (!this.placement.isLast(object)) return false
@@ -283,8 +283,8 @@ export class ObjectRouter implements Feature {
     const { object } = route
     const { waiting, attempts, changed } = search
     this.searches++
-    // An entry that looks usable may have just failed a call. Pause, so that it is not retried in
-    // the same turn of the event loop.
+    // The previous call may just have failed at an instance that still looks usable. Pause, so that
+    // we do not retry that instance in the same turn of the event loop.
     if (route.entry !== undefined) await changed.wait(pauseMs(0))
     let entry: Entry | undefined
     for (let polls = 0; waiting.size > 0; ) {
@@ -311,8 +311,8 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Handles the waiting calls that must not wait for the next instance: nested calls go to the
-   * closing instance, and calls that can never run are rejected.
+   * Handles the waiting calls that must not wait for the next instance. Calls that objects make
+   * (nested calls) go to the closing instance, and calls that can never run are rejected.
    */
   private divertOrReject(route: Route, search: Search): void {
     const { object } = route
@@ -356,8 +356,8 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Resolves when this process has no call in flight to the leaving process that asks, and will
-   * send it no more.
+   * Answers a leaving process. Resolves when this process has no call in flight to that process,
+   * and will send no more calls to it.
    */
   private async untilDoneWith(asking: Asking): Promise<void> {
     const { view, clock } = this.node
@@ -371,8 +371,9 @@ export class ObjectRouter implements Feature {
 }
 
 /**
- * Returns the entry for a call back to the object whose `close` has caused it. No directory lists
- * that handler, so the entry is valid for this one call.
+ * If an object's `close` has caused a call back to that same object, returns an entry for the
+ * handler that accepts such calls. No directory lists that handler, so the entry is valid for this
+ * one call.
  */
 function entryOfOrigin({ key }: ObjectId, origin: Origin | undefined): Entry | undefined {
   if (origin?.[0] !== key) return undefined

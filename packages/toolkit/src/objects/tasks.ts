@@ -92,7 +92,10 @@ export class Tasks {
    * and while the process leaves.
    */
   isTracking = false
-  /** Until this time, any call is assumed to be nested while an untracked task is running. */
+  /**
+   * Until this time, every call is assumed to come from an object while any task is running without
+   * `AsyncLocalStorage` tracking.
+   */
   guessUntil = Number.POSITIVE_INFINITY
   private readonly clock: Clock
   private untracked = 0

@@ -7,14 +7,18 @@ import type { ClusterNode } from '../node/node.ts'
 
 /**
  * The prefix of the member state entry which announces that a process tracks keys in a presence.
- * Its value is different for each new room.
+ * The set of keys that one process tracks in one presence is called a room, and the entry's value
+ * is different for each new room.
  */
 const ROOM = 'room:'
-/** The request that fetches a page of a room's keys, and subscribes the caller to its changes. */
+/**
+ * The request that fetches a page of the keys that a process tracks in one presence, and subscribes
+ * the caller to their changes.
+ */
 const READ = 'hearsay:presence:read'
 /**
- * The request that sends a change to a reader. A null change means that the reader may have missed
- * one.
+ * The request that sends a change to a process that reads the presence. A null change means that
+ * the reader may have missed a change.
  */
 const CHANGED = 'hearsay:presence:changed'
 const isChanged = tuple(text, either(isChange, oneOf(null)))

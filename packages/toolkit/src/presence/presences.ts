@@ -120,7 +120,8 @@ export class Presences implements Feature {
   private hasRoom(name: string, weight: number): boolean {
     const { bytes = 0 } = this.byName.get(name) ?? this.unread.get(name) ?? {}
     const share = this.node.memory.shares.members
-    // Count at least a quarter of the share's use, so that many small presences are limited too.
+    // Treat this presence as using at least a quarter of the bytes in use in the memory share, so
+    // that many small presences are limited too.
     return share.admit(0, weight * Math.max(bytes, share.bytes / 4))
   }
 

@@ -71,8 +71,8 @@ export function watchDenoSignals(signals: readonly string[]): void {
     const known = listeners.get(signal)
     if (known === undefined || ofProcess.has(listener)) return
     const removed = known.has(listener) ? listener : EARLIER
-    // Keep counting the listener for a moment. If it removes itself, it has handled the signal,
-    // even if our listener runs after it.
+    // Keep counting the removed listener until the next microtask. A listener that removes itself
+    // has handled the signal, and our listener must still see that if it runs afterwards.
     const placeholder = (): void => undefined
     if (known.delete(removed)) known.add(placeholder)
     queueMicrotask(() => known.delete(placeholder))

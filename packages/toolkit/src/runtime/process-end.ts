@@ -59,7 +59,7 @@ const signals = [...endSignals, ...otherSignals].filter((signal) => signal in co
 const listeners = new Map(signals.map((signal) => [signal, () => onSignal(signal)]))
 
 const nodes = new Set<LeavingNode>()
-/** The nodes that hand over at a signal. */
+/** The nodes that hand over their state when a shutdown signal arrives. */
 const signalled = new Map<LeavingNode, Shutdown>()
 
 /**
@@ -225,8 +225,8 @@ async function end(code: number | undefined, others?: OtherListeners): Promise<v
 }
 
 /**
- * Shuts down under Next.js. It finishes its requests and `after` callbacks while the cluster is
- * usable, and its `process.exit` then waits for our shutdown.
+ * Runs the shutdown in a Next.js server. Next.js finishes its requests and `after` callbacks while
+ * the cluster is still usable, and its call to `process.exit` then waits for our shutdown.
  */
 function endWithNext(): void {
   const leave = ([node, shutdown]: [LeavingNode, Shutdown]): Promise<unknown> =>

@@ -50,13 +50,13 @@ export const streamLimits = {
   /** The memory that each chunk uses in addition to its data. */
   chunkOverheadBytes: 64,
   /**
-   * A stream of this size is allowed with any heap size. It is handed over in one request, in which
-   * escaping can double its size.
+   * A stream up to this size is allowed with any heap size. Such a stream is handed over in one
+   * request, in which escaping can double its size.
    */
   smallStreamBytes: 8 * 1024 * 1024,
   /**
-   * The maximum memory of a larger stream. It is also limited to half of the memory share for
-   * streams.
+   * The maximum memory that a stream above `smallStreamBytes` may use. Such a stream is also
+   * limited to half of the memory share for streams.
    */
   streamBytes: 64 * 1024 * 1024,
   streams: 10_000,

@@ -55,8 +55,8 @@ export interface Holder {
 export type FoundStream = Holder & Cursor
 
 /**
- * A page without its evictable chunks. A reader that kept a reference to the whole page would keep
- * them in memory.
+ * A page that holds only its first chunk. The other chunks are stored separately so that they can
+ * be evicted, which a reader's reference to the whole page would prevent.
  */
 interface PulledPage extends Omit<Page, 'chunks'> {
   first: Chunk | undefined
@@ -338,8 +338,8 @@ export class StreamClient {
 
 /**
  * Chooses the size of the next page. A reader that has caught up waits a long time for little data,
- * so it reserves less memory. A reader whose chunks were evicted asked only for as much as it had
- * consumed, and returns to full pages step by step.
+ * so it asks for a small page, which reserves less memory. After a reader's unread chunks were
+ * evicted, its page size is cut to the amount that it had consumed, and grows back step by step.
  */
 function nextPageBytes({ isCurrent }: PulledPage, lastBytes: number): number {
   if (isCurrent === true) return SMALL_PAGE_BYTES

@@ -170,8 +170,9 @@ export class StreamStore implements Feature {
   }
 
   /**
-   * Whether a new stream fits. Room is set aside for the running streams to reach their usual size,
-   * up to the amount already in use, so this only refuses once half of the memory share is used.
+   * Whether there is room for a new stream. Memory is set aside so that the running streams can
+   * reach the average stream size, but never more than is already in use. This reserve therefore
+   * causes a refusal only once half of the memory share is used.
    */
   private hasRoom(key: string, bytes: number): boolean {
     const { share, logs } = this
@@ -188,8 +189,8 @@ export class StreamStore implements Feature {
     this.logs.set(log.key, log)
     this.share.add(log.memoryBytes)
     this.node.state.set(STREAM + log.key, log.generation)
-    // Send the entry now. The code that runs next may block this thread, and other processes would
-    // then know of the stream only from that entry.
+    // Send the stream's member state entry now. The code that runs next may block this thread, and
+    // the entry would then be the only way for other processes to learn of the stream.
     this.node.state.flush()
   }
 

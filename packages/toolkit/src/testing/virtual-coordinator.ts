@@ -43,7 +43,7 @@ export class VirtualCoordinator implements Coordinator {
   readonly name = NAME
   /** The number of calls that have reached the coordinator. */
   queries = 0
-  /** The store record of each app. */
+  /** The record that identifies the lease store of each application, by `app`. */
   readonly records = new Map<string, StoreRecord>()
   private readonly world: VirtualWorld
   private readonly leaseMs: number | undefined

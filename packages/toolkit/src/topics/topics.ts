@@ -87,7 +87,7 @@ export class Topics implements Feature {
 
   /**
    * Warns about an unhandled gap on an adapter's topic. The application can listen for gaps on its
-   * own topics, but not on those.
+   * own topics, but not on an adapter's topics.
    */
   private onUnhandledGap(name: string, { from, reason }: Gap): void {
     const { clock, logger } = this.node

@@ -24,8 +24,9 @@ const STALLED_MS = 5_000
  */
 const LONGEST_EXTENSION_MS = 300_000
 /**
- * The longest time for which a call's timeout is paused while the process is unsure (see
- * `Joining`). That phase usually lasts about 6 s.
+ * The longest time for which a call's timeout is paused while the process is "unsure": it has
+ * joined, but a short outage may be hiding older processes from it. That phase usually lasts about
+ * 6 s.
  */
 const LONGEST_HOLD_MS = 8_000
 
@@ -36,12 +37,15 @@ const LONGEST_HOLD_MS = 8_000
  *
  * Refused connections are such evidence, but a firewall or a proxy that is down refuses connections
  * too. A process that joins on that evidence alone is therefore "unsure", and makes no decisions
- * until the refusals have lasted longer than a short outage.
+ * until its connections have been refused for longer than a short outage would last.
  */
 export class Joining implements Feature {
   /** Whether `join` has resolved. The process may still be joining. */
   hasResolved = false
-  /** The time at which the process had joined and was no longer unsure. */
+  /**
+   * The time at which the process had joined and had also stopped waiting for older processes that
+   * an outage might hide (see `isUnsure`).
+   */
   endedAt: number | undefined
   /**
    * True if joining ended because `bootstrapTimeoutMs` ran out, or while addresses still refused
@@ -77,9 +81,9 @@ export class Joining implements Feature {
   /**
    * Starts discovery. Resolves when the process has joined, or when it continues joining in the
    * background.
-   * @param completeSource returns the coordinator's discovery source, once the coordinator's record
-   * says that every process uses it. The process can then decide about its jobs before it has
-   * joined.
+   * @param completeSource returns the coordinator's discovery source, once the record in the
+   * coordinator's store says that every process uses that coordinator. This process can then decide
+   * about its jobs before it has joined.
    * @throws HearsayError ERR_NAME_TAKEN
    */
   async join(
@@ -136,8 +140,8 @@ export class Joining implements Feature {
   }
 
   /**
-   * How long a call made at `calledAt` has been delayed because the process was unsure. This time
-   * does not count against the call's timeout.
+   * How long a call made at `calledAt` has been delayed while the process waited to rule out that
+   * an outage hides older processes. This time does not count against the call's timeout.
    */
   heldMs(calledAt: number): number {
     const { unsureAt } = this
@@ -264,8 +268,8 @@ export class Joining implements Feature {
 
   private isComplete(): boolean {
     const { node } = this
-    // Keep waiting if all joined processes are stuck. Their claims cannot be copied now, and would
-    // be lost.
+    // Keep waiting if the main threads of all joined processes are blocked. Their claims cannot be
+    // copied now, and would be lost.
     if (node.view.joined.length > 0 && node.view.active.length === 0) return false
     if (!this.hasEvidence() || !this.hasStates()) return false
     return this.copies.every(({ measure }) => measure() === undefined)
@@ -287,8 +291,9 @@ export class Joining implements Feature {
   }
 
   /**
-   * Whether we can rule out that an outage hides older processes. Meeting a process that is sure is
-   * enough. If there is none, the oldest process must wait out the refusals.
+   * Whether we can rule out that an outage hides older processes. It is enough to meet a process
+   * that has ruled this out itself. If there is none, the oldest process must wait until the
+   * addresses that refuse connections have done so for longer than a short outage.
    */
   private isSure(): boolean {
     const { view, self } = this.node

@@ -52,7 +52,10 @@ export class KeepAlive {
     this.update()
   }
 
-  /** Keeps the process alive until the returned function is called, which also calls `end`. */
+  /**
+   * Keeps the process alive until the returned function is called. That function also calls the
+   * `end` callback.
+   */
   until(end: () => void): Stop {
     this.hold()
     let isOver = false

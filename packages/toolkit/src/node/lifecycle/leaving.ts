@@ -19,13 +19,13 @@ export class Leaving {
   /** True once health reports `leaving`, although the process may still be serving normally. */
   isAnnounced = false
   /**
-   * True if a shutdown signal arrived that did not come from a developer's terminal or a file
-   * watcher.
+   * True if the process received a shutdown signal, and the signal did not come from a developer's
+   * terminal or a file watcher.
    */
   isDeploy = false
   /**
-   * Whether this process is reading a stream, which an open HTTP response may be forwarding to a
-   * client.
+   * Whether this process is reading a hearsay stream. If so, an open HTTP response may be
+   * forwarding that stream to a client.
    */
   isRelaying = (): boolean => false
   /** The deadline for the whole shutdown. */

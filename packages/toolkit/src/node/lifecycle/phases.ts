@@ -154,8 +154,8 @@ async function stopListening(run: Run): Promise<void> {
 }
 
 /**
- * Lets short requests finish before the handover. They may need a claim, which a process cannot win
- * once its handover has begun.
+ * Lets short requests finish before the process hands over its state. A request may need to win a
+ * claim, and a process cannot win claims once its handover has begun.
  */
 async function waitForShortRequests(run: Run): Promise<void> {
   const { node, shutdown, startsAt, totalMs } = run
@@ -192,8 +192,8 @@ function waitForLongRequests(run: Run): Promise<boolean> {
 }
 
 /**
- * Repeats the handover if needed. After a signal that the application handled, it may have started
- * new work that clients are waiting for.
+ * Repeats the handover if needed. If the application handled the signal itself, it may since have
+ * started new work that clients are waiting for.
  */
 function finishLateWork(run: Run): Promise<void> {
   return handOverChanges(run)

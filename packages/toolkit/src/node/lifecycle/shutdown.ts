@@ -110,8 +110,8 @@ export class Shutdown {
   }
 
   /**
-   * Whether an SSE response may be forwarding a hearsay stream. This is only a guess, so it never
-   * delays a developer's shutdown.
+   * Whether an SSE response may be forwarding a hearsay stream. This is only a guess, so it is
+   * ignored when a developer stops the process with Ctrl-C or a file watcher.
    */
   private get isRelaying(): boolean {
     const { connections } = this.servers
@@ -119,8 +119,8 @@ export class Shutdown {
   }
 
   /**
-   * Some work has no visible end, such as a handler whose client has disconnected. We assume that
-   * it may run for this long after its last activity.
+   * How long we assume that work may still run after its last activity, if we cannot see when it
+   * ends. An example is an HTTP handler whose client has disconnected.
    */
   private get maxAgeMs(): number {
     const limitMs = REQUESTS_SHARE * this.node.drainTimeoutMs
@@ -128,9 +128,10 @@ export class Shutdown {
   }
 
   /**
-   * Work with no visible end delays the phases only if its last activity is more recent than this.
-   * It gets as long as a short request, counted from the signal or from its last activity,
-   * whichever is later. The remaining time is reserved for the hooks.
+   * Work whose end we cannot see, such as a handler whose client has disconnected, delays the
+   * shutdown phases only if its last activity is more recent than this. Such work gets as much time
+   * as a short request, counted from the signal or from its last activity, whichever is later. The
+   * remaining time is reserved for the application's hooks.
    */
   private get holdingAgeMs(): number {
     const { clock, drainTimeoutMs } = this.node
@@ -174,8 +175,8 @@ export class Shutdown {
   }
 
   /**
-   * Records a shutdown signal. If a developer sent it, there is no delay, and no warnings meant for
-   * production.
+   * Records a shutdown signal. If a developer sent the signal, the shutdown skips its delay and the
+   * warnings that are meant for production.
    */
   signalled(isHurried: boolean, isDelayed: boolean, sender: Sender = {}): void {
     const delayMs = Math.max(0, ...this.plans.map((each) => each.delayMs ?? 0))
@@ -203,7 +204,8 @@ export class Shutdown {
       deadline,
       isHandedOver: false,
     }
-    // An application that handles the signal may take any time until it calls `leave()`.
+    // If the application handles the signal itself, it may wait for any length of time before it
+    // calls `leave()`, so set no deadline then.
     if (cause !== 'handled') node.leaving.endBy(startsAt + totalMs)
     if (cause === 'planned' || cause === 'unhandled') {
       const limitMs = this.sender.isWatcher === true ? WATCHED_MS : totalMs
@@ -213,8 +215,8 @@ export class Shutdown {
     for (const [step, causes] of phases) {
       if (!causes.includes(cause)) continue
       if (!begun.has(step)) begun.set(step, step(run))
-      // Do not await synchronous steps, so that the leading ones take effect before this call
-      // returns.
+      // Do not await synchronous steps, so that those at the start of the list take effect before
+      // this call returns.
       if (begun.get(step) !== undefined) await begun.get(step)
     }
     node.keepAlive.finished()

@@ -8,8 +8,8 @@ const RECENT_MS = 600_000
 
 /**
  * Before the last known process leaves, looks for another process that can take over its state. A
- * restarted seed may be running, but knows no members until one of them joins it again. A process
- * that has always been alone skips the search.
+ * process may have restarted at a seed address, but it knows no members until a member contacts it
+ * again. A process that has always been alone skips the search.
  */
 export class SuccessorSearch implements Feature {
   private readonly node: ClusterNode
@@ -27,8 +27,8 @@ export class SuccessorSearch implements Feature {
     if (clock.now() >= this.departedAt + RECENT_MS) return
     if (this.successors.length === 0) {
       let isOver = false
-      // Also join the listed addresses, because only that tries a host's fallback ports, where PM2
-      // restarts a process.
+      // Also join the configured addresses, because only that kind of join tries the ports after a
+      // host's default port. A process that PM2 has restarted listens on one of those ports.
       const round = within(clock, SEARCH_MS, membership.join(this.joinAddresses))
       void Promise.all([round, membership.join('search')]).then(() => (isOver = true))
       await leaving.until(() => isOver || this.successors.length > 0, deadline)

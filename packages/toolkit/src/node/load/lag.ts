@@ -31,8 +31,8 @@ export class Lag {
   }
 
   /**
-   * The current or most recent lag. It reflects a block immediately afterwards, even before the
-   * timer has fired.
+   * The current or most recent event loop lag. It includes a block as soon as the block has ended,
+   * even before the measuring timer has fired.
    */
   get ms(): number {
     return Math.max(this.lastMs, this.lateMs())

@@ -14,11 +14,14 @@ const TOTAL = 1 / 2
  */
 const GUARANTEED = 1 / 64
 /**
- * A share, or one name within it, is under pressure once it uses this fraction of the memory
- * available to it.
+ * A share of the memory budget, or one name (such as a topic) within it, is under pressure once it
+ * uses this fraction of the memory available to it.
  */
 const PRESSURE = 0.8
-/** Pressure is still reported for this long, so that a short peak does not go unnoticed. */
+/**
+ * Memory pressure is still reported for this long after it has ended, so that a short peak does not
+ * go unnoticed.
+ */
 const PRESSURE_MS = 5_000
 
 /**
@@ -49,7 +52,7 @@ export const memoryShares = {
   objects: 1 / 16,
   streams: 1 / 8,
   adapters: 1 / 8,
-  /** The maps of hearsay and its adapters, such as the runs of jobs. */
+  /** The internal maps that hearsay and its adapters keep, such as the history of job runs. */
   records: 1 / 4,
 } as const
 
@@ -95,8 +98,8 @@ export class Share {
   private readonly meters: { readonly read: () => number; bytes: number }[] = []
   private pressedAt = Number.NEGATIVE_INFINITY
   /**
-   * The bytes used by all other names when one name came close to its limit. It is cleared when
-   * that name can no longer be close to the limit.
+   * When one name (such as a topic) comes close to its limit, this records the bytes that all other
+   * names use. The field is cleared when that name can no longer be close to the limit.
    */
   private othersBytes: number | undefined
 
@@ -131,9 +134,9 @@ export class Share {
   }
 
   /**
-   * Reserves bytes for a name, such as a topic, that already uses `heldBytes`. It is refused if the
-   * name uses at least as much as is still free. One name thus gets at most half of the share, and
-   * a quiet name finds room beside many busy ones.
+   * Reserves bytes for a name, such as a topic, that already uses `heldBytes`. The reservation is
+   * refused if the name uses at least as much memory as is still free. One name thus gets at most
+   * half of the share, and a name that uses little memory still finds room beside many busy ones.
    */
   admit(bytes: number, heldBytes: number): boolean {
     const { room } = this
@@ -147,7 +150,7 @@ export class Share {
     return true
   }
 
-  /** Counts bytes that cannot be refused. */
+  /** Adds bytes to this share without checking for room, for data that cannot be refused. */
   add(bytes: number): void {
     const { pool } = this
     const before = Math.max(this.bytes, pool.guaranteedBytes)
@@ -160,8 +163,8 @@ export class Share {
   }
 
   /**
-   * Includes a data structure that reports its own size. The structure must check `room` before it
-   * grows.
+   * Counts a data structure in this share, by calling `read` to get its size. The structure must
+   * check `room` before it grows.
    */
   track(read: () => number): void {
     this.meters.push({ read, bytes: 0 })

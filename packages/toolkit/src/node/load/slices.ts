@@ -5,19 +5,20 @@ import type { Clock, Runtime } from '../../runtime/runtime.ts'
 /** The minimum time that the application's callbacks get in each turn of the event loop. */
 const SLICE_MS = 10
 /**
- * The maximum time that callbacks get in one turn, when the application's other work also runs in
- * long steps.
+ * The maximum time that callbacks get in one turn of the event loop. They get as much time as the
+ * application's other work took, up to this limit.
  */
 const LONGEST_SLICE_MS = 2_500
 /**
- * After callbacks have run for longer than this, we check whether leases need renewing. A lease
- * tolerates a shorter delay in addition to its holder's own steps.
+ * After callbacks have run for longer than this, we check whether leases need renewing. Shorter
+ * runs need no check, because a lease has enough slack for them in addition to the synchronous work
+ * of its holder.
  */
 const LONG_RUN_MS = 100
 /**
- * The maximum number of async callbacks that are started before pending promises get to run. Code
- * after an `await` runs once the callback has returned, where we cannot check the clock. At 1 ms
- * each, a batch takes 50 ms.
+ * The maximum number of async callbacks that are started before pending promises get to run. The
+ * code after a callback's `await` runs later, when we cannot check the clock, so we limit the count
+ * instead. At 1 ms per callback, a batch takes 50 ms.
  */
 export const BATCH = 50
 
@@ -32,7 +33,8 @@ export interface Job {
 export interface Limit {
   /**
    * Returns how much longer callbacks may run.
-   * @param turnMs how long the application's last step and the callbacks have taken in this turn
+   * @param turnMs how long the application's latest synchronous work and this turn's callbacks have
+   * taken together
    */
   spareMs(turnMs: number): number
   /**
@@ -60,23 +62,27 @@ export class Slices {
   private readonly jobs = new Queue<Job>()
   private readonly calls = new TaskQueue(this)
   /**
-   * The state of the current turn. In `idle`, no end-of-turn task is scheduled. In `ending`, the
-   * turn's last run is in progress.
+   * The state of the current event loop turn. In `idle`, no end-of-turn task is scheduled. In
+   * `ending`, the turn's last callbacks and their promises are running.
    */
   private turn: 'idle' | 'open' | 'ending' = 'idle'
-  /** The time at which the current run must end, or undefined between runs. */
+  /**
+   * The time at which the current run (a series of callbacks and the promises that follow them)
+   * must end, or undefined between runs.
+   */
   private runEndsAt: number | undefined
   /**
-   * The start of the current run or, between runs, the time up to which `applicationMs` is counted.
+   * When the current run of callbacks started. Between runs, the time up to which `applicationMs`
+   * is counted.
    */
   private countedAt = 0
   /**
-   * The time spent in this turn by the application's other work (`applicationMs`) and by runs
-   * (`usedMs`).
+   * The time spent in this turn by the application's other work (`applicationMs`), and by callbacks
+   * and their promises (`usedMs`).
    */
   private applicationMs = 0
   private usedMs = 0
-  /** Slice time that the callbacks earned in the previous turn but did not use. */
+  /** The time that the callbacks were allowed in the previous turn but did not use. */
   private carriedMs = 0
   private lastApplicationMs = 0
   private allRunsMs = 0
@@ -113,7 +119,10 @@ export class Slices {
     this.applicationMs = durationMs
   }
 
-  /** Counts a callback that has returned or resolved a promise. */
+  /**
+   * Counts a callback against the batch limit (`BATCH`), because it has returned a promise or
+   * resolved one.
+   */
   countAsync(): void {
     this.unsettled++
   }
@@ -154,7 +163,8 @@ export class Slices {
 
   private readonly endTurn = (): void => {
     this.turn = 'ending'
-    // Some runtimes run the next deferred task before the promises of the previous one.
+    // A run of callbacks may still be in progress, because some runtimes run the next deferred task
+    // before the promises of the previous one. `endRun` then closes the turn.
     if (this.runEndsAt !== undefined) return
     if (this.jobs.size > 0 && this.beginRun()) this.runBatch()
     else this.closeTurn()

@@ -38,8 +38,8 @@ export class WaitBudget {
   private readonly accounts = new Map<string, Account>()
   private bytes = 0
   /**
-   * The most recently used account. It is kept even without calls, so that sequential calls do not
-   * add and delete a map entry each time.
+   * The usage record of the name that was used last. It is kept even without pending calls, so that
+   * sequential calls do not add and delete a map entry each time.
    */
   private latest: Account | undefined
 
@@ -67,7 +67,7 @@ export class WaitBudget {
     return new Wait(this, account, bytes)
   }
 
-  /** Only `Wait` calls this. */
+  /** Frees the memory of one pending call. Only `Wait` calls this. */
   release(account: Account, bytes: number): void {
     this.size--
     this.bytes -= bytes

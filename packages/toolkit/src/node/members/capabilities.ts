@@ -15,14 +15,17 @@ interface CapabilityMarker {
 
 /**
  * The protocol features that only some releases support. Each new capability gets its own member
- * state entry, which its feature announces. Some older capabilities are inferred from an entry that
- * their release set for another purpose.
+ * state entry, which the feature that implements it sets. Some older capabilities are inferred from
+ * an entry that the same release set for another purpose.
  */
 const CAPABILITIES = {
   // Since 0.2.
   /** The member runs singletons under a lease, and fetches claims from its peers. */
   leases: { entry: 'lease-store' },
-  /** The member tells a leaving process, after receiving its maps, whether it is staying. */
+  /**
+   * After receiving the maps of a leaving process, the member answers whether it is staying or is
+   * leaving too.
+   */
   mapStays: { entry: 'lease-store' },
   /**
    * The member counts rate limits in binary batches, and announces its progress in moving counters
@@ -52,7 +55,8 @@ const CAPABILITIES = {
 
   // Since 0.5.
   /**
-   * The member acknowledges a notice that it is missing map writes, and sends its maps on request.
+   * The member acknowledges a packet that tells it that it is missing map writes, and sends its
+   * maps on request.
    */
   writeNotices: { entry: 'write-notices' },
 
@@ -73,8 +77,8 @@ const CAPABILITIES = {
 export type Capability = keyof typeof CAPABILITIES
 
 /**
- * Reports which protocol features another process supports. Features must ask here, and never infer
- * this in another way.
+ * Reports which protocol features another process supports. Other code must use this class, and
+ * never infer support in another way.
  */
 export class Capabilities {
   private readonly state: MemberState
@@ -83,7 +87,10 @@ export class Capabilities {
     this.state = state
   }
 
-  /** Announces a capability of this process that has its own entry. */
+  /**
+   * Announces that this process supports a capability. Use it only for a capability that has its
+   * own member state entry.
+   */
   announce(capability: Capability): void {
     this.state.set(CAPABILITIES[capability].entry, true)
   }

@@ -52,8 +52,8 @@ export class Exits {
       }
     })
     membership.closedPorts.add((name, instanceId) => {
-      // Ignore the refusal if we are watching the link, because a proxy or firewall can also refuse
-      // connections.
+      // Ignore the refused connection if we are watching the process's link, because a proxy or
+      // firewall can also refuse connections.
       if (this.watches.get(instanceId) === 'port') this.closed(name, instanceId)
     })
   }
@@ -95,8 +95,9 @@ export class Exits {
   }
 
   /**
-   * Handles an ordinary goodbye. It is ignored while we wait for the link to close, because release
-   * 0.5 forwards goodbyes without waiting for the exit.
+   * Handles the goodbye of a process that has no unfinished work. The goodbye is ignored while we
+   * wait for that process's link to close, because release 0.5 forwards goodbyes without waiting
+   * for the exit.
    */
   private bye(name: string, instanceId: string): void {
     if (this.watches.get(instanceId) !== 'link') this.ended.emit(name, instanceId, false)

@@ -1,8 +1,8 @@
 import { Emitter } from '../../common/emitter.ts'
 
 /**
- * The maximum number of goodbyes that wait for their confirmation. A dropped goodbye counts as a
- * failure.
+ * The maximum number of departures for which only one of the gossip leave and the `bye` message has
+ * arrived. A departure that is dropped from this list counts as a failure.
  */
 const MAX_UNMATCHED = 1_000
 
@@ -26,8 +26,8 @@ export class Goodbyes {
   }
 
   /**
-   * Forgets an unconfirmed leave when the name is present again, because a late verdict would be
-   * applied to the new member.
+   * Forgets an unconfirmed leave when a member with that name is present again, because a late
+   * `bye` would otherwise report the new member as having left.
    */
   present(name: string): void {
     if (this.unmatched.get(name)?.from === 'gossip') this.unmatched.delete(name)

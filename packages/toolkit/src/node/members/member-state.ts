@@ -45,8 +45,8 @@ export interface MemberStateHost {
   /** Requests a page of a member's state. Resolves with undefined if there is no answer. */
   fetch(member: string, after: string): Promise<Listing | undefined>
   /**
-   * Called when another instance has taken the member's name, so that it must be reported as gone
-   * and then as new.
+   * Called when a new process has taken the member's name. The host must then report that the old
+   * process is gone and that a new one has joined.
    */
   restarted(member: string): void
   /** Called when a complete copy of this member's state has arrived. */

@@ -49,9 +49,15 @@ export class Membership {
    */
   readonly present: Emitter<[member: PlainMember]>
   readonly absent: Emitter<[name: string, how: 'left' | 'failed']>
-  /** Emits just before `absent` if the failure is provisional. See `ProvisionalFailures`. */
+  /**
+   * Emits just before `absent` if the failure is provisional, which means that it was reported
+   * early and may be a false alarm. See `ProvisionalFailures`.
+   */
   readonly failsEarly: Emitter<[name: string]>
-  /** Emits when a member whose failure was provisional has not come back in time. */
+  /**
+   * Emits when a member that was provisionally reported as failed has not come back in time, which
+   * confirms the failure.
+   */
   readonly staysFailed: Emitter<[name: string]>
   /**
    * Emits when a member is suspected, or has refuted the suspicion. A postponed failure (see
@@ -83,8 +89,9 @@ export class Membership {
   private readonly returning = new Map<string, PlainMember>()
   private readonly gone = new Set<string>()
   /**
-   * Members with a provisional failure that we still list, because their link is open. A crash
-   * would close the link too, so the likely cause is a failed proxy in front of the gossip port.
+   * Members that gossip has provisionally reported as failed, but that we still list because their
+   * link is open. A crash would close the link too, so the likely cause is a failed proxy in front
+   * of the gossip port.
    */
   private readonly postponed = new Set<string>()
   private readonly hasLink: (name: string) => boolean
@@ -193,16 +200,16 @@ export class Membership {
     if (member === undefined) return
     this.remove(name, 'failed')
     this.returning.set(name, member)
-    // Add it in the next turn, so that code which compares the members once per turn sees that the
-    // old process is gone.
+    // Add the new process in the next turn, so that code which compares the members once per turn
+    // sees that the old process is gone.
     this.clock.defer(() => {
       if (this.returning.delete(name)) this.add(member)
     })
   }
 
   /**
-   * Called when the link to a member has closed. A postponed failure of that member now takes
-   * effect.
+   * Called when the link to a member has closed. If we ignored gossip's report of its failure
+   * because the link was open, the failure now takes effect.
    */
   unlinked(name: string): void {
     if (!this.postponed.has(name)) return

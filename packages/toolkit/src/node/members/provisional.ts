@@ -97,8 +97,8 @@ export class ProvisionalFailures {
   }
 
   /**
-   * Resolves when a provisionally failed member is back or has failed for good. Returns undefined
-   * if there is nothing to wait for.
+   * Resolves when a member that was provisionally reported as failed is back, or its failure is
+   * confirmed. Returns undefined if there is nothing to wait for.
    */
   whileAbsent(name: string): Promise<void> | undefined {
     const failure = this.byName.get(name)

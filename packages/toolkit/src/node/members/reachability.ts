@@ -14,8 +14,8 @@ const WITNESSES = 3
 
 /**
  * Handles members that are alive according to gossip, but that we cannot reach by link. We ask
- * other members for their rank and whether they are leaving, so that all processes still agree on
- * which processes are the oldest.
+ * other members for each such member's rank (its position in the order of joining) and whether it
+ * is leaving, so that all processes still agree on which processes are the oldest.
  */
 export class Reachability implements Feature {
   private readonly node: ClusterNode

@@ -12,8 +12,8 @@ import { ownerOf, ownersOf } from './rendezvous.ts'
 const RANK = 'ready'
 const LEAVING = 'ends'
 /**
- * The entry that is set while a process has joined, but a short outage may be hiding older
- * processes from it.
+ * The member state entry that a process sets while it has joined, but cannot rule out that a short
+ * outage is hiding older processes from it.
  */
 export const UNSURE = 'unsure'
 export const HANDLES = 'handles:'
@@ -86,7 +86,7 @@ export class View {
     return this.snapshot.joined
   }
 
-  /** The joined processes that are not stuck, the oldest first. */
+  /** The joined processes whose main thread is not blocked, the oldest first. */
   get active(): readonly Process[] {
     return this.snapshot.active
   }
@@ -126,7 +126,7 @@ export class View {
   /**
    * Returns the processes that may own keys, optionally only those with the given handler. Leaving
    * processes are excluded, unless no other process remains. This process is also excluded right
-   * after it was stuck, because its peers have taken over its keys.
+   * after its main thread was blocked for a long time, because its peers have taken over its keys.
    */
   candidates(handler?: string): readonly string[] {
     const { lag, membership, state } = this.node

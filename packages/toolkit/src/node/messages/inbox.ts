@@ -40,20 +40,20 @@ const inboxLimits = {
   /** A publisher is asked to slow down when more than this many of its bytes are queued. */
   publisherBytes: 1024 * 1024,
   /**
-   * An overflow frees at least this fraction of the queue, so that its cost is spread over many
-   * messages.
+   * When the queue overflows, at least this fraction of it is dropped, so that the cost of trimming
+   * it is spread over many messages.
    */
   freedPart: 1 / 8,
   /**
-   * An overflow need not free more than this many bytes, which limits how long it blocks the event
-   * loop.
+   * Caps the number of bytes that one overflow has to free, which limits how long trimming the
+   * queue blocks the event loop.
    */
   freedBytes: 16 * 1024 * 1024,
   /** A message that has waited this long causes a warning, at most once a minute. */
   lateMs: 2_000,
   /**
-   * The warning blames the application's other work if that work took more than this fraction of
-   * the wait.
+   * The warning about late messages blames the application's other work if that work took more than
+   * this fraction of the wait.
    */
   busyPart: 1 / 3,
 } as const
@@ -246,8 +246,8 @@ export class Inbox implements Job {
   }
 
   /**
-   * Calls `done` for entries that have waited `holdUpMs`, so that a backlog delays our own
-   * `publish` calls no longer than a peer's.
+   * Calls `done` for entries that have waited `holdUpMs`, so that a local backlog delays our
+   * `publish` calls no longer than a slow peer would.
    */
   private endWaits(now: number): void {
     const { awaited } = this

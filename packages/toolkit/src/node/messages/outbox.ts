@@ -155,8 +155,8 @@ export class Outbox {
   }
 
   private collect(): void {
-    // Send in a microtask. TLS performs one write per turn, and messages from the currently running
-    // code can still be part of it.
+    // Send in a microtask instead of at the end of the turn. TLS performs one write per turn, and
+    // the messages that the currently running code publishes can then still be part of that write.
     if (!this.hasCollected) void Promise.resolve().then(this.sendCollected)
     this.hasCollected = true
   }

@@ -120,7 +120,10 @@ export class PubSub {
     this.receivers.set(topic, { topic, subscription, isUrgent, backlogBytes: 0, ready: undefined })
   }
 
-  /** Resolves when every linked process knows the subscription, or has had 2 s to confirm it. */
+  /**
+   * Resolves when every process to which we have a link knows of our subscription, or has had 2 s
+   * to confirm it.
+   */
   async ready(topic: string): Promise<void> {
     const receiver = this.receivers.get(topic)
     if (receiver === undefined) return

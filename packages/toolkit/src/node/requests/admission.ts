@@ -19,7 +19,7 @@ export class RequestAdmission {
   private bytes = 0
   /**
    * The last two durations of each method. We use the shorter one, since a single slow call does
-   * not predict the next.
+   * not mean that the next call will be slow.
    */
   private durations: Map<string, readonly [number, number]> | undefined
 

@@ -17,8 +17,8 @@ export interface AskOptions {
 }
 
 /**
- * Chooses the member for a request. It is asked again if that member is gone or no longer owns the
- * key.
+ * Chooses the member for a request. `pick` is called again if that member is gone or no longer owns
+ * the key.
  */
 export interface Route {
   pick(): string | undefined
@@ -44,8 +44,9 @@ export interface CallHost {
  */
 const AGAIN_MS = 50
 /**
- * The outcomes after which a request is routed again. A member without the handler has removed it
- * or has restarted, and our view will soon show that.
+ * The outcomes after which a member is chosen again for a request. If the member has no such
+ * handler, it has removed the handler or has restarted, and our view of the cluster will soon show
+ * that.
  */
 const MISROUTED: readonly RequestResult['outcome'][] = ['not-owner', 'no-handler', 'unsent']
 
@@ -84,8 +85,8 @@ export class Call implements OutgoingRequest {
     this.host = host
     this.to = to
     this.handler = handler
-    // An overlong key still selects the member, but is not sent, so that member cannot verify that
-    // it is the owner.
+    // A key that is too long for the wire still selects the member, but is not sent, so that member
+    // cannot verify that it owns the key.
     this.key = key !== undefined && fitsName(key) ? key : undefined
     this.headers = headers
     this.form = content.form
@@ -129,7 +130,11 @@ export class Call implements OutgoingRequest {
     }
   }
 
-  /** @throws HearsayError ERR_ABORTED, ERR_NO_HANDLER if the wait is over */
+  /**
+   * Schedules another attempt if this process has not met all its peers yet, and returns whether it
+   * did.
+   * @throws HearsayError ERR_ABORTED, ERR_NO_HANDLER if the wait is over
+   */
   private waitsForMembers(): boolean {
     const { to, handler, signal } = this
     if (typeof to === 'string' || to.isIncomplete?.() !== true) return false
@@ -139,7 +144,7 @@ export class Call implements OutgoingRequest {
     throw new HearsayError('ERR_NO_HANDLER', text)
   }
 
-  /** Returns false if no time is left for another attempt. */
+  /** Schedules another attempt after `AGAIN_MS`. Returns false if no time is left for one. */
   private attemptLater(): boolean {
     const { clock } = this.host
     const leftMs = this.deadline - clock.now() - AGAIN_MS
@@ -178,8 +183,9 @@ export class Call implements OutgoingRequest {
   }
 
   /**
-   * Rejects the call. The error is created in a callback of a promise that the caller's promise
-   * already follows, so that its stack trace includes the caller's `await`.
+   * Rejects the call. The error is created inside a promise callback, after the caller's promise
+   * has been chained to that promise, so that the error's stack trace includes the caller's
+   * `await`.
    */
   private fail(error: () => Error): void {
     const reject = (): never => {

@@ -59,7 +59,7 @@ const NOT_OWNER = { ...NO_HANDLER, outcome: 'not-owner' } as const
 const OWN_HEADROOM = 3
 /**
  * Requests to a handler with few calls in flight may exceed the links' limits by this factor, so
- * that a busy handler cannot starve them.
+ * that a flood of requests to another handler cannot starve them.
  */
 const QUIET_HEADROOM = 1.5
 const QUIET_CALLS = 256

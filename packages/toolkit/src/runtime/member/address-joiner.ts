@@ -14,14 +14,17 @@ import type { AddressOutcome, JoinReport } from './messages.ts'
 /** How many ports after the default one are tried on a host that was listed without a port. */
 const FALLBACK_PORTS = 15
 /**
- * The short timeout for fallback ports, because a firewall may silently drop connections to them.
+ * The timeout for joining the ports after the default one. It is short, because a firewall may
+ * silently drop connections to those ports.
  */
 const FALLBACK_TIMEOUT_MS = 2_000
 /** How often a member is joined again at an address that it does not advertise. */
 const REJOIN_MS = 30_000
 /**
- * For this long after the first search, a host's fallback ports are tried in every round, since an
- * outage may be causing the refusals.
+ * If a host has no known member and refuses connections to the default port, we try the ports after
+ * it. For this long after the first such attempt, we repeat that in every discovery round, because
+ * a short outage may be why the host refuses connections. After that, a process that has peers
+ * tries each host only once per `REJOIN_MS`.
  */
 const EAGER_MS = 10_000
 /** An address that refuses TCP connections gets this many UDP pings, `PING_MS` apart. */
@@ -37,8 +40,8 @@ const ANSWER_MS = 3_000
  */
 const CUT_OFF: readonly unknown[] = ['empty', 'ECONNRESET', 'EPIPE']
 /**
- * How long a listed address remains a seed, which is three rounds. Between rounds, the member
- * retries a seed whose process has gone.
+ * How long an address from discovery remains a seed, which is three discovery rounds. Between
+ * rounds, the gossip member itself retries a seed whose process has ended.
  */
 const LISTED_MS = 15_000
 
@@ -56,7 +59,7 @@ export class AddressJoiner {
   private readonly joining = new Map<string, Promise<AddressOutcome>>()
   /** The outcomes of recent successful joins, by address. Each is kept for `REJOIN_MS`. */
   private readonly reached = new Map<string, AddressOutcome>()
-  /** Hosts whose fallback ports were tried within `REJOIN_MS`. */
+  /** The hosts on which the ports after the default one were tried within `REJOIN_MS`. */
   private readonly searched = new Set<string>()
   /** The addresses that have answered on UDP within `ANSWER_MS`. */
   private readonly running = new Map<string, CancelTimer>()
@@ -129,9 +132,10 @@ export class AddressJoiner {
   }
 
   /**
-   * Joins a listed address, and double-checks a refusal by UDP. A service mesh routes all outgoing
-   * TCP through a sidecar, which may start after this process and refuse connections until then.
-   * UDP bypasses the sidecar.
+   * Joins an address from discovery. If the TCP connection is refused, pings the address by UDP to
+   * check whether a process is there anyway. A service mesh routes all outgoing TCP through a
+   * sidecar, which may start after this process and refuse connections until then. UDP bypasses the
+   * sidecar.
    */
   private async joinListed(host: string, port: number, name?: string): Promise<AddressOutcome> {
     const first = await this.joinEndpoint(host, port, name)
@@ -170,17 +174,17 @@ export class AddressJoiner {
   }
 
   /**
-   * Whether the host is this machine. No network problem can hide a local process, so any local
-   * failure counts as a refusal.
+   * Whether the host is this machine. No network problem can hide a local process, so any failure
+   * to join a local address means that no process is there.
    */
   private isHere(host: string): boolean {
     return isLoopback(host) || host === this.list.local.host
   }
 
   /**
-   * Decides whether to search the fallback ports of a host that has no known member. Workers on one
-   * machine meet each other first, so having peers does not prove that such a host is empty. It
-   * usually is, so searches are rate-limited.
+   * Decides whether to try the ports after the default one on a host that has no known member.
+   * Workers on one machine meet each other first, so having peers does not prove that no process
+   * runs on such a host. Usually none does, so these searches are rate-limited.
    */
   private takeSearchOf(host: string): boolean {
     const hasMember = this.list.members.some((each) => each.host === host)

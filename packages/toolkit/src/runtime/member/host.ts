@@ -28,8 +28,8 @@ const LEAVE_MS = 1_000
 /** How long the gossip leave waits for the links' final messages, which should arrive first. */
 const HEAD_START_MS = 250
 /**
- * The timer of a provisional failure runs in steps of this length, so that a pause of this process
- * uses up only one step.
+ * The timer that confirms an early (provisional) failure report runs in steps of this length, so
+ * that a pause of this process uses up only one step.
  */
 const COUNTDOWN_STEP_MS = 500
 /**
@@ -60,12 +60,18 @@ const systemEnvironment: HostEnvironment = {
 export class MemberHost {
   private readonly postToNode: (message: FromMember) => void
   private readonly isWatching: boolean
-  /** An existing member that the caller runs. The caller is responsible for joining and leaving. */
+  /**
+   * An existing gossip member that the caller has created itself. The caller is responsible for
+   * joining and leaving.
+   */
   private readonly given: Memberlist | undefined
   private readonly environment: HostEnvironment
   private list: Memberlist | undefined
   private joiner: AddressJoiner | undefined
-  /** The timer of each provisional failure, by member name. */
+  /**
+   * By member name, the timers that confirm an early (provisional) failure report unless the member
+   * comes back first.
+   */
   private readonly countdowns = new Map<string, CancelTimer>()
   private linkPort = 0
   private isStuck = false
@@ -231,7 +237,8 @@ export class MemberHost {
 
   private announce(): void {
     const links = { port: this.linkPort, ...OWN_HANDSHAKES, isStuck: this.isStuck, ...this.store }
-    // A member that the caller runs announces its own map store, if it has one.
+    // If the caller created the gossip member, that member announces its own map store, if it has
+    // one.
     this.list?.announce({ links, ...(this.given === undefined && { map: true }) })
   }
 }

@@ -9,8 +9,9 @@ export interface MemberThread {
   leaveNow(withinMs: number, message: Leave): void
   stop(): Promise<void>
   /**
-   * Whether the member has posted a notice that this thread has not read yet. After a block, socket
-   * data may be processed before it.
+   * Whether the gossip thread has received a notice that we are missing another process's map
+   * writes, and the main thread has not read it yet. After the main thread was blocked, it may
+   * process socket data before that notice.
    */
   hasUnreadNotice?(): boolean
 }
@@ -18,7 +19,10 @@ export interface MemberThread {
 /** If the worker sends no message for this long, we assume that it cannot load its program. */
 const START_MS = 30_000
 const TICK_MS = 1_000
-/** How long a member that has not left in time gets to close its UDP socket. */
+/**
+ * If the gossip member has not finished leaving in time, it gets this much longer to close its UDP
+ * socket.
+ */
 const GIVE_UP_MS = 500
 
 /**

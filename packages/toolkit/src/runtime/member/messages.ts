@@ -24,14 +24,14 @@ export const StoreUse = {
   /** The member runs a release before 0.5, which announces its store only in its member state. */
   unknown: 0,
   /**
-   * No process has to wait for this member, because it decides nothing or the peers know all of its
-   * leases.
+   * No process has to wait for this member, because it makes no lease decisions, or because the
+   * peers know all of its leases.
    */
   harmless: 1,
   peers: 2,
   /**
-   * Like `peers`, and the member has also held claims from the peers. A new process without a link
-   * to it cannot know those claims.
+   * The member relies on its peers as the lease store, and has also stored claims for them. A new
+   * process without a link to this member cannot know those claims.
    */
   peersWithClaims: 3,
   /**
@@ -68,7 +68,10 @@ export type StoreAnnouncement = Partial<Pick<PlainMember, 'storeUse' | 'storeTag
  */
 export interface SharedCounters {
   readonly hasLeft: Int32Array
-  /** How many messages of the type `notice` were posted. */
+  /**
+   * How many `notice` messages (which report missing map writes) the gossip thread has posted to
+   * the main thread.
+   */
   readonly notices: Int32Array
 }
 
@@ -163,7 +166,10 @@ export interface Leave {
 }
 
 export type ToMember =
-  /** Opens the member. `request` is undefined if the caller already runs one. */
+  /**
+   * Opens the gossip member. `request` is undefined if the caller has already created a member
+   * itself.
+   */
   | { readonly type: 'open'; readonly request: OpenRequest | undefined }
   | { readonly type: 'take-links'; readonly port: number }
   | { readonly type: 'use-store'; readonly store: StoreAnnouncement }
@@ -210,7 +216,9 @@ export type FromMember =
   | { readonly type: 'other-app'; readonly host: string | undefined }
   /** The sender has released a lease without waiting for this process to confirm its map writes. */
   | { readonly type: 'notice'; readonly from: string }
-  /** Another process's gossip thread has acknowledged our notice. */
+  /**
+   * Another process's gossip thread has acknowledged our notice that it is missing our map writes.
+   */
   | { readonly type: 'noted'; readonly id: string }
   /** A goodbye packet has arrived, which says that this process is leaving. */
   | {

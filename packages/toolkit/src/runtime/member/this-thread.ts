@@ -6,7 +6,7 @@ import type { FromMember } from './messages.ts'
 /**
  * Runs the gossip member on the main thread, where it can answer only while the application is not
  * busy.
- * @param given an existing member that the caller runs
+ * @param given an existing gossip member that the caller has created itself
  */
 export function onThisThread(
   receive: (message: FromMember) => void,

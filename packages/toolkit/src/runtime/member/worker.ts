@@ -10,7 +10,8 @@ if (port !== null) {
   const { hasLeft, notices } = workerData as SharedCounters
   const host = new MemberHost((message) => {
     if (message.type === 'left') {
-      // The main thread may be blocked in `Atomics.wait` for this, just before the process exits.
+      // The main thread may be blocked in `Atomics.wait` until this flag is set, just before the
+      // process exits.
       Atomics.store(hasLeft, 0, 1)
       Atomics.notify(hasLeft, 0)
     }

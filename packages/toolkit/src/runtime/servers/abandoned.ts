@@ -8,8 +8,8 @@ interface Handler {
 }
 
 /**
- * How long we wait for a handler that was streaming. It often stops when its client disconnects,
- * without ending the response.
+ * How long we wait for a handler that was streaming its response when the client disconnected. Such
+ * a handler often stops without ending the response.
  */
 const STREAMING_MS = 5_000
 const MAX_HANDLERS = 1_000

@@ -44,7 +44,7 @@ export class Connections {
     return this.sockets.size
   }
 
-  /** Whether a request is running that will end by itself. */
+  /** Whether an ordinary request is running, as opposed to an event stream or a long poll. */
   get isBusy(): boolean {
     return this.exchanges.some((each) => !isSubscription(each))
   }
@@ -63,12 +63,15 @@ export class Connections {
     return this.exchanges.filter(isEventStream).map(nameOf)
   }
 
-  /** The names of the requests that will end by themselves. */
+  /** The names of the running requests, excluding event streams and long polls. */
   get running(): string[] {
     return this.exchanges.filter((each) => !isSubscription(each)).map(nameOf)
   }
 
-  /** Whether a long poll may be waiting for the acknowledgement of an event sent within this time. */
+  /**
+   * Whether a Socket.IO long poll may be waiting for the acknowledgement of an event that a client
+   * sent within the last `withinMs`.
+   */
   mayOweAcknowledgement(withinMs: number): boolean {
     return performance.now() < this.eventAt + withinMs && this.exchanges.some(isLongPoll)
   }
@@ -187,8 +190,8 @@ export class Connections {
   ): void {
     // Skip a request that the shutdown itself has cut off, because that was already reported.
     if (this.isEnded) return
-    // Skip subscriptions and piped responses. A pipe stops when its client disconnects, and never
-    // ends the response.
+    // Skip event streams, long polls and piped responses. A pipe stops when its client disconnects,
+    // and never ends the response.
     if (isSubscription(exchange) || response.listenerCount('unpipe') > 0) return
     this.abandoned.add(nameOf(exchange), response, isReceived && !response.headersSent)
   }

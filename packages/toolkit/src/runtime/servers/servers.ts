@@ -65,8 +65,8 @@ export class Servers {
     const isTls = 'setSecureContext' in server
     const isHttp2 = 'updateSettings' in server
     server.prependListener('connection', (socket: Socket) => {
-      // On Bun we keep listening while a response is being sent. Refuse new connections, since new
-      // downloads would prolong that.
+      // On Bun, a closing server keeps listening while a response is being sent. Refuse new
+      // connections, because new downloads would keep it listening for longer.
       if (isBun && this.isClosed) socket.destroy()
       else connections.addSocket(socket, isTls || isHttp2)
     })

@@ -82,7 +82,7 @@ export class Scheduler {
     return new Promise((resolve) => this.settling.push({ until, resolve }))
   }
 
-  /** Makes `settle` wait for this many trips of a slow network. */
+  /** Makes `settle` wait for this many one-way trips, if the network has extra latency. */
   protected expectArrival(trips: number): void {
     if (this.latencyMs === 0) return
     this.inFlightUntil = Math.max(this.inFlightUntil, this.now + trips * this.latencyMs + QUIET_MS)
