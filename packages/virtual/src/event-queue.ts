@@ -68,7 +68,7 @@ export class EventQueue<Item> {
     return item
   }
 
-  /** Removes all events that pass the test `holds`, and returns them in order. */
+  /** Removes all events for which `holds` returns true, and returns them in order. */
   takeWhere(holds: (item: Item) => boolean): Item[] {
     const taken: { row: number; item: Item }[] = []
     this.nearLength = 0

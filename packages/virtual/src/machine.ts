@@ -56,7 +56,8 @@ export class VirtualMachine {
     this.index = index
     this.host = host
     const former = world.machines.get(host)
-    // The address answers again, so peers get a reset on their old connections.
+    // The new machine takes over the address. Power the former machine on again, so that peers get
+    // a reset on their old connections to it.
     if (former !== undefined) former.hasPower = true
     world.machines.set(host, this)
   }

@@ -44,7 +44,7 @@ export class VirtualNetwork {
     this.conditions = { ...this.conditions, ...conditions }
   }
 
-  /** Ends all faults. Only the delay remains. */
+  /** Ends all injected faults. The network's normal delay remains. */
   heal(): void {
     this.conditions = this.healthy
     this.faults.clear()

@@ -1,11 +1,14 @@
 import type { Host, NetworkWorld } from './host.ts'
 
-/** Linux retransmits after this time, and doubles it with each attempt up to the longest. */
+/**
+ * Linux retransmits after this time, and doubles the time with each attempt, up to
+ * `LONGEST_RETRY_MS`.
+ */
 const RETRY_MS = 200
 const LONGEST_RETRY_MS = 120_000
 /** The size of the kernel's send buffer, and of its receive buffer. */
 const BUFFER_BYTES = 256 * 1024
-/** A flight is a group of segments sent together. Writes within this time of its start join it. */
+/** Writes within this time are sent together as one group of segments, called a flight. */
 const SAME_FLIGHT_MS = 1
 
 /** The thread that reads a socket. */
@@ -135,7 +138,8 @@ export class VirtualSocket {
     this.isSending = true
     const { network, now } = this.world
     this.flightMs = network.delayMs(this.machine.index, this.peer.machine.index)
-    // Bytes that were written during the previous flight have already travelled part of the way.
+    // Bytes that were written while the previous segments were in flight have already travelled
+    // part of the way.
     const travelledMs = this.wasWindowFull ? 0 : now - this.writtenAt[0]
     this.wasWindowFull = false
     this.world.after(Math.max(0, this.flightMs - travelledMs), () => this.transmit(RETRY_MS, true))

@@ -23,7 +23,7 @@ export class VirtualThread {
   private blocks = 0
   private isBlockDue = false
   private hasEnded = false
-  /** When the synchronous work that `spend` has simulated ends. */
+  /** The time at which the synchronous work simulated by `spend` ends. */
   private busyUntil = 0
   /** The event loop phase (timers, reads or immediates) of the most recent task. */
   private phase: Task[] | undefined
