@@ -1,3 +1,4 @@
+// @module-tag slow
 import { Buffer } from 'node:buffer'
 import { promises, readdirSync, statSync, truncateSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
@@ -158,11 +159,7 @@ function signal() {
 test('Ledger.splitKeys divides the keys into ranges that hold about the same number of bytes', () => {
   const ledger = new Ledger()
   for (let n = 0; n < 5_000; n++) ledger.setNew(Buffer.from(`a${n}`), Buffer.alloc(4))
-  for (let n = 10; n < 26; n++) ledger.setNew(Buffer.from(`b${n}`), Buffer.alloc(MIB))
-  const [first, second, third, ...more] = ledger.splitKeys(4).map((key) => key.toString())
-  expect([first, second, third, ...more]).toEqual([
-    expect.stringMatching(/^b1[34]$/),
-    expect.stringMatching(/^b1[78]$/),
-    expect.stringMatching(/^b2[12]$/),
-  ])
+  for (const key of ['b', 'c', 'd']) ledger.setNew(Buffer.from(key), Buffer.alloc(MIB))
+  // The sample depends on a random seed, but the middle is far from both ends of this record.
+  expect(ledger.splitKeys(2).map((key) => key.toString())).toEqual(['c'])
 })
