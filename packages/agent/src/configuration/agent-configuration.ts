@@ -106,8 +106,9 @@ function checkAdvertise(advertise: GivenAddress | undefined, bind: GivenAddress,
 }
 
 /**
- * Refuses to listen beyond loopback without protection: gossip needs a key or TLS, and the HTTP API
- * needs a token. `--insecure` skips this check.
+ * Refuses to listen beyond loopback without protection. Gossip needs a key, and the HTTP API needs
+ * a token. TLS can replace the key only with `--no-links`, because it does not protect links.
+ * `--insecure` skips this check.
  */
 function checkExposure({ values, origins }: ResolvedFlags, bind: GivenAddress, http: GivenAddress) {
   if (values.insecure) return

@@ -18,10 +18,7 @@ export interface Resolved<F extends Flags> {
   readonly notes: readonly string[]
 }
 
-/**
- * The unparsed values of each flag, by the flag's key, from the command line or the configuration
- * file.
- */
+/** The unparsed values of each flag, by the flag's key. */
 export type Given = Readonly<Record<string, readonly string[]>>
 
 export interface Layers {
@@ -111,8 +108,9 @@ function readOrRefuse(flag: Flag<unknown>, texts: readonly string[], origin: Ori
 const serviceLink = /_SERVICE_(HOST|PORT)(_|$)|_PORT(_|$)/
 
 /**
- * Returns a warning for each `HEARSAY_` variable that no command knows, because it is probably a
- * typo. It is not an error, because another program may use that name.
+ * Returns a warning for each `HEARSAY_` variable that is not in `known`, because it is probably a
+ * typo. It is not an error, because another program may use that name. Variables that look as if
+ * Kubernetes set them for a Service get no warning.
  * @param known the flag names, in the form that `flagName` returns
  */
 export function unknownVariableWarnings(

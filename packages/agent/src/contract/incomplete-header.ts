@@ -1,2 +1,5 @@
-/** This response header is `true` while the agent has not copied the other members' keys. */
+/**
+ * This header is `true` on responses of the key/value routes while the agent has not copied the
+ * other members' keys. A page of an export also has it if keys may be missing for another reason.
+ */
 export const incompleteHeader = 'hearsay-incomplete'

@@ -14,7 +14,10 @@ export const httpLimits = {
    * Node checks for progress only once per period, so the disconnect may take twice as long.
    */
   stuckAnswerMs: 30_000,
-  /** Total memory for all request bodies and large responses. Further requests wait for memory. */
+  /**
+   * Total memory for all request bodies and large responses to GET requests. Further requests wait
+   * for memory.
+   */
   bodyBytes: 48 * MiB,
   /**
    * Responses up to this size do not count towards `bodyBytes`. The limit on connections already
@@ -27,7 +30,8 @@ export const httpLimits = {
    */
   slowestBytes: 64 * KiB,
   /**
-   * Maximum simultaneous clients of one kind of event stream. Each has a connection and a buffer.
+   * Maximum simultaneous clients of one kind of event stream, except for watchers of keys. Each
+   * client has a connection and a buffer.
    */
   streamReaders: 64,
   /** Maximum simultaneous watchers of keys. Event streams do not count towards `connections`. */
@@ -47,15 +51,19 @@ export const httpLimits = {
    * Maximum keys in one export or import request. Processing this many takes a few milliseconds.
    */
   batchKeys: 1_000,
-  /** An export or import batch ends once it has this size. A larger entry gets its own request. */
+  /**
+   * An export or import batch ends once it has this size. In an export, a larger value is read with
+   * a request of its own.
+   */
   batchBytes: 512 * KiB,
   /** Maximum body size of one import request. */
   importBytes: 2 * MiB,
   /** The interval between heartbeats on an event stream. */
   heartbeatMs: 5_000,
   /**
-   * Maximum unsent bytes for one client of a stream. A client that reaches this limit is
-   * disconnected, and can resume the stream.
+   * A client of a stream is disconnected at the next event once it has this many unsent bytes, and
+   * can resume the stream. A topic's subscriber stays connected and misses messages instead, and a
+   * watcher of keys is sent changes only as fast as it reads them.
    */
   behindBytes: MiB,
 } as const

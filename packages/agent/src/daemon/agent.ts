@@ -314,16 +314,16 @@ export class Agent implements AgentServices, Disposable {
 
   /**
    * Joins and emits the outcome as an event. If no member is reached, this resolves with `reached`
-   * set to 0 instead of throwing. The agent then retries in the background, and emits those
-   * outcomes as events too.
+   * set to 0 instead of throwing. Unless retries are turned off, the agent then retries in the
+   * background, and emits those outcomes as events too.
    */
   async join(addresses: readonly string[], options: JoinOptions): Promise<JoinedJson> {
     return joinedJson(await this.joinOnce(addresses, options))
   }
 
   /**
-   * Performs the join at startup. The promise stays pending for as long as the cluster refuses this
-   * agent's key or label.
+   * Performs the join at startup. If the agent started with an empty store, the promise stays
+   * pending for as long as the cluster refuses this agent's key or label.
    */
   joinCluster(addresses: readonly string[], timeoutMs: number | undefined): Promise<void> {
     return this.readiness.joinRefusal.follow(
@@ -384,9 +384,9 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Records the outcome of a join. The agent keeps looking for the cluster only if all addresses
-   * other than its own failed. It stops looking if every address was its own, or if its name is
-   * taken.
+   * Records the outcome of a join. The agent counts as still looking for its cluster (`isSeeking`)
+   * if all addresses other than its own failed. It does not if every address was its own, or if its
+   * name is taken.
    */
   private joined(result: Omit<JoinResult, 'errors'>): void {
     const { reached, errors } = joinedJson(result)
@@ -449,8 +449,8 @@ const dismissal = 'hearsay:dismiss'
 const dismissalMs = 3_000
 const handOverMs = 1_000
 /**
- * The time limit for handing over the keys. With the other steps of leaving, it fits into the 30 s
- * that supervisors usually allow.
+ * The time limit for handing over the keys. It leaves time for the other steps of leaving within
+ * the 30 s that supervisors usually allow. Only `firstCopyLeaveMs` goes far beyond that.
  */
 const handOverKeysMs = 24_000
 /**

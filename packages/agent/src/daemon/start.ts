@@ -31,8 +31,8 @@ export interface StartOptions
   readonly configuration: AgentConfiguration
   readonly report: Pick<ConfigJson, 'values' | 'settings'>
   /**
-   * Aborts the startup between two steps. The agent need not announce that it leaves, because no
-   * other member knows it yet.
+   * Aborts the startup between two steps. The agent does not announce that it leaves, because it
+   * has not begun to join yet.
    */
   readonly interrupted: AbortSignal
 }
@@ -40,8 +40,8 @@ export interface StartOptions
 /**
  * Opens the agent's resources and calls `run`. Closes them in reverse order when `run` ends, or
  * when one of them cannot be opened.
- * @param run receives the agent, the addresses to join (from `--join` and the last run), and the
- * server
+ * @param run receives the agent, the addresses to join (from `--join`, the coordinator and the last
+ * run), and the server
  */
 export async function withAgent(
   { configuration, report: given, interrupted, ...parts }: StartOptions,

@@ -218,8 +218,8 @@ async function lookUp(
 }
 
 /**
- * Joins each member directly. A member accepts links only from members that it knows, and gossip
- * would take a moment to announce the visitor.
+ * Joins up to `maxGreeted` members directly. A member accepts links only from members that it
+ * knows, and gossip would take a moment to announce the visitor.
  * @returns the addresses of the members that were contacted
  */
 function greet(list: Memberlist): string[] {

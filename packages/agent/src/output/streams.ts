@@ -27,7 +27,10 @@ export interface Surroundings {
   readonly stdout: Sink
   readonly stderr: Sink
   readonly environment: Readonly<Record<string, string | undefined>>
-  /** Aborts at the first SIGINT or SIGTERM, so that the command can stop gracefully. */
+  /**
+   * Aborts at the first SIGINT or SIGTERM, so that the command can stop gracefully. A closed
+   * terminal or IPC channel counts as SIGTERM.
+   */
   readonly interrupted: AbortSignal
 }
 

@@ -12,7 +12,10 @@ export const clusterVariables = [
 export type ClusterVariable = (typeof clusterVariables)[number]
 export type ClusterVariables = ReadonlyMap<ClusterVariable, string>
 
-/** Returns those variables of `clusterVariables` that are set in the environment. */
+/**
+ * Returns those variables of `clusterVariables` that are set in the environment. It leaves out
+ * `except`, and a `HEARSAY_JOIN` that lists no address.
+ */
 export function clusterVariablesOf(
   environment: Surroundings['environment'],
   except?: ClusterVariable,

@@ -18,8 +18,8 @@ type Section = Readonly<Record<string, readonly [summary: string, file: File]>>
 
 /**
  * All commands, grouped by heading in the order of `--help`. Each command has a summary and a
- * function that imports its file, which exports `kv get` as `kvGet`, for example. A file is loaded
- * only when one of its commands runs, so that `hearsay members` does not load the simulator.
+ * function that imports its file, which exports `kv get` as `kvGet`, for example. Files are loaded
+ * on demand, so that a plain `hearsay members` does not load the simulator.
  */
 const sections: Readonly<Record<string, Section>> = {
   'Run agents:': {

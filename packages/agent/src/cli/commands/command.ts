@@ -79,8 +79,9 @@ export const probeMs = 2_000
 
 /**
  * Defines a command that sends requests to a running agent, and adds the flags for connecting to
- * it. An agent at the default address may belong to another application on this machine, so the
- * command fails unless that agent matches the `HEARSAY_` environment variables.
+ * it. An agent at the default address may belong to another application on this machine. So if the
+ * user named no agent, the command fails unless that agent matches the variables in
+ * `clusterVariables`.
  */
 export function clientCommand<Own extends Flags>(
   specification: ClientSpecification<Own>,

@@ -51,8 +51,8 @@ export function noVerdictLine({ members, notices = [], sees }: ViewJson): string
 }
 
 /**
- * Returns a summary that fits on one screen: the headline of every finding, but the explanation and
- * steps of only the first.
+ * Returns a short summary: the headline of every finding, but the explanation and steps of only the
+ * first.
  */
 export function briefLines(view: ViewJson, now: number, paint: Paint, width: number): string[] {
   const findings = findingsOf(view)

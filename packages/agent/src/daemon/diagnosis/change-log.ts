@@ -14,8 +14,8 @@ const flappingMs = 600_000
 const flappingSuspicions = 5
 const flappingFailures = 2
 /**
- * A failure must last this long to count as flapping. A shorter failure is caused by an outdated
- * report from a member that was itself cut off.
+ * A failure must last longer than this to count as flapping. A shorter failure is usually caused by
+ * an outdated report from a member that was itself cut off.
  */
 const awayMs = 3_000
 /**

@@ -29,7 +29,8 @@ const isolationCheckMs = 1_000
  */
 const maxSilentChecks = 5
 /**
- * How many members the agent asks when it checks whether it is cut off. A single answer is enough.
+ * The maximum number of members that the agent asks when it checks whether it is cut off. A single
+ * answer is enough.
  */
 const maxAskedAtOnce = 8
 /**
@@ -226,8 +227,8 @@ export class Diagnosis implements Disposable {
     const members = knownMembers(list, failures, now)
     const known = new Set(members.map(({ name }) => name))
     for (const name of this.processes.keys()) if (!known.has(name)) this.processes.delete(name)
-    // If no peer answers, probe the ports of all of them, not only of those that gossip already
-    // suspects.
+    // If there are at least two peers and none answers, probe the ports of all of them, not only of
+    // those that gossip already suspects.
     const isSilence = names.length > 1 && received.size === 0
     const targets = members.filter(
       ({ isSuspectOrFailed, name }) =>
@@ -305,7 +306,8 @@ export class Diagnosis implements Disposable {
       this.parts.failures.adopt(member, now - sinceMs, lastSeen)
     }
     // Only a temporary agent (visitor) adopts failures from the application's processes. Those
-    // processes never forget a failure, so a long-running agent would list dismissed members again.
+    // processes do not learn that a member was dismissed, so a long-running agent would list
+    // dismissed members again.
     if (this.parts.isVisitor !== true) return
     for (const { name: failed, at, sinceMs } of sees) {
       if (at === undefined) continue

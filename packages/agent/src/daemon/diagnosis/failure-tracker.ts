@@ -27,14 +27,18 @@ export interface FailureTrackerOptions {
     'allMembers' | 'keyring' | 'local' | 'member' | 'members' | 'on'
   >
   readonly forgetAfterMs: number
-  /** Called when a failed member is dismissed, expires, or loses its address to another member. */
+  /**
+   * Called when a failed member is dismissed, expires, loses its address to another member, or is
+   * dropped because of `maxFailures`.
+   */
   readonly onForgotten: (member: MemberJson) => void
   readonly now?: () => number
 }
 
 /**
- * Remembers failed members until they return or are dismissed. The protocol forgets them after a
- * minute, but an operator who looks an hour later must still see which members are missing.
+ * Remembers failed members until they return, are dismissed, or expire after `forgetAfterMs`. The
+ * protocol soon forgets them, but an operator who looks an hour later must still see which members
+ * are missing.
  *
  * Without a gossip key, member names can be forged. In that case, a member that never answered a
  * probe is forgotten when the protocol forgets it.
@@ -55,8 +59,8 @@ export class FailureTracker implements Disposable {
    */
   private readonly heard = new Map<string, number>()
   /**
-   * The members that we have suspected since we last received any ack. Bound: one entry per member
-   * that the gossip protocol knows.
+   * The members that we have suspected since our last successful probe. Bound: each entry takes a
+   * failed probe, and the next successful probe clears the set.
    */
   private readonly silent = new Set<string>()
 

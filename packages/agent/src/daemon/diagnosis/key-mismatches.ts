@@ -30,7 +30,8 @@ export class KeyMismatches {
 
   /**
    * Returns the current mismatches. A host that has since answered a probe is left out, because its
-   * key or label was corrected.
+   * key or label was corrected. A host that has caused no warning for `warningLastsMs` is left out
+   * too.
    */
   report(heardAt: (mismatch: Mismatch) => number): Report['strangers'] {
     const now = Date.now()

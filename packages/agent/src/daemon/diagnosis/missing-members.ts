@@ -14,7 +14,7 @@ export interface MissingMember {
   readonly agree: number
   readonly of: number
   readonly reach: Reachability
-  /** True if a majority of the observers has not declared the member failed yet. */
+  /** True unless a majority of the observers that know the member has declared it failed. */
   readonly isSuspect: boolean
 }
 

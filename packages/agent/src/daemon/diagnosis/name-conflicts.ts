@@ -11,7 +11,7 @@ interface Conflict extends Target {
   readonly lastAt: number
 }
 
-/** Tracks processes that use the name of another member, until they end. */
+/** Tracks processes that use the name of another member, for as long as the conflict lasts. */
 export class NameConflicts implements Disposable {
   private readonly list: Pick<AgentMemberlist, 'member' | 'on'>
   private readonly portProbe: Pick<PortProbe, 'probe' | typeof Symbol.dispose>
@@ -38,8 +38,8 @@ export class NameConflicts implements Disposable {
   }
 
   /**
-   * Forgets the conflicts whose process has exited. We have to probe the ports, because these
-   * processes are not members, so gossip does not report their exit.
+   * Forgets the conflicts whose process has exited or cannot be reached. We have to probe the
+   * ports, because these processes are not members, so gossip does not report their exit.
    */
   async probe(): Promise<void> {
     const found = await this.portProbe.probe([...this.known.values()])

@@ -1,7 +1,8 @@
 // `doctor` must report every fault that the agent itself knows of. So every reason why the agent is
-// unready, and every warning that still applies, goes into the agent's report as a *problem*. A new
-// reason or warning is shown without any change here. `problem-verdicts.ts` turns the problems into
-// verdicts (faults) and notices (minor findings).
+// unready goes into the agent's report as a *problem*. So does every warning that still applies,
+// unless it is diagnosed separately or is harmless (see `recent-warnings.ts`). A new reason or
+// warning is shown without any change here. `problem-verdicts.ts` turns the problems into verdicts
+// (faults) and notices (minor findings).
 
 import type { KeyValueStore } from '@hearsay/kv'
 import type { MemberlistWarning } from '@hearsay/memberlist'

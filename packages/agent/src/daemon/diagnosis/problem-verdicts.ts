@@ -1,7 +1,8 @@
 // Turns the problems that agents report about themselves into findings. A definite fault becomes a
 // verdict, which makes `doctor` exit with 1. A problem that may be intended or temporary becomes a
-// notice. A problem is left out only if a verdict already explains it, or if it is about a member
-// that is suspected or has failed.
+// notice, unless a definite fault has the same code. A problem is left out if a verdict already
+// explains it, or if it no longer applies, for example because it is about a member that is
+// suspected or has failed.
 
 import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
 import { namesText } from '../../output/names-text.ts'

@@ -47,10 +47,10 @@ const problemSchema = z.object({
 export type Problem = z.infer<typeof problemSchema>
 
 /**
- * One member's report on itself and the other members. Times are sent as ages, because clocks may
- * differ. The report comes from the network, so every list has a maximum length. The field names
- * must stay as they are, because earlier releases use them. An application's process fills in only
- * some fields.
+ * One member's report on itself and the other members. Most times are sent as ages, because clocks
+ * may differ. The report comes from the network, so every list has a maximum length. The field
+ * names must stay as they are, because earlier releases use them. An application's process fills in
+ * only some fields.
  */
 export const reportSchema = z.object({
   now: z.number(),

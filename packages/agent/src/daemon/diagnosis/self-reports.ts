@@ -6,12 +6,15 @@ import type { Report } from './report.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'
 
 /**
- * A member whose clock is off by more than this is reported as a fault. A smaller offset is
- * harmless.
+ * A member whose clock is off by more than this, beyond the error of the measurement, is reported
+ * as a fault. A smaller offset is tolerated.
  */
 const clockMs = 5_000
 
-/** Returns the verdicts that follow from what members report about their own state. */
+/**
+ * Returns the verdicts on faults that members report directly, about themselves or about others,
+ * such as a name conflict, a wrong clock or a full store.
+ */
 export function selfReports(snapshot: Snapshot): VerdictJson[] {
   return [
     ...nameConflicts(snapshot),

@@ -24,8 +24,9 @@ export function findingsOf(snapshot: Snapshot): Findings {
 }
 
 /**
- * Returns the faults (verdicts) that are diagnosed for the members, worst first. A suspected member
- * gets no verdict, because most suspicions are refuted.
+ * Returns the faults (verdicts) that are diagnosed for the members, worst first. A suspicion alone
+ * gives no verdict, because most suspicions are refuted. `missingMembers` makes an exception if
+ * several hosts do not answer.
  */
 export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
   const unreadable = unreadableMembers(snapshot)

@@ -262,7 +262,8 @@ export function savedMemberOf(entry: string): { readonly name: string; readonly 
 
 /**
  * Returns the member's join address. It includes the name, so that another process at the same
- * address is not mistaken for this member.
+ * address is not mistaken for this member. A name with a slash is left out, because the slash
+ * separates the name from the address.
  */
 function joinText({ name, host, port }: Member): string {
   const address = addressText(host, port)

@@ -18,8 +18,9 @@ export type Guard = (head: RequestHead, access: RouteAccess) => void
  * browser can send requests to the agent, so these rules apply:
  * - A page whose own domain resolves to this address (DNS rebinding) is recognized by its Host
  *   header. It cannot know the token, so if a token is required, any Host header is accepted.
- * - Any other page is recognized by its Origin or Sec-Fetch-Site header. It is refused unless the
- *   operator allowed its origin.
+ * - Any other page is recognized by its Origin or Sec-Fetch-Site header. Unless the operator
+ *   allowed its origin, a request with its Origin header is refused, and so is any write. A plain
+ *   link to a route that only reads still works.
  * - A GET that writes is refused if it comes from a link, image, form or prefetch of another page,
  *   or if the browser does not say where it comes from. It works from the address bar.
  * - If the agent has a token, every route that is not `open` requires it. The comparison takes

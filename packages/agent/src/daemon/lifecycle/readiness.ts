@@ -72,8 +72,9 @@ export class Readiness {
    */
   private readonly failed = new Set<string>()
   /**
-   * Whether the store has caught up with the members that were present when this agent joined. From
-   * then on, the store never lags far behind.
+   * Whether the store has caught up with the members that were present when this agent joined.
+   * While this is true, a lag of the store does not make the agent unready, because it is normally
+   * short. Being cut off resets it.
    */
   private hasCaughtUp = false
   /** When the first other member appeared while this agent was joining. */

@@ -109,7 +109,10 @@ type Verdicts = () => Promise<readonly Pick<VerdictJson, 'code' | 'members' | 's
 
 type Samples = readonly (readonly [labels: Readonly<Record<string, string>>, value: number])[]
 
-/** The Prometheus metrics for `GET /metrics`. All values are read at the time of the scrape. */
+/**
+ * The Prometheus metrics for `GET /metrics`. The values are read at the time of the scrape, but the
+ * diagnosed faults (verdicts) may come from a cache.
+ */
 export class Metrics {
   private readonly registry = new Registry()
 

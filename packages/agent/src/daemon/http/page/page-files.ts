@@ -36,7 +36,10 @@ export class PageFiles {
   /** The files by URL path, such as `/assets/index-4f2a.js`. `index.html` is at `/`. */
   private readonly files = new Map<string, PageFile>()
 
-  /** @param folder the output of Vite. If it is undefined, missing or empty, there is no page. */
+  /**
+   * @param folder the output of Vite, which must exist. If it is undefined or empty, there is no
+   * page.
+   */
   constructor(folder: string | undefined) {
     if (folder === undefined) return
     for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {

@@ -55,7 +55,7 @@ export function clusterRoutes(agent: AgentServices): Route[] {
       call: 'POST /v1/broadcast',
       summary: 'Gossip a message to some of the members',
       query: broadcastQuery,
-      // This is the largest packet size that the settings allow.
+      // This is the largest payload of a UDP packet.
       body: { maxBytes: 65_507 },
       answer: {
         status: 202,

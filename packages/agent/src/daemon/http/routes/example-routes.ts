@@ -17,8 +17,8 @@ const textHeaders = { ...empty.headers, 'content-type': 'text/plain; charset=utf
 
 /**
  * The three routes of the well-known Go example, with its status codes and texts. As in Go, no
- * response says whether the key existed. Unlike Go, we refuse keys that we cannot store, such as
- * the empty key.
+ * response says whether the key existed. Unlike Go, `/add` refuses keys that the store cannot hold,
+ * such as the empty key in the native store.
  */
 export function exampleRoutes(agent: AgentServices): Route[] {
   const { store } = agent

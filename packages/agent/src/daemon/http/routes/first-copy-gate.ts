@@ -10,9 +10,10 @@ import type { AgentServices } from './agent-services.ts'
 const incomplete = { [incompleteHeader]: 'true' }
 
 /**
- * Wraps routes so that requests wait until a starting agent has copied the other members' keys.
- * Otherwise a key that is not copied yet would be reported as missing. A response that is sent
- * before the copy is complete gets the header `Hearsay-Incomplete`.
+ * Wraps routes so that requests that depend on existing keys wait, for a limited time, until a
+ * starting agent has copied the other members' keys. Otherwise a key that is not copied yet would
+ * be reported as missing. A response that is sent before the copy is complete gets the header
+ * `Hearsay-Incomplete`.
  */
 export function afterFirstCopy(copy: FirstCopy, routes: readonly Route[]): Route[] {
   return routes.map((route) => {
@@ -35,7 +36,10 @@ export function afterFirstCopy(copy: FirstCopy, routes: readonly Route[]): Route
   })
 }
 
-/** Whether the request depends on existing keys. An unconditional write does not. */
+/**
+ * Whether the request depends on existing keys. An unconditional put or an import does not, but a
+ * delete does.
+ */
 function readsStore({ method, path }: Route, head: RequestHead): boolean {
   return method === 'PUT' ? isConditional(head) : path !== '/add' && path !== '/v1/import'
 }

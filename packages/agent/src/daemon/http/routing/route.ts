@@ -70,8 +70,8 @@ export interface Route extends RouteDefinition<z.ZodType, z.ZodType> {
   readonly method: string
   readonly path: string
   /**
-   * Validates the input and calls the handler. It returns synchronously if the handler does, which
-   * speeds up the most common request: reading a key.
+   * Validates the input and calls the handler. It returns synchronously if the route has no request
+   * body and the handler is synchronous, which speeds up the most common request: reading a key.
    */
   readonly run: (
     exchange: HttpExchange,

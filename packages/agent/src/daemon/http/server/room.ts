@@ -24,9 +24,9 @@ interface WaitingRequest {
 
 /**
  * Shares a fixed amount of memory among request bodies and large responses. One body may take at
- * most half of the free memory, so there is always room for small ones. If a body does not fit, its
- * request waits, and its bytes stay in the network. While any request waits, very slow clients are
- * disconnected.
+ * most half of the free memory, so that large bodies leave room for small ones. If a body does not
+ * fit, its request waits, and its bytes stay in the network. While any request waits, very slow
+ * clients are disconnected.
  */
 export class Room {
   private readonly held = new Set<Reservation>()
