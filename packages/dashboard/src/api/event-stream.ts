@@ -25,7 +25,10 @@ export type StreamState =
       readonly problem: ApiProblem
       readonly retryAt: number
     }
-  /** The agent refused the request with a client error, so retrying would not help. */
+  /**
+   * The agent refused the request with a client error other than 408 or 429, so retrying would not
+   * help.
+   */
   | { readonly phase: 'refused'; readonly problem: ApiProblem }
   | { readonly phase: 'stopped' }
 

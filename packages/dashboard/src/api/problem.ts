@@ -3,7 +3,7 @@ import { objectOf } from '../logic/json.ts'
 /** Why a call failed: the agent's `application/problem+json`, or why there was no answer. */
 export class ApiProblem extends Error {
   override readonly name = 'ApiProblem'
-  /** The HTTP status, or 0 if there was no response. */
+  /** The HTTP status, or 0 if there was no response or its JSON could not be read. */
   readonly status: number
   readonly code: string
   readonly hint: string | undefined
