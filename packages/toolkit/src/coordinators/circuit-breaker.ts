@@ -18,8 +18,8 @@ const WAIT_MS = 250
 const outagePauseMs = (lastedMs: number): number => Math.min(Math.max(50, lastedMs / 20), 2_000)
 
 /**
- * The pause between attempts after a refused login. It doubles each time, because MySQL bans a host
- * after 100 aborted logins in a row.
+ * The pause between attempts after a refused login. It doubles each time, up to a minute, because
+ * MySQL bans a host after 100 aborted logins in a row.
  */
 export const refusalPauseMs = (lastedMs: number): number =>
   Math.min(Math.max(500, lastedMs), 60_000)
@@ -63,8 +63,8 @@ export class CircuitBreaker {
 
   /**
    * Runs a call. Unless it has to wait, the call starts before this method returns.
-   * @param isUrgent True for renewals. They are few, so they skip the pause unless the server
-   * refuses our login.
+   * @param isUrgent True for renewals and other calls that cannot wait. They are few, so they skip
+   * the pause unless the server refuses our login or settings.
    */
   async run<Result>(
     call: () => Promise<Result>,

@@ -7,8 +7,9 @@ import { HearsayError } from '../common/errors.ts'
 export const LONGEST_CLAIM_MS = 1_000 * 365 * 86_400_000
 
 /**
- * Escapes everything but printable ASCII, and keeps different names different. Databases reject or
- * change NUL, lone surrogates, and characters that their encoding lacks.
+ * Escapes backslashes and everything that is not printable ASCII, and keeps different names
+ * different. Databases reject or change NUL, lone surrogates, and characters that their encoding
+ * lacks.
  */
 export function storedName(name: string): string {
   return name.replace(/[^ -~]|\\/g, (unit) => {

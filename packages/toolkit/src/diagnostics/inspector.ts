@@ -13,8 +13,8 @@ import { TopicTraffic } from './topic-traffic.ts'
 import { reportVisibility } from './visibility.ts'
 
 /**
- * Constructs the diagnostic services. Each sends an operator's requests to other members, and
- * answers the same requests from them.
+ * Constructs the diagnostic services. Most of them send an operator's requests to other members,
+ * and answer the same requests from those members.
  */
 export class Inspector {
   readonly jobs: JobRuns

@@ -181,8 +181,8 @@ export class JobRuns {
   }
 
   /**
-   * Returns the key that already holds this run, or else the key of the job's oldest run. Returns
-   * undefined if all stored runs are newer.
+   * Returns the key that already holds this run, or else an unused key of the job, or else the key
+   * of its oldest run. Returns undefined if every key holds a newer run.
    */
   private keyFor({ job, scheduledAt, outcome }: RunRecord): string | undefined {
     const { map } = this

@@ -27,7 +27,10 @@ export interface ReportSources {
   readonly jobs: JobRuns
 }
 
-/** Lists the locks, singletons, objects and job runs of this process that match the query. */
+/**
+ * Lists this process's locks, singletons and objects that match the query, and the matching job
+ * runs of all processes.
+ */
 export async function ownReport(
   node: ClusterNode,
   { leasing, objects, jobs }: ReportSources,

@@ -16,8 +16,10 @@ export interface Survey<Answer> {
 }
 
 /**
- * Sends a request to all members at once, this one included. Resolves with the names of the members
- * that did not answer in time, or run a release without the request. It never rejects.
+ * Sends a request at once to all members except visitors, this one included. Resolves with the
+ * names of the members that gave no valid answer in time, or run a release without the request.
+ * Members that left meanwhile, and agents without the handler, are not named. A failed request does
+ * not make it reject.
  */
 export async function askEveryone<Answer>(
   node: ClusterNode,

@@ -6,7 +6,10 @@ import type { ClusterNode } from '../node/node.ts'
 const SEES = 'hearsay:sees'
 /** The maximum number of failed members to report. Beyond it, the oldest failure is forgotten. */
 const MAX_LOST = 1_000
-/** The report lists the known members by name only up to this number, as an agent's report does. */
+/**
+ * The report omits the names of the known members if there are more than this many, as an agent's
+ * report does.
+ */
 const MAX_KNOWN = 256
 
 /**

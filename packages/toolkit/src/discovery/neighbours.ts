@@ -79,8 +79,8 @@ export class Neighbours {
   }
 
   /**
-   * The ports to avoid, because the processes of another checkout of the application are still
-   * trying to reach a crashed peer there.
+   * The ports to avoid, because the processes of another checkout or application are still trying
+   * to reach a crashed peer there.
    */
   get awaitedPorts(): number[] {
     try {

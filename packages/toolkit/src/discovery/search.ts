@@ -81,7 +81,7 @@ interface Poll {
    * non-loopback address refused the connection.
    */
   refusedSince?: number | undefined
-  /** The start time of the last round that reached every listed address. */
+  /** The start time of the last round that reached every listed non-loopback address. */
   reachedAllAt?: number
   isWaiting?: boolean
   /** Cancels the running lookup, or the wait for the next one. */

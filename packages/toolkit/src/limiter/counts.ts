@@ -115,7 +115,8 @@ const MAX_TOMBSTONES = 100_000
 
 /**
  * The fixed-window counters of the keys that this process owns. A key's window starts with its
- * first take, and lasts for that take's `windowMs`. Refused takes are not counted.
+ * first counted take, and lasts for that take's `windowMs` unless an `extend` or a reset moves its
+ * end. Refused takes are not counted.
  */
 export class Counts {
   readonly entries: Expiring<Window>

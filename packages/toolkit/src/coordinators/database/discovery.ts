@@ -25,7 +25,7 @@ export interface MemberTable {
    */
   register(instance: string, address: string, signal: AbortSignal): Promise<MemberRow[]>
   /**
-   * Ends the open transactions that called `fence` for a lease that has since expired. It is called
+   * Ends the idle transactions that called `fence` for a lease that has since expired. It is called
    * after a lookup, and the lookup must not wait for it to finish.
    */
   endFences?(signal: AbortSignal): Promise<void>

@@ -72,7 +72,7 @@ interface Job<Connection> {
  * the existing ones.
  */
 export class Pool<Connection extends PooledConnection> {
-  /** Why the database last refused a connection. Cleared when it accepts one. */
+  /** Why the last attempt to open a connection failed. Cleared when an attempt succeeds. */
   refusal: { readonly error: unknown; readonly since: number; readonly at: number } | undefined
   /** Why statements were blocked when one was last cancelled. Cleared when a statement succeeds. */
   obstacle: string | undefined
@@ -107,7 +107,10 @@ export class Pool<Connection extends PooledConnection> {
     this.warn = warn
   }
 
-  /** Runs work on a connection. If one is idle, the work starts before this method returns. */
+  /**
+   * Runs work on a connection. If one is idle and not reserved for urgent work, the work starts
+   * before this method returns.
+   */
   run<Result>(
     work: (connection: Connection) => Promise<Result>,
     signal: AbortSignal,

@@ -13,8 +13,8 @@ export interface SqlConnection<Query> extends PooledConnection {
 export type Send<Query> = <Row>(query: Query) => Promise<Row[]>
 
 /**
- * A result row. All values are strings, however the application has configured its driver's type
- * parsers.
+ * A result row. All values except NULL are strings, however the application has configured its
+ * driver's type parsers.
  */
 export type Row<Column extends string> = Readonly<Record<Column, string>>
 

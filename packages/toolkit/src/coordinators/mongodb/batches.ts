@@ -32,7 +32,10 @@ interface Upsert {
   readonly blank?: Document
 }
 
-/** Updates these documents, and creates those that are missing. Returns whether any has changed. */
+/**
+ * Updates these documents, and creates those that are missing. Returns false only if no document
+ * has changed.
+ */
 export async function upsertAll(
   collection: Collections['leases'],
   { ids, update, options, blank }: Upsert,

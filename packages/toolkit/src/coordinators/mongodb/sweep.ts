@@ -15,8 +15,8 @@ export const TOKEN_FLOOR = 'token floor'
 const BATCH_DOCUMENTS = 100
 
 /**
- * Deletes the expired documents of all applications, since a retired application cannot delete its
- * own.
+ * Deletes the documents that expired more than `CLAIM_RETENTION_MS` ago. It covers all
+ * applications, since a retired application cannot delete its own.
  */
 export async function sweep(database: Database, signal: AbortSignal): Promise<void> {
   const hello = await database.run(({ db }) => db.command({ hello: 1 }), signal)

@@ -12,7 +12,7 @@ const OTHERS = `
 
 /**
  * Warns once about each other database on the server in which a process of this application is
- * running.
+ * running. It checks at most `MAX_DATABASES` databases.
  */
 export async function checkOtherDatabases(
   database: Database,

@@ -20,7 +20,8 @@ class HiddenCertificateError extends Error {}
 
 /**
  * Adjusts a client that has not read the server's greeting yet.
- * @returns whether a login that failed with an error should be repeated without the adjustment
+ * @returns a function that says whether a login that failed with the given error should be repeated
+ * without the adjustment
  */
 export function adjustTls(client: Client, options: ConnectionOptions): (error: unknown) => boolean {
   const { ssl, host = '' } = options

@@ -13,8 +13,9 @@ const EXAMPLE = 'mysql://user:password@host:3306/database'
 const ONE_HOST =
   'MySQL as a coordinator takes one host, not several hosts: use a name or a proxy that leads to the primary.'
 /**
- * The URL parameters that are passed on to mysql2 because they affect the login. The rest only
- * affect the application's own queries.
+ * The URL parameters that are passed on to mysql2 because they affect the login. `socket` and the
+ * parameters for the TLS mode and CA file are translated instead. The rest are ignored, because
+ * they are meant for the application's own queries.
  */
 const PASSED_ON = [
   'ssl',

@@ -39,8 +39,9 @@ export interface Candidates {
 /**
  * Returns the schemas to try. The default search path normally wins over one that was SET on this
  * session. But a pooler may set a search path on purpose, and version 0.5 followed any path. So the
- * session's path wins if the application already uses the tables there. It is also the last resort
- * if the role may use no other schema.
+ * session's path wins if the startup options name its schema, if the application is running there,
+ * or if the application has rows there and none in the default path's schema. It is also the last
+ * resort if the role may use no other schema.
  * @param options the connection's startup options, which a pooler may apply with SET
  */
 export async function candidateSchemas(

@@ -27,7 +27,8 @@ const statement: Statement = (schema) => ({
 })
 
 /**
- * Deletes the expired rows of all applications, since a retired application cannot delete its own.
+ * Deletes the rows that expired more than `CLAIM_RETENTION_MS` ago. It covers all applications,
+ * since a retired application cannot delete its own.
  */
 export async function sweep(database: Database, signal: AbortSignal): Promise<void> {
   for (;;) {

@@ -51,8 +51,9 @@ interface Call {
 
 const SHORTEST_WAIT_MS = 1_000
 /**
- * Stores forget expired claims after `CLAIM_RETENTION_MS`. A call that waited longer than this
- * could miss the claim that another process won for the same run of the job.
+ * The longest default timeout, and also the longest that a call waits beyond its `ttlMs`. Stores
+ * forget expired claims after `CLAIM_RETENTION_MS`, so a call that waited longer than that beyond
+ * its `ttlMs` could miss the claim that another process won for the same run of the job.
  */
 const LONGEST_WAIT_MS = CLAIM_RETENTION_MS - 10_000
 /**

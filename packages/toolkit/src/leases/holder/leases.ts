@@ -27,8 +27,8 @@ const STEP_SHARE = 0.4
 export type Decision = Holding | undefined | string
 
 /**
- * Checks that the process may have one more lock or singleton. Their number is limited because all
- * leases are renewed in one call to the store.
+ * Checks that the process may have one more lock or singleton. The number of each is limited
+ * because all leases are renewed in one call to the store.
  * @throws HearsayError ERR_OVERLOAD if `count` has reached the limit
  */
 export function checkRoom(count: number, what: string): void {
@@ -273,8 +273,8 @@ export class Leases implements Feature, Holder {
     const isDue =
       this.isUrgent || now >= since + renewalIntervalMs(this.backend.leaseMs, this.node.leaseMs)
     // If the event loop was blocked while a renewal was in flight, that renewal extends the leases
-    // only from before the block, which may not be enough to keep them. Send a new renewal without
-    // waiting for the reply.
+    // only from before the block, which may not be enough to keep them. So if the peers take part
+    // in decisions, send a new renewal without waiting for the reply.
     const isStale = this.backend.involvesPeers && now > this.renewedAt + this.backend.leaseMs / 3
     const mayRenew = this.renewals === 0 || isStale || wasBusy
     if (isDue && live.length > 0 && mayRenew) void this.renew(live)

@@ -7,7 +7,10 @@ export class LockRequest {
   /** The lock's name at the store. */
   readonly leaseName: string
   readonly ifAvailable: boolean
-  /** When the application made the `lock` call for which this request was created. */
+  /**
+   * When the `lock` call for which this request was created began to wait. If the call had to
+   * request the lock again, this is the time of that retry.
+   */
   readonly calledAt: number
   /** That call's place in the polling order, as returned by `LockOrder.enqueue`. */
   readonly place: number

@@ -14,13 +14,13 @@ import { nameOf } from './protocol.ts'
  */
 const SILENT_MS = 700
 /**
- * How long a leaving acceptor waits for a change of epoch that is under way, and how long a joining
- * process waits to become an acceptor.
+ * How long a leaving acceptor waits while the epoch is changing or holders renew their leases with
+ * it. It is also how long a joining process waits to become an acceptor.
  */
 const CHANGE_MS = 3_000
 /**
- * How long a leaving process waits if it has the only copy of a claim. This outlasts a network
- * outage that is too short for gossip to notice.
+ * How long a leaving process waits for copying to make progress if it has the only copy of a claim.
+ * This outlasts a network outage that is too short for gossip to notice.
  */
 const OUTAGE_MS = 10_000
 /**
@@ -29,8 +29,9 @@ const OUTAGE_MS = 10_000
  */
 const RESYNC_MS = 1_500
 /**
- * How long a leaving process searches for a new process. This covers an outage of under 5 s, the
- * next round of discovery, and the arrival of the new process's state.
+ * How long a leaving process searches for a new process, unless `drainTimeoutMs` is shorter. This
+ * covers an outage of under 5 s, the next round of discovery, and the arrival of the new process's
+ * state.
  */
 const NEWCOMER_MS = 7_000
 const OFFER_INTERVAL_MS = 250

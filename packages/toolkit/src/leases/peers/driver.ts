@@ -23,7 +23,10 @@ import {
   UNKNOWN_INSTANCE,
 } from './protocol.ts'
 
-/** The maximum number of claims that an acceptor remembers, including recently expired claims. */
+/**
+ * The leader refuses claims of new keys once its log has this many keys, including those of
+ * recently expired claims. Copies of claims are limited only by memory.
+ */
 export const MAX_CLAIMS = 2_000_000
 /**
  * The fraction of the memory share that each kind of state must leave free. So a full claim log does
@@ -215,7 +218,10 @@ export class Driver implements Feature, Host {
     )
   }
 
-  /** Passes the epochs that leaders announce to the machine, including those announced earlier. */
+  /**
+   * Passes each epoch history that another process announces to the lease state machine, including
+   * the histories that were announced before this call.
+   */
   private watchEpochs(): void {
     const { node } = this
     const announced = (member: string, _id: string, history: History | undefined): void => {

@@ -25,8 +25,8 @@ const PER_ENVELOPE = 200
 
 /**
  * Sends and receives the state machine's messages. The messages for one recipient from one turn of
- * the event loop travel in one envelope. Lock messages travel as a binary frame instead, if the
- * link to the recipient supports that.
+ * the event loop travel together, in envelopes of up to `PER_ENVELOPE` messages. A batch of only
+ * lock messages travels as a binary frame instead, if the link to the recipient supports that.
  */
 export class Mailbox {
   private readonly node: ClusterNode

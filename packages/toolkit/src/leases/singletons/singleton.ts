@@ -23,11 +23,14 @@ export const SINGLETON = 'singleton:'
  */
 type Role = 'waits' | 'runs' | 'ends'
 
-/** How long the next run waits for an aborted run that does not finish. */
+/**
+ * How long the next run waits for an aborted run that does not finish. The aborted run keeps its
+ * lease for `drainTimeoutMs` instead, if that is longer.
+ */
 const OVERSTAY_MS = 10_000
 /**
- * The preferred process's head start for taking a free singleton. After that, the other processes
- * try too.
+ * The preferred process's head start for taking a free singleton. The other processes try too once
+ * the singleton has had no holder for one lease length plus this time.
  */
 const HEAD_START_MS = 1_500
 const LONGEST_PAUSE_MS = 30_000
@@ -74,7 +77,7 @@ export class Singleton {
 
   /**
    * The process that announces that it runs the singleton, unless that process is unreachable or
-   * stuck.
+   * stuck. A process of version 0.1 counts even if it is unreachable.
    */
   get holder(): Process | undefined {
     return this.node.view.active.find((each) => this.roleOf(each) === 'runs' && this.isHeard(each))

@@ -22,7 +22,7 @@ export interface SingletonStats {
 
 /**
  * Stops a singleton in this process. The promise resolves when the run has ended and the lease is
- * released.
+ * released. It waits for the run for at most `drainTimeoutMs`, or 10 s if that is longer.
  */
 export type StopSingleton = (() => Promise<void>) & Disposable & AsyncDisposable
 

@@ -9,8 +9,8 @@ const JUMP_MS = 250
 
 /**
  * The clock by which a holder decides that its leases have ended. The monotonic clock stops while a
- * machine is suspended, so every forward jump of the wall clock is added to it. Backward jumps are
- * ignored.
+ * machine is suspended, so every forward jump of the wall clock by more than `JUMP_MS` is added to
+ * it. Backward jumps are ignored.
  */
 export class HolderClock {
   private readonly clock: Clock

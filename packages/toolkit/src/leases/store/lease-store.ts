@@ -22,7 +22,11 @@ export interface ClaimRequest extends LeaseRequest {
 /** How long a store remembers an expired claim. No request has a greater `ageMs`. */
 export const CLAIM_RETENTION_MS = 100_000
 
-/** The maximum number of leases in one call to a store. */
+/**
+ * The maximum number of locks in a process, of its singletons, and of the leases in one call that
+ * acquires or releases them. A renewal can name more leases, because it covers all locks,
+ * singletons and objects of the process.
+ */
 export const MAX_NAMES = 5_000
 
 /**
@@ -87,6 +91,9 @@ export interface LeaseStore {
 /** The argument that the work of a lock or a singleton receives. */
 export interface Lease extends Grant {
   readonly name: string
-  /** Aborts when the lease is lost, before any other process can get it. */
+  /**
+   * Aborts when the lease is lost, before any other process can get it. A singleton's signal also
+   * aborts when the singleton is stopped.
+   */
   readonly signal: AbortSignal
 }

@@ -8,8 +8,8 @@ import { MISSED_CLAIMS, NEWCOMER_WAIT, SPLIT_WAIT, STORE, usesPeers } from '../p
 import { type Report, UnregisteredMembers } from './unregistered.ts'
 
 /**
- * The lease length to assume for releases that do not gossip theirs. It is the longest default of
- * any coordinator.
+ * The lease length to assume for releases that do not gossip theirs, unless our own is longer. It
+ * is the longest default of any coordinator.
  */
 const ASSUMED_LEASE_MS = 15_000
 /**

@@ -12,8 +12,8 @@ export interface ChoiceParts {
 const FIVE_FROM = 7
 
 /**
- * The number of acceptors to aim for: three or five, or more if that is needed for `minimum`
- * acceptors to be a majority.
+ * The number of acceptors to aim for: three or five, or more if that is needed for a majority to
+ * have `minimum` acceptors.
  */
 export function acceptorCount(processes: number, minimum: number): number {
   return Math.max(processes >= FIVE_FROM ? 5 : 3, 2 * minimum - 1)

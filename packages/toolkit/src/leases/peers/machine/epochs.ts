@@ -37,7 +37,7 @@ export function begunOf({ open, current }: History): Epoch | undefined {
 }
 
 /**
- * The number of votes needed for a renewal, a grant or a claim. Grants and claims always include
+ * The minimum number of votes for a renewal, a grant or a claim. Grants and claims always include
  * the leader's vote, so any two of their quorums overlap.
  */
 export function halfOf({ acceptors, minimum }: Epoch): number {
@@ -54,7 +54,7 @@ export function majorityOf({ acceptors }: Epoch): number {
 
 /**
  * Epoch numbers grow in multiples of this step. The remainder is a hash of the proposer's id, so
- * that concurrent proposals get different numbers.
+ * that concurrent proposals get different numbers unless their hashes collide.
  */
 const STEP = 2 ** 20
 

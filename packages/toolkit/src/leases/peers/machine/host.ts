@@ -46,8 +46,8 @@ export interface Host {
   /** The minimum number of acceptors that a decision needs. */
   minimum(): number
   /**
-   * All processes, including this one. The oldest come first, and those that are still joining come
-   * last.
+   * All processes that take part in the vote, including this one. The oldest come first. Those that
+   * are still joining, or whose failure is unconfirmed, come last.
    */
   peers(): readonly Peer[]
   /**

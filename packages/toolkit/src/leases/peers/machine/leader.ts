@@ -18,7 +18,10 @@ const MAX_LEASE_BYTES = 10 * 2 ** 20
  * For a larger quorum, sending to all acceptors at once is faster.
  */
 const LONGEST_CHAIN = 3
-/** How often the leader asks the holder of a contended lease whether it still holds the lease. */
+/**
+ * How often the leader asks the holder of a contended lease whether it still holds the lease, and
+ * how often it compares its leases with the tokens from the other side of a network split.
+ */
 const CHECK_INTERVAL_MS = 1_000
 
 /**

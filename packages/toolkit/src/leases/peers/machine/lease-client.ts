@@ -78,8 +78,9 @@ interface Renewal {
 }
 
 /**
- * The maximum age of a grant that waited in the queue. If the work blocks the event loop
- * immediately, it only keeps its lease if the grant was this fresh.
+ * If the first grant of a queued request is older than this, the request is sent again to get a
+ * fresher grant. Work that blocks the event loop immediately only keeps its lease if the grant was
+ * this fresh. `isTooOld` allows other grants to be half a lease old.
  */
 const FRESH_MS = 300
 const RENEW_RETRY_MS = 300

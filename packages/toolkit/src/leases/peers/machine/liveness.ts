@@ -1,8 +1,6 @@
 import type { Host, Status } from './host.ts'
 
-/**
- * How long to wait for a silent process. Only the time in which this process was running counts.
- */
+/** How long to wait for a silent process. The wait starts again after this process has stalled. */
 const PATIENCE_MS = 10_000
 /** Gossip reports a process as stuck once its event loop has been blocked for this long. */
 const STUCK_AFTER_MS = 2_000

@@ -156,9 +156,10 @@ export interface Bodies {
   refuse: Pick<Acquire, 'owner' | 'ticket'> & { readonly isFull: boolean }
   release: Pick<Acquire, 'name' | 'owner' | 'ticket'>
   /**
-   * Asks an owner whether it still wants these leases. The owner replies with `release` or `held`.
-   * If an entry's token is higher than the token that the owner's work uses, the other side of a
-   * network split has since granted the same name.
+   * Asks an owner whether it still wants these leases. The owner replies with `release` for each
+   * lease that it has given up, and with `held` only if it was asked about a single lease. If an
+   * entry's token is higher than the token that the owner's work uses, the other side of a network
+   * split has since granted the same name.
    */
   check: { readonly leases: readonly LeaseEntry[] }
   held: { readonly name: string; readonly ticket: number }
