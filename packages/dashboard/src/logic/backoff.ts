@@ -2,7 +2,8 @@ const maxWaitMs = 15_000
 
 /**
  * Returns the delay before a retry. It doubles with each attempt (counted from 0), up to 15 s. A
- * jitter of up to 20 % keeps pages that lost the same agent from reconnecting all at once.
+ * jitter of up to 20 % in either direction is then applied, so that pages that lost the same agent
+ * do not reconnect all at once.
  * @param random a number from 0 up to 1
  */
 export function backoffMs(attempt: number, baseMs: number, random: number): number {

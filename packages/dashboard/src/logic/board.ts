@@ -51,7 +51,8 @@ type Members = ReadonlyMap<string, Member>
 
 /**
  * Builds the board's rows and columns. They are sorted by group and name, not by state, so that
- * members do not move around.
+ * members do not move around. Only in a cluster of more than `maxLines` members do unreachable
+ * members move, to rows of their own at the top.
  */
 export function boardOf(view: View, members: Members, countText: (count: number) => string): Board {
   const place = new Map(view.members.map((name) => [name, placeOf(name, members.get(name))]))
@@ -101,7 +102,7 @@ function memberRow(name: string, members: Members): BoardRow {
 
 /**
  * Builds the row for the members that one diagnosed fault (verdict) affects. The row is named after
- * metadata that only these members share, such as a rack.
+ * metadata that only these members share, such as a rack, or else after its first member.
  */
 function troubleRow(
   { members: names }: Verdict,

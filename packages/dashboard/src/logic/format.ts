@@ -1,4 +1,7 @@
-/** Formats numbers and times for display. English and Chinese use the same digits and units. */
+/**
+ * Formats numbers and times for display. English and Chinese use the same digits and units, except
+ * in time spans and dates.
+ */
 
 const byteUnits = ['B', 'kB', 'MB', 'GB', 'TB']
 

@@ -1,7 +1,7 @@
 // Reconstructs the states of the members over the last hour. An observer is a member that reports
 // how it sees the others. Agents also record each change, whereas other processes report only the
-// present state. A band is a period in which a member's state, as the majority of the observers saw
-// it, stayed the same.
+// present state. A band is a period in which a member's state stayed the same. That state combines
+// the views of all observers; see `kindOf`.
 import type { Changes, View } from '../api/types.ts'
 
 /**
@@ -51,8 +51,8 @@ export class Past {
 
   /**
    * @param now when the view was made, by the agent's clock
-   * @param onlyObserver the member whose observations to use. If it is undefined, the majority of
-   * the reporting members decides
+   * @param onlyObserver the member whose observations to use. If it is undefined, the observations
+   * of all reporting members are combined
    */
   constructor(view: View, { changes, startedAt }: Changes, now: number, onlyObserver?: string) {
     this.view = view
@@ -167,9 +167,10 @@ export class Past {
 }
 
 /**
- * Combines the states in which the reporting members see one member. The result is `lost` if a
- * majority of those that know the member consider it failed, and `doubted` if any considers it
- * failed or suspect.
+ * Combines the states in which the reporting members see one member. The result is `absent` if any
+ * of them has seen the member leave, or none has met it yet. Otherwise it is `lost` if a majority
+ * of those that know the member consider it failed, and `doubted` if any considers it failed or
+ * suspect.
  */
 function kindOf(seen: readonly ObservedState[]): Band['kind'] {
   const knowing = seen.filter((each) => each !== 'never' && each !== 'unknown')

@@ -24,7 +24,8 @@ interface ActionDialogProps {
 }
 
 /**
- * A dialog that asks for confirmation of an action, and stays open until the action has succeeded.
+ * A dialog that asks for confirmation of an action. It stays open until the action has succeeded or
+ * the reader cancels.
  */
 export function ActionDialog(props: ActionDialogProps) {
   const { title, intro, confirm = title, isDangerous, run, onClose = closeDialog, children } = props

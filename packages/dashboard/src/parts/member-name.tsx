@@ -17,7 +17,10 @@ const forTable = computed(() => shortNames(names.value, innerWidth < 600 ? 12 : 
 
 export const shortName = (name: string): string => forColumn.value.get(name) ?? name
 export const tableName = (name: string): string => forTable.value.get(name) ?? name
-/** Returns only the part of a member's name that differs from the other names. */
+/**
+ * Like `shortName`, but if the middle of the name was cut out, returns only the part after the cut,
+ * which differs from the other names.
+ */
 export const shortestName = (name: string): string => shortName(name).replace(/^.+…(.+?)…?$/, '$1')
 
 interface MemberNameProps {

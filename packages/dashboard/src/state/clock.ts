@@ -23,7 +23,8 @@ export const nowSeconds = ticking(1_000)
 export const nowTenths = ticking(100)
 
 /**
- * How many milliseconds the agent's clock is ahead of ours. Measured whenever we read the members.
+ * How many milliseconds the agent's clock is ahead of ours, or 0 if the difference is too small to
+ * measure. Updated whenever we read the full member list.
  */
 export const clockAhead = signal(0)
 

@@ -130,8 +130,8 @@ function flush(): void {
     applyEvents(received, Date.now())
     followSpread(received)
   })
-  // Events from before the page was opened are added to the list, but not announced to screen
-  // readers.
+  // The agent replays earlier events when the page connects or reconnects. Those are added to the
+  // list, but not announced to screen readers.
   if (!isCatchingUp) announceEvents(received)
 }
 

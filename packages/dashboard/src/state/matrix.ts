@@ -20,13 +20,13 @@ export const matrixAt = signal(0)
 const changes = signal<Changes | undefined>(undefined)
 
 /**
- * The member from whose point of view the user chose to see the member states. If it is undefined,
- * the page shows the majority's view.
+ * The member that the user has chosen as observer. The board then shows the member states as that
+ * member saw them. If it is undefined, the board combines the views of all reporting members.
  */
 const chosenObserver = signal<string | undefined>(undefined)
 /**
- * The member whose point of view the user chose, or undefined if that member no longer reports its
- * view.
+ * The name of the observer that the user has chosen. Undefined if there is no choice, or if that
+ * member no longer reports its view.
  */
 export const activeObserver = computed(() => {
   const name = chosenObserver.value

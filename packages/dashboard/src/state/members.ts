@@ -25,8 +25,8 @@ export const suspects = computed(() => allMembers.value.filter(({ state }) => st
  */
 const visitorName = /^visitor-[0-9a-f]{8}$/
 /**
- * The members that are suspect or failed. They may not appear in the agent's diagnosis yet, because
- * the agent first probes a newly failed member's port.
+ * The members that are suspect or failed, apart from CLI commands (`visitorName`). They may not
+ * appear in the agent's diagnosis yet, because the agent first probes a newly failed member's port.
  */
 export const doubted = computed(() =>
   allMembers.value.filter(

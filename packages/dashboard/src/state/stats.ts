@@ -19,7 +19,7 @@ export interface StoreStats {
   readonly keys: number
   readonly bytes: number
   readonly maxBytes: number
-  /** Whether the last write was refused because the store is full. */
+  /** Whether the store has refused a write for lack of room, and still has no room for it. */
   readonly full: boolean
 }
 
