@@ -1,23 +1,31 @@
 /** All codes that a `KvError` can have. New codes are added only in a minor release. */
 export const kvErrorCodes = [
-  /** An option is out of range or has the wrong type. Nothing changed. */
+  /**
+   * An option is out of range or has the wrong type, or `attach` was called twice, or not before
+   * `ready`. Nothing changed.
+   */
   'ERR_KV_OPTION',
   /** The key is empty, longer than 512 bytes of UTF-8, or not well-formed. Nothing changed. */
   'ERR_KV_KEY',
   /** The value is over 16 MiB. Nothing changed. */
   'ERR_KV_TOO_LARGE',
-  /** The store has reached `maxBytes`. Nothing changed. Delete something to make room. */
+  /**
+   * The store has no room for the write, or for the keys that `ready` waits for. Nothing changed.
+   * Delete something to make room, or raise `maxBytes`.
+   */
   'ERR_KV_FULL',
   /** `ifVersion` or `ifAbsent` is not met. Nothing changed. `data.version` is the current version. */
   'ERR_KV_CONDITION',
   /** Too few members confirmed in time. The key IS written: see `data.version`, `data.holders`. */
   'ERR_KV_ACKS',
-  /** Too many writes wait to be stored. Nothing changed. Try again later. */
+  /** Too many writes wait to be stored, sent or acknowledged. Nothing changed. Try again later. */
   'ERR_KV_OVERLOAD',
   /** The caller's signal aborted. `data.version` is set if the key was already written. */
   'ERR_KV_ABORTED',
   /**
-   * The disk refuses writes. Nothing changed. The store accepts writes again once the disk works.
+   * The disk refuses writes. Nothing changed, and the store accepts writes again once the disk
+   * works. Opening a store or a storage also fails with this code if the stored data cannot be
+   * used.
    */
   'ERR_KV_STORAGE',
   'ERR_KV_CLOSED',

@@ -37,7 +37,10 @@ export const kvLimits = {
    * writes are refused.
    */
   askedWrites: 16_384,
-  /** For how long a member keeps asking the other members to confirm a write. */
+  /**
+   * For how long a member keeps asking the other members to confirm a write. This is also the
+   * highest `timeoutMs` of a write.
+   */
   askMs: 30_000,
   /** How many traced writes `spread` remembers. Beyond that, it forgets the oldest. */
   spreads: 256,
@@ -53,8 +56,8 @@ export const kvLimits = {
    */
   pushPeers: 512,
   /**
-   * The maximum number of local writes that are waiting to be pushed. Peers get any excess writes
-   * when they next compare entries.
+   * The maximum number of local writes that are waiting to be pushed. If there are more, the queue
+   * is emptied, and peers get those writes when they next compare entries.
    */
   pushedWrites: 20_000,
   /**

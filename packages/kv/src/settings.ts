@@ -12,20 +12,22 @@ export interface KvSettings extends DeprecatedSettings {
    */
   readonly maxBytes: number
   /**
-   * How long the store remembers that a key was deleted or has expired, at least 1 s. Default: 24
-   * hours.
+   * How long the store remembers that a key was deleted or has expired, at least 1 s. A store that
+   * needs the room forgets earlier. Default: 24 hours.
    */
   readonly tombstoneLifeMs: number
   /**
    * If this machine's clock differs from the other members' clocks by more than this, the store
-   * uses their time. The minimum is 100 ms. Default: 5 s.
+   * uses their time. With only one other member, it cannot tell which clock is wrong, and warns
+   * instead. The minimum is 100 ms. Default: 5 s.
    */
   readonly maxSkewMs: number
   /** How long the store waits for another member's reply before it retries. Default: 2 s. */
   readonly answerMs: number
   /**
    * The shortest time between two comparisons, in which the store looks for writes that it has
-   * missed. Default: 1 s.
+   * missed. The store may compare sooner with a member whose keys it has not copied completely.
+   * Default: 1 s.
    */
   readonly compareMs: number
 }
@@ -40,8 +42,8 @@ export const defaultKvSettings: Readonly<Record<keyof KvSettings, number>> = {
 }
 
 /**
- * The shortest time for which a tombstone is kept, even in a full store. By default that is an
- * hour.
+ * The shortest time for which the tombstone of a delete is kept, even in a full store. By default
+ * that is an hour.
  */
 export const leastTombstoneLifeMs = (settings: KvSettings): number => settings.tombstoneLifeMs / 24
 

@@ -11,8 +11,9 @@ export interface Entry {
    */
   readonly value: Uint8Array
   /**
-   * Identifies this write in the whole cluster. You can use it as an ETag. Of two versions of a key,
-   * the one that is greater as text wins.
+   * Identifies this write in the whole cluster. You can use it as an ETag. Of two versions of a
+   * key, the one that is greater as text wins. In the Go example's store, a version is meaningful
+   * only on this member.
    */
   readonly version: string
   /** The name of the member that wrote this value. */
@@ -165,7 +166,11 @@ export interface Spread {
   readonly members: readonly { readonly name: string; readonly afterMs: number }[]
 }
 
-/** A problem that an operator should know about. Each code is reported at most once a minute. */
+/**
+ * A problem that an operator should know about. Each code is reported at most once a minute, with
+ * two exceptions: `callback-failed` has that limit for each event name, and `bad-argument` is
+ * reported once for each text.
+ */
 export interface KvWarning {
   readonly code:
     | 'clock'
@@ -228,7 +233,10 @@ export interface KvStats extends DeprecatedStats {
   readonly full: boolean
   /** The number of puts and deletes made on this member. */
   readonly writes: number
-  /** Writes of this member that were refused, by error code. */
+  /**
+   * Puts and deletes on this member that failed, by error code. After some failures, such as
+   * `ERR_KV_ACKS`, the key is written all the same.
+   */
   readonly writesRefused: Readonly<Record<string, number>>
   /** Entries accepted from other members. */
   readonly replicated: number
@@ -241,7 +249,7 @@ export interface KvStats extends DeprecatedStats {
   readonly refused: Readonly<Record<RefusalReason, number>>
   /** Keys that expired. */
   readonly expired: number
-  /** Tombstones that were forgotten, because they were old enough. */
+  /** Tombstones that were forgotten, because they were old enough or the store needed the room. */
   readonly purged: number
   /** Gauge: writes of this member that are not on disk yet. */
   readonly waitingWrites: number
@@ -256,7 +264,9 @@ export interface KvStats extends DeprecatedStats {
   readonly peersAhead: number
   /** The number of times that this member compared its entries with another member's. */
   readonly comparisons: number
-  /** Comparisons that failed, because no answer came in time. */
+  /**
+   * Comparisons that failed, for example because no answer came in time or the member restarted.
+   */
   readonly comparisonsFailed: number
   /** Keys that this member dropped because the other members had deleted them long ago. */
   readonly dropped: number
@@ -290,7 +300,10 @@ export interface KvStats extends DeprecatedStats {
   readonly clockErrorMs: number
   /** Gauge: open iterators of `watch`. */
   readonly watchers: number
-  /** How often a watcher got a reset and had to start again with the whole state. */
+  /**
+   * How often a watcher fell so far behind that it got a reset and had to start again with the
+   * whole state.
+   */
   readonly watcherResets: number
 }
 
@@ -300,9 +313,10 @@ export interface KvEventMap {
   /** A key has changed, through a write on this member or another one, or by expiring. */
   change: Exclude<Change, { readonly type: 'reset' }>
   /**
-   * This member dropped these entries, because `member` reports that they were deleted more than
-   * `tombstoneLifeMs` ago. The listener runs before the drop is stored, so it can keep a copy.
-   * Unlike with other events, an error that the listener throws becomes an uncaught exception.
+   * This member dropped these entries, because `member` reports that they were deleted so long ago
+   * that their tombstones are gone. That takes `tombstoneLifeMs`, or less in a full store. The
+   * listener runs before the drop is stored, so it can keep a copy. Unlike with other events, an
+   * error that the listener throws becomes an uncaught exception.
    */
   dropped: { readonly member: string; readonly entries: readonly Entry[] }
   /** The store became full, or has room again. */
@@ -369,7 +383,7 @@ export interface KeyValueStore extends AsyncDisposable {
 
   /**
    * Returns one page of keys without their values, sorted by their UTF-8 bytes.
-   * @throws KvError ERR_KV_OPTION
+   * @throws KvError ERR_KV_OPTION, or ERR_KV_KEY if the prefix is invalid
    */
   list(options?: ListOptions): KeyPage
 

@@ -40,9 +40,9 @@ interface BatchInFlight<Batch> {
 
 /**
  * Writes the changes of a replica to its storage. Changes within one turn of the event loop form
- * one batch, and so do the changes that arrive while the disk is writing. While the disk refuses
- * writes, local writes fail too. The saver retries every second, and resumes by itself once the
- * disk works.
+ * one batch. While the disk is writing, changes are collected for up to `GATHER_MS`. While the disk
+ * refuses writes, local writes fail too. The saver retries every second, and resumes by itself once
+ * the disk works.
  */
 export class Saver<Batch> {
   refusal: KvError | undefined

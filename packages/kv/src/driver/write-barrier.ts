@@ -41,7 +41,8 @@ export class WriteBarrier {
   /**
    * Returns one promise for each peer, by name. A promise resolves with true once that peer has the
    * local writes whose sequence numbers are above `mark`, and with false if the peer confirms
-   * nothing for `patienceMs`.
+   * nothing for `patienceMs`. It also resolves with true if the peer goes away or the driver
+   * closes.
    */
   wait(mark: number, patienceMs: number): Map<string, Promise<boolean>> {
     const { driver } = this
@@ -100,8 +101,9 @@ class WriteReceipts {
   }
 
   /**
-   * Resolves with whether the peer has confirmed the writes after `mark`. The transfer continues
-   * after a call has timed out, so one outage delays only the first calls.
+   * Resolves with true once the peer has confirmed the writes after `mark` or is no longer present,
+   * and with false on a timeout. The transfer continues after a call has timed out, so one outage
+   * delays only the first calls.
    */
   wait(mark: number, patienceMs: number): Promise<boolean> {
     const { clock } = this.driver.runtime

@@ -40,7 +40,8 @@ export interface GoExampleStoreOptions extends Optional<Pick<KvSettings, 'maxByt
  * shares its keys with that program. Use it like `openNativeStore`, and pass its `delegate` to
  * `Memberlist.create`, because the delegate copies the keys during a join.
  *
- * Values must be text. The options `acks`, `ttlMs` and `trace` fail with ERR_KV_UNSUPPORTED.
+ * Values must be text. The options `acks`, `ttlMs`, `expiresAt` and `trace` fail with
+ * ERR_KV_UNSUPPORTED.
  * @throws KvError ERR_KV_OPTION, ERR_KV_STORAGE
  */
 export async function openGoExampleStore(options: GoExampleStoreOptions = {}): Promise<KvStore> {

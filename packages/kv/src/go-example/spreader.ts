@@ -13,8 +13,8 @@ const MAX_DIRECT_MEMBERS = 256
  *
  * An update that fits into a packet is gossiped, and a newer update of the key replaces an older
  * one. Receivers do not forward this gossip, so it reaches only as many members as there are
- * retransmits: three others, or six of a hundred. That is why each update is also sent to every
- * member directly.
+ * retransmits: three others, or six of a hundred. That is why each update is also sent directly to
+ * the other members, up to `MAX_DIRECT_MEMBERS` of them.
  *
  * The Go example never sends an update that is too large for a packet. This store sends such an
  * update to each member by stream. Later updates of the same key queue behind it, so that they
@@ -36,8 +36,8 @@ export class Spreader {
   }
 
   /**
-   * Throws if too many updates are waiting to be sent. Call this before changing the map. @throws
-   * KvError ERR_KV_OVERLOAD
+   * Throws if too many updates are waiting to be sent. Call this before changing the map.
+   * @throws KvError ERR_KV_OVERLOAD
    */
   checkLoad(): void {
     if (this.peers === 0) return

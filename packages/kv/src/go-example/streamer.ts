@@ -3,8 +3,8 @@ import { joinUpdates } from './message.ts'
 import { type Batch, Outbox } from './outbox.ts'
 
 /**
- * The maximum bytes in flight to all members. Outboxes share their updates, but each message in
- * flight is a copy.
+ * No further batch is sent while this many bytes are in flight to all members together. Outboxes
+ * share their updates, but each message in flight is a copy.
  */
 const SENDING_BYTES = 128 * 1024 * 1024
 const RETRY_MS = 200

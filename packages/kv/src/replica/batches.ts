@@ -139,7 +139,8 @@ export class Batches {
 
   /**
    * Waits until all changes so far are stored, and then sends the message. Use this for messages
-   * that list the writes that we hold.
+   * that list the writes that we hold. The message is dropped if too many are waiting, or if the
+   * storage refuses the changes.
    */
   send(member: string, message: KvMessage, token?: SendToken): void {
     const { core, messages } = this

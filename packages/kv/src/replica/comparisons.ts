@@ -113,7 +113,8 @@ export class Comparisons {
   }
 
   /**
-   * Starts a comparison with a peer, unless another comparison is running or it is too early.
+   * Starts a comparison with a peer, unless another comparison is running, the storage is
+   * overloaded, or it is too early.
    * @param wantsAll whether to fetch every write, because the digests are equal but the expiry
    * times differ
    */

@@ -15,7 +15,8 @@ export interface ReplicaEffects {
   /**
    * Sends a message to a member. The message may get lost. If a token is given, the driver must
    * call `Replica.sendFinished` with it once the message is delivered or lost. Until then the
-   * replica sends that member no further message of the token's kind.
+   * replica holds back its next regular push or its next answer to that member, depending on the
+   * token's kind.
    */
   send(member: string, bytes: Uint8Array, token?: SendToken): void
   /** Calls `Replica.timerFired(at, timer)` after the delay. Timers cannot be cancelled. */

@@ -28,7 +28,8 @@ export class ReplicaHistory {
   private readonly byOrigin = new Map<string, NumberRanges>()
   /**
    * Each origin is in one of these two sets, in the order in which origins are forgotten. `spare`
-   * has the origins whose writes are all still held.
+   * has the origins whose writes are all still held, unless there are very many of them
+   * (`isLarge`).
    */
   private readonly spare = new Set<string>()
   private needed = new Set<string>()

@@ -8,7 +8,10 @@ import type { Write } from './write.ts'
 interface Fetch {
   readonly digest: number
   readonly pauseMs: number
-  /** The value is not requested again before this time, except by `fetchRest`. */
+  /**
+   * The same value is not requested again before this time, except by `fetchRest`, or as
+   * `lackedRoom` describes.
+   */
   until: number
   /** The member that was asked for the value. Undefined once the value has arrived. */
   member: string | undefined

@@ -17,12 +17,15 @@ const PUSH_MS = 5
  */
 const PUSHES_AT_ONCE = 8
 const FORGOTTEN_AT_ONCE = 1_000
-/** The maximum number of push messages in flight to one member. */
+/**
+ * How many push messages are sent to a member before we wait for their delivery. `drain` has no
+ * such limit.
+ */
 const WINDOW = 4
 
 /**
- * Sends new local writes to the peers as soon as they are stored. A lost push is not resent: the
- * peer finds the missing writes when it next compares its entries with ours.
+ * Sends new local writes to the peers as soon as they are stored. This class does not resend a lost
+ * push: the peer finds the missing writes when it next compares its entries with ours.
  */
 export class Pushes {
   private readonly core: ReplicaCore

@@ -47,7 +47,7 @@ export interface ReplicaOptions {
  * Each write has an origin, which is the process that made it, and a sequence number from that origin.
  *
  *   write       ─┐   ReplicaState                              ┌─▶ send
- *   message     ─┼─▶ Pushes, Comparisons ─▶ Inbox             ─┼─▶ saveSoon ─▶ saved
+ *   message     ─┼─▶ Pushes, Comparisons ─▶ IncomingWrites    ─┼─▶ saveSoon ─▶ saved
  *   timerFired  ─┤   Responder, WriteConfirmations, Statuses   ├─▶ setTimer
  *   saved       ─┘                                             └─▶ emit
  */

@@ -346,8 +346,8 @@ export class ReplicaState {
   }
 
   /**
-   * Whether any member may have deleted this value and forgotten the tombstone. A full store keeps
-   * a tombstone for only an hour.
+   * Whether any member may have deleted this value and forgotten the tombstone. A full store may
+   * forget a delete's tombstone after only an hour.
    */
   mayBeDeleted(write: Write, time: number): boolean {
     return write.ms + leastTombstoneLifeMs(this.settings) <= time || this.isOld(write, time)

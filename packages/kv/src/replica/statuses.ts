@@ -22,7 +22,8 @@ const MOST_CLOCK_DELAY_MS = 1_000
 /**
  * Members regularly send each other a status, with the sum of their hash tree and the time of their
  * clock. If two members' sums differ twice in a row, they start a comparison. A single difference
- * may only mean that a write is in transit.
+ * may only mean that a write is in transit, so it starts a comparison only with a peer that we have
+ * not caught up with.
  */
 export class Statuses {
   private readonly core: ReplicaCore

@@ -16,7 +16,10 @@ export const MAX_COUNTER = 0xffff
 
 /** The writer of a write: one process of one member. */
 export interface Origin {
-  /** A random id of 16 hexadecimal digits, chosen when the process starts. */
+  /**
+   * A random id of 16 hexadecimal digits, chosen when the store opens. A replica chooses a new id
+   * if it finds forged writes of its own, or if its clock was ahead.
+   */
   readonly id: string
   readonly name: string
 }

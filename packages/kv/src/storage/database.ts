@@ -18,8 +18,7 @@ export type Operation =
 const CHAINED_VALUE_BYTES = 1_024
 
 /**
- * The maximum number of bytes that a scan reads at a time. Processing them takes a few
- * milliseconds.
+ * A scan ends each part once it has read this many bytes. Processing them takes a few milliseconds.
  */
 const SCAN_BYTES = 1_048_576
 /**

@@ -24,12 +24,14 @@ import { readConfirmed } from './witness.ts'
  *
  * Reads and checks all records before it resolves. Damaged files do not make it fail: see
  * `Storage.damage`. Neither does a full or read-only disk: you can then read all records, and writes
- * are refused until the disk works again.
+ * are refused until the disk works again. It does fail if both happen together, since the damaged
+ * files cannot be rebuilt then.
  *
  * Pass the storage to `openNativeStore` or `openGoExampleStore`. Closing the store closes it too.
  *
  * @throws KvError ERR_KV_STORAGE with `data.reason`: `in-use` by another process, `unusable` (no
- * permission, not a directory), or `version` (a later hearsay wrote it). Then nothing has changed.
+ * permission, not a directory), `version` (a later hearsay wrote it), or `package` (classic-level is
+ * not installed). Then the stored data has not changed.
  */
 export function openStorage(
   directory: string,

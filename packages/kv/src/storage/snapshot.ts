@@ -7,7 +7,7 @@ const MARK = '.opening-'
 /**
  * Preserves the files of a database before it is opened, and returns the directory that holds them.
  * When LevelDB opens, it deletes the log that it has read, including any parts that it could not
- * read. LevelDB never changes an existing file, so hard links preserve everything and take no
+ * read. Opening changes no finished file in place, so hard links preserve the data and take no
  * space.
  */
 export async function takeSnapshot(original: string): Promise<string> {

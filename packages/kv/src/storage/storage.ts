@@ -56,7 +56,7 @@ export interface Storage extends AsyncDisposable {
 }
 
 export interface StoredEntry {
-  /** The key in UTF-8, which has 1 to 512 bytes. */
+  /** The key in UTF-8, at most 512 bytes. Only the Go example's store has an empty key. */
   readonly key: Uint8Array
   /** The entry as the replica encodes it. At most 17 MiB. */
   readonly record: Uint8Array

@@ -56,7 +56,7 @@ export class EmbeddedStore {
   private sendOneWay: SendOneWay = () => undefined
   /**
    * The sequence number of the last local write at the time of the last flush to all members. Every
-   * peer has been sent the writes up to that number.
+   * peer in `Peers.pushTargets` has been sent the writes up to that number.
    */
   private sentMark = 0
 
@@ -91,7 +91,7 @@ export class EmbeddedStore {
 
   /**
    * Returns the memory that the entries use, with `entryBytes` added for the host's own overhead
-   * per entry.
+   * per entry. Entries with a separate budget (`MemoryLimit.reserve`) are left out.
    */
   bytesWith(entryBytes: number): number {
     const { bytes, entries, reserved } = this.driver.replica.state
@@ -99,8 +99,7 @@ export class EmbeddedStore {
   }
 
   /**
-   * Like `bytesWith`, but for the entries with a separate budget (`MemoryLimit.reserve`), which
-   * that method leaves out.
+   * Like `bytesWith`, but counts only the entries with a separate budget (`MemoryLimit.reserve`).
    */
   reservedBytesWith(entryBytes: number): number {
     const { bytes, entries } = this.driver.replica.state.reserved
@@ -159,8 +158,8 @@ export class EmbeddedStore {
   }
 
   /**
-   * Sends all writes so far to one member, or to all members, without waiting for replies to
-   * earlier pushes.
+   * Sends all queued writes to one member, or to all members that get pushes (`Peers.pushTargets`),
+   * without waiting for replies to earlier pushes.
    */
   flush(member?: string): void {
     const { replica, saver, isClosed } = this.driver
