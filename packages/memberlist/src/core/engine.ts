@@ -196,7 +196,10 @@ export class Engine {
     return writer.take()
   }
 
-  /** Returns the ack for a TCP ping, without its type byte, or undefined if we must not reply. */
+  /**
+   * Returns the encoded ack for a TCP ping, or undefined if we must not reply. `ping` is the
+   * received message after its type byte.
+   */
   answerStreamPing(ping: Omit<StreamMessage, 'type'>, from: Address): Uint8Array | undefined {
     return this.pingResponder.answerStream(ping, from)
   }

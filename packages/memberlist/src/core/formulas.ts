@@ -74,11 +74,12 @@ export function pushPullIntervalMs(intervalMs: number, members: number): number 
 const HONEST_INCARNATION = 2 ** 31
 
 /**
- * The highest incarnation that we accept over TCP in a message about ourselves or about a new
- * member. An incarnation that a member reports for itself over TCP has no limit.
+ * The highest incarnation that we accept over TCP in a message about a new member. In a message
+ * about ourselves we accept `maxIncarnationJump` more. An incarnation that a member reports for
+ * itself over TCP has no limit.
  *
  * The limit is higher than for UDP, because the source of a TCP connection cannot be forged.
- * Without it, an honest member could be locked out: a forged accusation at the limit of
+ * Without that allowance, an honest member could be locked out: a forged accusation at the limit of
  * `isPlausibleIncarnation` makes the member refute with an incarnation just above that limit, which
  * members that missed the accusation would reject.
  */

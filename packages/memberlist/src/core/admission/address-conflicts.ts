@@ -15,9 +15,13 @@ import { LivenessCheck } from './liveness-check.ts'
  * - If only the new address answers, the member has moved.
  * - If neither answers, nothing changes.
  *
- * If the known address misses the first ping, we gossip the new address before we have decided, so
- * that all members check it at the same time instead of one after the other. If the known address
- * answers after all, we gossip that address again.
+ * If the known address misses the first ping and the message has a newer incarnation, we gossip the
+ * new address before we have decided. All members then check it at the same time instead of one
+ * after the other. If the known address answers after all, we gossip that address again.
+ *
+ * The known address of a member that has left is not pinged. `AliveMessages` skips the whole check
+ * for a newer incarnation if the member has left or has been dead for `deadNodeReclaimMs`, and also
+ * if both addresses are on this machine and have the same port.
  *
  * At most `limits.conflicts` conflicts are kept, and the oldest is dropped first. A repeated alive
  * message is checked again only after `gossipToTheDeadMs`.

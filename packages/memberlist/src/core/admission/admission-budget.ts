@@ -1,4 +1,7 @@
-/** How many new members are admitted before the first liveness check. */
+/**
+ * The initial budget: how many new members are admitted before the first liveness check. The budget
+ * returns to this number after `LASTS_MS` without a check.
+ */
 const FIRST = 16
 /** The factor by which each successful liveness check multiplies the budget. */
 const GROWTH = 8

@@ -23,7 +23,10 @@ class CandidateQueue {
   checking = 0
 }
 
-/** How many recently started members are pinged at a time, as a sample of all that are waiting. */
+/**
+ * How many recently started members are pinged at a time, as a sample of all that are waiting.
+ * While the budget is suspended after a failed check, `limits.candidatesPinged` applies instead.
+ */
 const SAMPLES = 2
 const HOSTS_LAST_MS = 30_000
 
@@ -33,15 +36,16 @@ const HOSTS_LAST_MS = 30_000
  * new member at once. We apply these rules:
  *
  * - A member listed in the reply to our own push/pull is admitted, since that cannot be a replay.
- * - A recently started member is admitted while the `AdmissionBudget` lasts.
+ * - A recently started member that joins us over TCP is admitted if it is the first from its host.
+ * - Any other recently started member is admitted while the `AdmissionBudget` lasts.
  * - Any other member is admitted once it has answered a ping, even if the ack comes late.
  *
  * A member's first incarnation is its start time, so the incarnation shows whether it started
  * recently. This also rules out a replay about a member that we have forgotten, which must have
  * started long ago. Go members start with incarnation 1, so they never count as recently started.
  *
- * Each queue holds at most `limits.candidates` candidates, and drops the oldest. If a dropped
- * member exists, gossip or the next push/pull announces it again.
+ * Each queue holds at most `limits.candidates` waiting candidates, and drops the oldest. If a
+ * dropped member exists, gossip or the next push/pull announces it again.
  */
 export class Admission {
   private readonly core: Core

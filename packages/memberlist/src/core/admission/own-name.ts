@@ -5,9 +5,14 @@ import { NodeRecord } from '../table/registry.ts'
 import { reportConflict, sameAddress } from '../verdicts/apply-alive.ts'
 import { LivenessCheck } from './liveness-check.ts'
 
-/** The minimum time between two push/pulls that look for another process with our name. */
+/**
+ * An alive message with our name and another address triggers a push/pull that looks for the other
+ * process, at most once in this time. After a pause of our process, we wait this long and look too.
+ */
 const LOOKUP_EVERY_MS = 5_000
-/** How often we check whether the other process with our name is still running. */
+/**
+ * The average time between two checks of whether the other process with our name is still running.
+ */
 const CHECK_EVERY_MS = 5_000
 /** The time, in probe timeouts, that the other members get to verify a new address of ours. */
 const MOVE_TIMEOUTS = 10

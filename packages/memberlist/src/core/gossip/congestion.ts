@@ -2,7 +2,10 @@ import type { Core } from '../core.ts'
 import { gossipRoundsNeeded } from '../formulas.ts'
 import { isProven, type Source } from '../packets/source.ts'
 
-/** The queue is congested if emptying it takes more gossip rounds than this (5 s on a LAN). */
+/**
+ * The queue counts as congested only if emptying it takes more gossip rounds than this (5 s on a
+ * LAN).
+ */
 const CONGESTED_ROUNDS = 25
 
 /**
@@ -19,8 +22,8 @@ const CONGESTED_ROUNDS = 25
  * - We make extra push/pulls (`Sync.hurry`). The last of them follows the congestion, and delivers
  *   whatever the reduced gossip has missed.
  *
- * Without congestion, every message is sent the full number of times, so that it reaches every
- * member.
+ * Without congestion, every message is sent the full number of times, so that it very likely
+ * reaches every member.
  */
 export function isCongested({
   membership,

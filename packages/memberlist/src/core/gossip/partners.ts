@@ -8,8 +8,8 @@ export interface PartnerChoice<Member> {
   readonly purpose: PartnerPurpose
   readonly local: Member
   /**
-   * The members to choose from. For a push/pull, these are the other live members. For gossip, they
-   * include suspected members, and members that failed so recently that they may still refute. The
+   * The members to choose from. For a push/pull, these are other live members. For gossip, they can
+   * also be suspected members, and members that failed so recently that they may still refute. The
    * list is never empty, and has no particular order.
    */
   readonly candidates: readonly Member[]

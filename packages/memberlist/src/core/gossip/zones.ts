@@ -5,8 +5,9 @@ const RESOLUTION = 2 ** 30
 /**
  * Chooses gossip and push/pull partners mostly in our own zone. Together, the live members of a
  * zone send each other zone as much as one member sends in total, so updates cross between zones at
- * the same rate whatever the zone's size. No member has a special role, and a zone stays connected
- * as long as any of its members is alive.
+ * the same rate whatever the zone's size. If the default random choice would send less to other
+ * zones, its rate applies. No member has a special role, and a zone stays connected as long as any
+ * of its members is alive.
  *
  * Members without a zone are treated as part of our zone, so that all members keep talking to them.
  */
