@@ -20,8 +20,9 @@ export interface LimiterOptions {
   readonly windowMs: number
   /**
    * With `false`, each process reserves part of a key's remaining limit, and spends that reserve
-   * without asking the other processes. The limit is still never exceeded, but `remaining` is an
-   * estimate, and a key may be refused with up to a quarter of its limit unused. Default: true.
+   * without asking the other processes. Reserves never cause the limit to be exceeded, but
+   * `remaining` is an estimate, and a key may be refused with up to a quarter of its limit unused.
+   * Default: true.
    */
   readonly exact?: boolean | undefined
 }
@@ -67,8 +68,8 @@ const LONGEST_KEY = 128
 /**
  * A rate limit for each key, counted across all processes. One process, the key's owner, keeps the
  * count. While the owner does not answer, each process continues from the last count that it saw,
- * and allows no more than its own share: the limit divided by the number of processes, but at least
- * 1.
+ * and allows no more than its own share: the limit divided by the number of processes. Only its
+ * first take in a window may cost more than that share.
  */
 export class Limiter {
   readonly name: string
@@ -100,8 +101,8 @@ export class Limiter {
 
   /**
    * Uses `cost` of this key's limit, if that much is left.
-   * @throws HearsayError ERR_CONFIG: the key is not a string, or the cost is above the limit;
-   * ERR_CLOSED
+   * @throws HearsayError ERR_CONFIG: the key is not a string, or the cost is not positive or is
+   * above the limit; ERR_CLOSED
    */
   take(key: string, cost = 1): Promise<Taken> {
     return new Promise((resolve) => {

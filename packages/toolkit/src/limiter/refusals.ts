@@ -66,7 +66,7 @@ export class Refusals {
 
   /**
    * Returns whether the caller should ask the owner about a missed reset of this key. It returns
-   * true at most once a second.
+   * true at most once a second for each key.
    */
   beginCheck(key: string): boolean {
     const now = this.clock.now()

@@ -149,7 +149,7 @@ export class Maps implements Feature {
     return this.opened.get(prefixOf(name)) !== undefined
   }
 
-  /** The names of the maps that have keys. */
+  /** The names of the maps that have keys, excluding hearsay's internal maps. */
   names(): Iterable<string> {
     return this.index.names()
   }

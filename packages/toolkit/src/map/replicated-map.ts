@@ -98,7 +98,8 @@ export class ReplicatedMap<Value = unknown> {
 
   /**
    * Sets a key. The write takes effect in this process immediately. Without `acks`, the promise
-   * resolves when one other process has the value too, or after a second with a warning.
+   * resolves when one other process has the value too, or after a second with a warning. It does
+   * not wait if there is no other process, or if too many writes are waiting already.
    * @throws HearsayError ERR_TIMEOUT if fewer than `acks` processes confirm. The write is not
    * undone and may still spread. After ERR_DATA, ERR_TOO_LARGE, ERR_CONFIG, ERR_OVERLOAD and
    * ERR_CLOSED, nothing has changed.

@@ -4,7 +4,7 @@ import { decodeOne, encodeValue, JSON_VALUES, share } from '../codec/values.ts'
 // other value is stored as one `form` byte, which identifies the encoding (see `values.ts`),
 // followed by the encoded data. The two cannot be confused, because JSON never starts with such a
 // low byte. As a result, JSON that is written to the key MAP/KEY through an agent's HTTP API is a
-// valid map value, and vice versa.
+// valid map value, and a map value that JSON can represent can be read there as JSON.
 
 const HIGHEST_FORM = 8
 

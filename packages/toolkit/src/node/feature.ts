@@ -18,8 +18,9 @@ export interface Feature {
   /** Returns the feature's current problems, for `health()`. */
   reasons?(): readonly HealthReason[]
   /**
-   * Called after a shutdown signal, while the servers still listen. The feature moves anything that
-   * clients are routed to, such as objects, to other processes.
+   * Called after a shutdown signal, while the servers still listen, but only if hearsay ends the
+   * process itself. The feature moves anything that clients are routed to, such as objects, to
+   * other processes.
    * @param startsAt the end of the shutdown delay, when the time limit for running work starts
    */
   vacate?(startsAt: number, deadline: number): Promise<unknown>
@@ -40,9 +41,10 @@ export interface Feature {
    */
   handOver?(deadline: number, graceMs: number): Promise<unknown>
   /**
-   * Called when running work is done and the process is about to end. An adapter disconnects its
-   * framework's clients, so that they reconnect elsewhere. If the hook resolves with true, the node
-   * runs the handover again.
+   * Called with `polling` before the servers stop listening, and with `all` when running work is
+   * done and the process is about to end. An adapter disconnects its framework's clients, so that
+   * they reconnect elsewhere. If the hook resolves with true for `all`, the node runs the handover
+   * again.
    */
   disconnect?(clients: Clients): Promise<boolean>
   /**

@@ -109,9 +109,12 @@ export class ClusterNode {
   readonly direct = new Emitter<[from: string, instanceId: string, data: Uint8Array]>((error) =>
     this.failed('Reading a message', error),
   )
-  /** Emits when `stop` is first called. */
+  /**
+   * Emits once, when `stop` is called or a shutdown planned with `shutDownOnSignal` has run its
+   * `beforeLeave` hooks.
+   */
   readonly stopping = new Emitter<[]>((error) => this.failed('Leaving', error))
-  /** Emits when `stop` has handed everything over, just before the goodbye is sent. */
+  /** Emits when the leaving node has stopped its features, just before the goodbye is sent. */
   readonly closed = new Emitter<[]>((error) => this.failed('Leaving', error))
   phase: Phase = 'joining'
   /** The number of messages from other processes that were dropped as malformed. */
@@ -354,7 +357,10 @@ export class ClusterNode {
     return this.use(Shutdown).run('leave')
   }
 
-  /** Says goodbye while the process exits, and blocks for at most the given time. */
+  /**
+   * Says goodbye while the process exits. Blocks for at most the given time, plus `GIVE_UP_MS` if
+   * the gossip thread has not finished by then.
+   */
   stopNow(timeoutMs: number): void {
     if (this.isClosed) return
     this.warnOfLastCopies()

@@ -34,7 +34,8 @@ const NOTICE_MS = 100
  * Ensures that the next holder of a lease sees the previous holder's writes to maps, without
  * coupling leases and maps to each other. The next holder is not known in advance. So before a
  * lease is released, every member must either confirm the writes or acknowledge a notice. A notice
- * is a packet that obliges the member to fetch the writes before it works under any lease.
+ * is a packet that obliges the member to fetch the writes before it works under any lease. If a
+ * member does neither in time, the lease is released with a warning.
  */
 export class SharedWrites {
   private readonly node: ClusterNode

@@ -64,7 +64,8 @@ export interface InstanceEvents {
 }
 
 /**
- * However short `idleMs` is, an object stays open this long for the call that caused it to open.
+ * However short `idleMs` is, a newly opened object waits this long for the call that caused it to
+ * open.
  */
 const FIRST_CALL_MS = 1_000
 const SHORTEST_CHECK_MS = 10

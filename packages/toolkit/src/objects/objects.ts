@@ -25,8 +25,8 @@ export interface ObjectDefinition<Live extends object> extends ObjectsOptions {
   /** Creates or loads the object on its first use. The lease's signal aborts when the lease ends. */
   readonly open: (id: string, lease: Lease, life: ObjectLife) => Live | PromiseLike<Live>
   /**
-   * Runs when the object is idle, or before this process leaves. It never runs after the lease was
-   * lost. Default: none.
+   * Runs when the object is idle, after `life.close()`, or before this process leaves. It is never
+   * started after the lease was lost. Default: none.
    */
   readonly close?: ((object: Live, lease: Lease) => unknown) | undefined
   /** How long an object stays open without a call. Default 30,000. */

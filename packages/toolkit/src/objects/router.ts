@@ -43,8 +43,8 @@ interface Call {
 }
 
 /**
- * The state of this process's calls to one object. It is kept for as long as the object's instance
- * is listed.
+ * The state of this process's calls to one object. It is kept while calls are pending, and for as
+ * long as the instance that got the latest call is listed.
  */
 class Route {
   readonly object: ObjectId

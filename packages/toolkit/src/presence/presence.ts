@@ -108,8 +108,9 @@ export class Presence<Meta = unknown> {
 
   /**
    * Keeps this key online until the returned function is called. A key may be tracked many times. A
-   * process that receives our next message or request already finds the key in `list`.
-   * @throws HearsayError ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
+   * process that receives our next message or request already finds the key in `list`. With
+   * `onDemand`, that process must first await `ready` if this is our first key in the presence.
+   * @throws HearsayError ERR_CONFIG, ERR_DATA, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   track(key: string, meta: Meta): Tracking<Meta> {
     const { end, update } = this.host.announce(key, meta)

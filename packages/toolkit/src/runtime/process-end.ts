@@ -76,10 +76,10 @@ const listening = shared[key]
 let ending: Ending | undefined
 
 /**
- * Makes sure that the peers are notified however the process ends, including by `process.exit` or
- * by running out of work. On a signal, the node hands over what it owns. If the application does
- * not listen for the signal, we then end the process. Node would do that by default, but not as PID
- * 1 in a container.
+ * Makes sure that the peers are notified whenever the process can still run code as it ends,
+ * including after `process.exit` or when it runs out of work. On a signal, the node hands over what
+ * it owns. If the application does not listen for the signal, we then end the process. Node would
+ * do that by default, but not as PID 1 in a container.
  * @returns a function that stops watching
  */
 export function watchProcessEnd(

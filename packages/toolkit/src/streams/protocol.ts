@@ -10,8 +10,9 @@
  *   to end is an error.
  * - A reader never hangs. The holder answers each pull within `POLL_MS`, with an empty page if
  *   necessary, so a missing reply means a failure.
- * - An existing stream is never reported as unknown. The holder lists the stream in its member
- *   state, but that takes a moment to spread. So a process that finds no entry asks all processes.
+ * - An existing stream is not reported as unknown while its holder answers. The holder lists the
+ *   stream in its member state, but that takes a moment to spread. So a process that finds no entry
+ *   asks all responsive processes.
  * - There is one stream per id. Generations are ordered, and a process that learns of a later
  *   generation drops its own.
  */
@@ -50,8 +51,8 @@ export const streamLimits = {
   /** The memory that each chunk uses in addition to its data. */
   chunkOverheadBytes: 64,
   /**
-   * A stream up to this size is allowed with any heap size. Such a stream is handed over in one
-   * request, in which escaping can double its size.
+   * A stream up to this size is never rejected for its total size, however small the heap is. Such
+   * a stream is handed over in one request, in which escaping can double its size.
    */
   smallStreamBytes: 8 * 1024 * 1024,
   /**

@@ -117,8 +117,8 @@ export class StreamStore implements Feature {
       const most = Math.max(smallStreamBytes, streamBytes)
       throw new HearsayError('ERR_TOO_LARGE', `A stream may have ${most} bytes.`)
     }
-    // Large streams may fill only half of the memory share, so that there is always room for small
-    // streams.
+    // Large streams may grow only while half of the memory share is free, which leaves that half to
+    // small streams.
     const isCrowding = !isSmall && this.share.bytes + memoryBytes > halfBytes
     if (isCrowding || !this.share.reserve(memoryBytes)) {
       const message = `The streams of a process may have ${this.share.maxBytes} bytes, and large ones half of that. Lower \`keepMs\`.`

@@ -25,8 +25,8 @@ export interface StreamsOptions {
 
 export interface ReadOptions {
   /**
-   * The id of the last chunk that the reader has already received. By default, reading starts at
-   * the beginning.
+   * The id of the last chunk that the reader has already received. Reading starts at the beginning
+   * by default, and also if the stream was started again after that chunk.
    */
   readonly after?: string | null | undefined
   /**
@@ -142,7 +142,7 @@ export class NamedStreams<Data> implements Streams<Data> {
     })
   }
 
-  /** Cancelling reduces the load, so this call is never refused because of overload. */
+  /** Cancelling reduces the load, so the limits on waiting calls do not apply to this call. */
   cancel(id: string): Promise<boolean> {
     return this.call('cancel', id, async (wanted) => {
       const found = await this.client.find(wanted)

@@ -31,8 +31,8 @@ interface Batch<Take, Result> {
 
 /**
  * Batches rate limit operations (takes) by the owner of their key. A take is sent at once if no
- * other is in flight, and otherwise at the end of the turn of the event loop. So the busier a
- * server is, the more takes share a request.
+ * other is in flight or waiting, and otherwise at the end of the turn of the event loop, or as soon
+ * as a batch is full. So the busier a server is, the more takes share a request.
  */
 export class TakeBatcher<Take, Result> {
   private readonly clock: Clock

@@ -18,7 +18,10 @@ export interface Table<Take, Result, Copy> {
    * The number of keys with state to hand over, including keys that only have a record of a reset.
    */
   readonly size: number
-  /** Called when a key has used up its limit, or its count has decreased. */
+  /**
+   * Called when the other processes need a notice about a key: it has used up its limit, was reset,
+   * or has a lower count than they may remember.
+   */
   onNews: ((key: string, isUrgent?: boolean) => void) | undefined
   keys(): Iterable<string>
   take(take: Take): Result

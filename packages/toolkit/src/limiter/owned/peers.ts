@@ -41,8 +41,9 @@ export class OwnerPeers {
 
   /**
    * The processes that own keys. If the list is empty, each process counts on its own and allows
-   * the whole limit. So it is empty only if there are fewer processes than `minimum` and one of
-   * them runs a release up to 0.5, because those releases hand over no counts below `minimum`.
+   * the whole limit. So keys keep their owners even with fewer processes than `minimum`, unless one
+   * of those processes runs a release up to 0.5, because those releases hand over no counts below
+   * `minimum`.
    */
   get owners(): readonly string[] {
     const { view } = this.node
@@ -129,7 +130,9 @@ export class OwnerPeers {
     for (const member of members) this.node.requests.send(member, handler, data)
   }
 
-  /** Sends a request. Resolves with the reply, or with undefined if none arrives in time. */
+  /**
+   * Sends a request. Resolves with the reply, or with undefined if the request fails or times out.
+   */
   request(
     member: string,
     handler: string,

@@ -29,8 +29,8 @@ interface Estimate {
 }
 
 /**
- * Estimates the round-trip time to each peer over its link. It keeps one entry for each current
- * member.
+ * Estimates the round-trip time to each peer over its link. It keeps at most one entry for each
+ * current member.
  */
 export class RoundTrips {
   private readonly node: ClusterNode
@@ -70,8 +70,8 @@ export class RoundTrips {
   }
 
   /**
-   * Returns a member's estimate, starting from the round trip of the link's handshake. Undefined
-   * while there is no link.
+   * Returns a member's estimate, starting from the round trip of the link's handshake. Undefined if
+   * there is neither an estimate nor a link yet.
    */
   private estimateOf(member: string): Estimate | undefined {
     const known = this.byMember.get(member)

@@ -100,8 +100,8 @@ export class LastSeen {
   /** Called when the end of a key's window had to be guessed. */
   onGuess: ((key: string) => void) | undefined
   /**
-   * Called after every change that does not come from an owner's answer, because the key's current
-   * owner may not know about it.
+   * Called when a count is written from a source other than an owner's answer, because the key's
+   * current owner may not know that count.
    */
   onWrite: ((key: string) => void) | undefined
   readonly logicalClock: LogicalClock
@@ -214,10 +214,10 @@ export class LastSeen {
 
   /**
    * Counts an operation locally, because the key's owner did not answer. The processes may not hear
-   * from each other either, so each allows only its share of the limit, although the first
-   * operation always fits. No share applies to an adapter's operation without a limit. The
-   * adapter's library may block a client for a long time, so it must see only the hits that really
-   * happened.
+   * from each other either, so each allows only its share of the limit, although its first
+   * operation may exceed that share. No share applies to an adapter's operation without a limit.
+   * The adapter's library may block a client for a long time, so it must see only the hits that
+   * really happened.
    */
   countAlone(made: Take, processes: number): Counted {
     const now = this.clock.now()

@@ -8,8 +8,9 @@ import type { LastSeen } from './last-seen.ts'
 import { type KeyState, type Tally, UNUSED } from './tally.ts'
 
 /**
- * The pause between notices, per receiver. It limits a process to about a hundred messages a
- * second, however many peers it has.
+ * The pause after a round of notices, multiplied by the number of receivers. It limits a process to
+ * about a hundred messages a second, however many peers it has. Urgent notices and full batches do
+ * not wait for the pause to end.
  */
 const PAUSE_PER_PEER_MS = 10
 const MAX_INFORMED = 4_096
@@ -72,9 +73,10 @@ export class Notices {
   }
 
   /**
-   * Counts a caller's operations, and makes sure that the caller gets the resulting notices only
-   * after its answer. If the caller read such a notice first and then timed out, it would count
-   * those operations a second time.
+   * Counts a caller's operations, and makes sure that the caller gets the notices that include
+   * those operations only after its answer. If the caller read such a notice first and then timed
+   * out, it would count those operations a second time. The notice of a reset may arrive earlier
+   * (see `send`).
    */
   countFor<Take, Result>(
     caller: string | undefined,

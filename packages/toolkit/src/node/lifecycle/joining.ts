@@ -6,7 +6,10 @@ import { type HealthReason, listNames } from '../health.ts'
 import { type Process, UNSURE } from '../members/view.ts'
 import type { ClusterNode } from '../node.ts'
 
-/** `joinCluster` resolves within five seconds, even if the process is still joining then. */
+/**
+ * `joinCluster` resolves this long after the start, even if the process is still joining then. That
+ * keeps it within five seconds, unless the start itself was slow (see `join`).
+ */
 const RESOLVE_MS = 4_500
 /**
  * If the process does not depend on its peers, `joinCluster` resolves once no new data has arrived
@@ -227,7 +230,10 @@ export class Joining implements Feature {
     this.endedAt = this.node.clock.now()
   }
 
-  /** Waits for the condition, or until `bootstrapTimeoutMs` is over. */
+  /**
+   * Waits for the condition, or until `bootstrapTimeoutMs` is over. A copy of the peers' state that
+   * is still growing extends that timeout.
+   */
   private async poll(isDone: () => boolean, fastUntil: number): Promise<void> {
     const { node } = this
     while (!isDone()) {

@@ -48,8 +48,8 @@ export class Leaving {
   }
 
   /**
-   * Returns the deadline for a step that starts now and may take `limitMs`, capped by the
-   * shutdown's deadline.
+   * Returns the deadline for a step that starts now and may take `limitMs`. The shutdown's deadline
+   * caps it, but does not cut the step to less than `SHORTEST_STEP_MS`.
    */
   deadlineIn(limitMs: number): number {
     const now = this.clock.now()

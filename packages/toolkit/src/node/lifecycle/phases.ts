@@ -70,7 +70,10 @@ export type Step = (run: Run) => Promise<unknown> | undefined
  */
 export const HANDOVER_SHARE = 0.2
 export const REQUESTS_SHARE = 0.8
-/** How long the servers keep listening while objects move to other processes. */
+/**
+ * The longest time that the shutdown waits for objects to move to other processes, before it goes
+ * on to the delay and stops listening.
+ */
 const MOVE_MS = 1_000
 /**
  * How long we wait for another request on an open connection after the servers have stopped
@@ -79,7 +82,7 @@ const MOVE_MS = 1_000
 const LINGER_MS = 250
 /** How long a client has to close its side of the connection. */
 const CLOSE_MS = 500
-/** The time allowed for finding a successor and receiving its state. */
+/** The time allowed for finding a successor and receiving its member state. */
 const SUCCESSOR_MS = 3_000
 /**
  * Extra time after the deadline, in which a feature can warn about state that it could not hand
@@ -94,8 +97,9 @@ const LEAVES: readonly Cause[] = ['planned', 'leave']
 const ENDS: readonly Cause[] = ['planned', 'unhandled', 'leave']
 
 /**
- * The shutdown steps in order, each with the causes for which it runs. A step runs only once: a
- * `leave()` that follows a signal waits for the steps that have begun, and runs the rest.
+ * The shutdown steps in order, each with the causes for which it runs. A step in this table is
+ * started only once: a `leave()` that follows a signal waits for the steps that have begun, and
+ * runs the rest. `finishLateWork` and `handOverChanges` repeat the three handover steps themselves.
  */
 export const phases: readonly (readonly [Step, readonly Cause[]])[] = [
   [announceLeave, ['leave']],

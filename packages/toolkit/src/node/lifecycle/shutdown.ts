@@ -23,7 +23,8 @@ export interface ShutdownOptions {
   /**
    * How long the process keeps serving after the signal, while it already reports that it is not
    * ready, so that a load balancer can stop sending requests. Ctrl-C at a terminal and a restart by
-   * `node --watch` or `tsx watch` skip it. Default: 0.
+   * `node --watch` or `tsx watch` skip it. So does a Next.js server that handles signals itself,
+   * and a process that PM2 would kill because of the delay. Default: 0.
    */
   readonly delayMs?: number | undefined
   /** Called after the clients have disconnected. The cluster can still be used. Default: none. */
@@ -50,7 +51,7 @@ type Hook = 'beforeLeave' | 'afterLeave'
 
 /** The minimum time for each hook, even if other work has used up the drain timeout. */
 const SHORTEST_HOOK_MS = 1_000
-/** The time that handlers, singletons and locks get to finish. */
+/** The default time that handlers, singletons and locks get to finish. */
 const GRACE_MS = 2_000
 const SWEEP_MS = 100
 /**

@@ -135,8 +135,9 @@ export class Share {
 
   /**
    * Reserves bytes for a name, such as a topic, that already uses `heldBytes`. The reservation is
-   * refused if the name uses at least as much memory as is still free. One name thus gets at most
-   * half of the share, and a name that uses little memory still finds room beside many busy ones.
+   * refused if the name uses at least as much memory as is still free, whatever the size of the
+   * reservation. One name thus gets about half of the share, and a name that uses little memory
+   * still finds room beside many busy ones.
    */
   admit(bytes: number, heldBytes: number): boolean {
     const { room } = this

@@ -50,10 +50,10 @@ export interface Limit {
  * turns. Timers and hearsay's own messages run between slices, so leases are renewed however much
  * work is waiting.
  *
- * A slice lasts as long as the application's other work took since the previous slice. A **run** is
- * the time from a callback until the promises that follow it have run, and it counts against the
- * slice. All other time counts as the application's, but only while a deferred task keeps the event
- * loop from sleeping.
+ * A slice may last as long as the application's other work took since the previous slice, within
+ * the bounds of `SLICE_MS`, `LONGEST_SLICE_MS` and `limit`. A **run** is the time from a callback
+ * until the promises that follow it have run, and it counts against the slice. All other time
+ * counts as the application's, but only while a deferred task keeps the event loop from sleeping.
  */
 export class Slices {
   limit: Limit | undefined
@@ -139,7 +139,10 @@ export class Slices {
     if (this.turn === 'idle') this.openTurn(0)
   }
 
-  /** Calls `task` at once if there is time, and otherwise in a later slice, in the caller's context. */
+  /**
+   * Calls `task` at once if there is time, and otherwise queues it. Either way, it runs in the
+   * caller's async context.
+   */
   call<Result>(task: () => Result): Result | Promise<Result> {
     if (this.calls.mayRun) {
       this.countAsync()
@@ -263,7 +266,7 @@ export class TaskQueue implements Job {
     task()
   }
 
-  /** Runs the task in a later slice. */
+  /** Queues the task, which runs later in this slice or in a following one. */
   add(task: () => void): Place<() => void> {
     this.slices.schedule(this)
     return this.tasks.push(task)

@@ -70,7 +70,7 @@ const CAPABILITIES = {
   throttlingRemembers: { entry: 'remembers-throttling' },
 
   // Since 0.7.
-  /** The member understands rate-limit `take` requests that carry a sequence number. */
+  /** The member understands rate-limit `take` requests that carry a logical time. */
   limiterNumbers: { entry: 'numbers-limiter' },
 } as const satisfies Record<string, CapabilityMarker>
 

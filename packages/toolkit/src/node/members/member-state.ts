@@ -174,8 +174,8 @@ export class MemberState {
   }
 
   /**
-   * Lists all members' entries with this prefix. It scans every entry, so use it only for
-   * diagnostics.
+   * Lists all members' entries with this prefix. It scans every entry, so call it rarely, for
+   * example once when a feature starts to `watch` the prefix.
    */
   list(prefix: string): MemberEntry[] {
     const all: MemberEntry[] = []

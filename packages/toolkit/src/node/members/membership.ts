@@ -130,8 +130,8 @@ export class Membership {
   }
 
   /**
-   * Opens the gossip member. If this throws, the caller must still call `leave`. @throws
-   * HearsayError ERR_START
+   * Opens the gossip member. If this throws, the caller must still call `leave`.
+   * @throws HearsayError ERR_START
    */
   async open(request: OpenRequest | undefined): Promise<Member> {
     const answer = new Promise<FromMember>((resolve) => (this.opened = resolve))
@@ -269,7 +269,10 @@ export class Membership {
     return this.thread.hasUnreadNotice?.() ?? false
   }
 
-  /** Says goodbye and ends the member within the given time. Never rejects. */
+  /**
+   * Says goodbye, waits up to `withinMs` for the member to leave, and then ends its thread. Never
+   * rejects.
+   */
   async leave(withinMs: number, bye: Bye): Promise<void> {
     const left = new Promise<void>((resolve) => (this.left = resolve))
     this.stopReporting?.()

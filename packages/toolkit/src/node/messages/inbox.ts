@@ -40,8 +40,8 @@ const inboxLimits = {
   /** A publisher is asked to slow down when more than this many of its bytes are queued. */
   publisherBytes: 1024 * 1024,
   /**
-   * When the queue overflows, at least this fraction of it is dropped, so that the cost of trimming
-   * it is spread over many messages.
+   * When the queue overflows, at least this fraction of it is dropped (or `freedBytes`, if that is
+   * less), so that the cost of trimming it is spread over many messages.
    */
   freedPart: 1 / 8,
   /**

@@ -8,7 +8,10 @@ import type { KeepAlive } from '../lifecycle/keep-alive.ts'
 
 /** The result of `publish`. */
 export interface Published {
-  /** The number of processes that subscribe to the topic. */
+  /**
+   * The number of processes that subscribe to the topic. This process is not counted if the message
+   * was published with `self: false`.
+   */
   readonly receivers: number
 }
 

@@ -164,8 +164,8 @@ export class Call implements OutgoingRequest {
   }
 
   /**
-   * Schedules a retry if the route was out of date, because another member owns the key or the
-   * chosen member is gone.
+   * Schedules a retry if the route was out of date, because another member owns the key, or the
+   * chosen member is gone or no longer has the handler.
    */
   private retries({ outcome }: RequestResult): boolean {
     const { to } = this

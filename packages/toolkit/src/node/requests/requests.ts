@@ -71,8 +71,9 @@ export function headroomOf({ callsOfName }: Wait): number {
 
 export interface HandlerOptions {
   /**
-   * True if the handler runs the application's code. Its requests are then limited by the memory
-   * budget, and run in time slices. Other handlers run immediately, and never refuse a request.
+   * True if the handler runs the application's code, or serves its stream readers. Its requests are
+   * then limited by the memory budget, and run in time slices. Other handlers run immediately,
+   * without that limit.
    */
   readonly isSliced?: boolean
 }

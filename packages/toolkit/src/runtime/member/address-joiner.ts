@@ -47,8 +47,8 @@ const LISTED_MS = 15_000
 
 /**
  * Joins the addresses that discovery lists, once per discovery round. Rounds may overlap, and then
- * share the DNS lookups and connections that are in progress. In a stable cluster, a round opens no
- * connections.
+ * share the DNS lookups and connections that are in progress. After the first round, no connection
+ * is opened to the address of a known member.
  */
 export class AddressJoiner {
   private readonly list: Memberlist

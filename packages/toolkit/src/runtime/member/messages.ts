@@ -35,8 +35,8 @@ export const StoreUse = {
    */
   peersWithClaims: 3,
   /**
-   * A value n from here up means that the member uses only a coordinator, with leases of at most
-   * 2ⁿ⁻¹ s.
+   * This value and any higher value n mean that the member uses only a coordinator, with leases of
+   * at most 2ⁿ⁻¹ s.
    */
   coordinator: 4,
   highest: 15,
@@ -121,8 +121,9 @@ export interface PlainMember {
 export interface AddressOutcome {
   readonly address: string
   /**
-   * `refused` means that no process of this cluster is there. `failed` means that one may be there,
-   * but was not reached.
+   * `refused` means that the connection was refused or a local address could not be joined, so
+   * probably no process of this cluster is there. `failed` means that one may be there, but was not
+   * reached.
    */
   readonly result: 'self' | 'joined' | 'refused' | 'failed' | 'unresolved'
   readonly problem?: string | undefined
@@ -214,13 +215,13 @@ export type FromMember =
   | { readonly type: 'warning'; readonly text: string }
   /** A process at this host has contacted us, but belongs to another application. */
   | { readonly type: 'other-app'; readonly host: string | undefined }
-  /** The sender has released a lease without waiting for this process to confirm its map writes. */
+  /** The sender is releasing a lease without waiting for this process to confirm its map writes. */
   | { readonly type: 'notice'; readonly from: string }
   /**
    * Another process's gossip thread has acknowledged our notice that it is missing our map writes.
    */
   | { readonly type: 'noted'; readonly id: string }
-  /** A goodbye packet has arrived, which says that this process is leaving. */
+  /** A goodbye packet has arrived, which says that the process `from` is leaving. */
   | {
       readonly type: 'bye'
       readonly from: string
