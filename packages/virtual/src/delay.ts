@@ -1,7 +1,7 @@
 import type { Delay } from './conditions.ts'
 import type { Generator } from './generator.ts'
 
-/** No delay is longer than this, even if the distribution has a long tail. */
+/** The maximum delay that `drawDelay` returns, even if the distribution has a long tail. */
 const LONGEST_DELAY_MS = 10_000
 
 /** A random delay with this distribution, in ms. */

@@ -18,7 +18,7 @@ const BREAKS_WITHIN_MS = 30_000
  */
 export class VirtualNetwork {
   conditions: Network
-  /** The active faults. There is at most one for each step of the scenario. */
+  /** The active faults. Each stays until the code that injected it removes it, or until `heal`. */
   readonly faults = new Set<LinkFault>()
   /** The extra delay of each slow member, by its index. */
   readonly slow: (Range | undefined)[] = []
