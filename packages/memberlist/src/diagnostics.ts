@@ -13,7 +13,7 @@ import { ACK, INDIRECT_PING, NACK, PING } from './wire/message-type.ts'
  *   hearsay:memberlist:probe      { member, to, roundTripMs }
  *                                 each direct ack of a probe. `to` is the probed member's name
  *   hearsay:memberlist:exchange   { member, kind, role, host, port, durationMs, error? }
- *                                 each outgoing stream. `kind` is push-pull, ping or user
+ *                                 each outgoing exchange whose `kind` is push-pull, ping or user
  */
 export const channels = {
   event: channel('hearsay:memberlist:event'),

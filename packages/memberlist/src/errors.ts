@@ -2,17 +2,24 @@ import { limits } from './limits.ts'
 
 /** Every code that an error of this library can carry. New codes come only in minor releases. */
 export const errorCodes = [
-  /** A setting is out of range or has the wrong type. Nothing was opened. */
+  /**
+   * An option or argument is invalid, or a TLS file cannot be used. If the member was starting,
+   * nothing stays open.
+   */
   'ERR_CONFIG',
   /** A key is not 16, 24 or 32 bytes long, or the keyring refuses the operation. */
   'ERR_KEY',
-  /** An address cannot be parsed or does not resolve. */
+  /**
+   * An address cannot be used: it is malformed, does not resolve, or lacks the name that
+   * `requireNodeNames` demands. A join that the application did not ask for also fails with this
+   * code if another cluster is at the address, or if its member has left a Serf cluster.
+   */
   'ERR_ADDRESS',
   /** The address to bind to is already in use. */
   'ERR_ADDRESS_IN_USE',
   /** The address to bind to does not belong to this machine, or may not be used. */
   'ERR_BIND',
-  /** None of the join addresses answered. `data.outcomes` has the reason for each. */
+  /** No member could be joined at any of the addresses. `data.outcomes` has the reason for each. */
   'ERR_JOIN',
   /**
    * Another process has this member's name. `data` has that process's `host` and `port`, and the
@@ -23,9 +30,11 @@ export const errorCodes = [
   'ERR_UNREACHABLE',
   /** A peer refused the request, or its reply does not follow the protocol. */
   'ERR_PROTOCOL',
-  /** The operation timed out. */
+  /** The operation timed out, or the caller's signal came from `AbortSignal.timeout` and fired. */
   'ERR_TIMEOUT',
-  /** A message or the metadata exceeds its size limit. */
+  /**
+   * A message, a name or the metadata exceeds its size limit, or there are too many subscriptions.
+   */
   'ERR_TOO_LARGE',
   /** Too many operations are in progress. Try again later. */
   'ERR_OVERLOAD',
@@ -35,7 +44,7 @@ export const errorCodes = [
   'ERR_CLOSED',
   /** One of the application's delegate hooks threw an error or refused the operation. */
   'ERR_DELEGATE',
-  /** The caller's AbortSignal fired. */
+  /** The caller's AbortSignal fired, or a stream was used after this side had closed it. */
   'ERR_ABORTED',
 ] as const
 

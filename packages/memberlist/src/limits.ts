@@ -45,7 +45,7 @@ export const limits = {
   streamBytes: 128 * 1024 * 1024,
   /**
    * This many streams from the hosts of known members count as a single stream towards
-   * `maxStreams`.
+   * `maxStreams`. The first few open streams each count in full.
    */
   streamsPerPlace: 16,
   /**
@@ -69,7 +69,10 @@ export const limits = {
    * each queue. When a queue is full, its oldest entry is dropped.
    */
   candidates: 1_024,
-  /** How many new members from each queue (see `candidates`) are pinged at the same time. */
+  /**
+   * The maximum number of new members from each queue (see `candidates`) that are pinged at the
+   * same time.
+   */
   candidatesPinged: 32,
   /**
    * How many name conflicts (a known name at another address) are remembered. The oldest is
@@ -78,8 +81,8 @@ export const limits = {
   conflicts: 1_024,
   /**
    * In each probe interval, we resend the suspect message to members that we were the first to
-   * suspect. This is the maximum number of such members per interval. The rest wait for a later
-   * one.
+   * suspect. This is the maximum number of such members per interval. The oldest suspicions go
+   * first, and the rest wait until those have ended.
    */
   accusationsAgain: 8,
   /**
@@ -98,13 +101,14 @@ export const limits = {
   /** How many `ping` calls may wait for an answer. Further calls fail with ERR_OVERLOAD. */
   pingsUnderWay: 4_096,
   /**
-   * How many user messages to one member may be queued or in progress on streams. The limit for all
-   * members together is twice as high. Further messages fail with ERR_OVERLOAD.
+   * The maximum number of user messages to one member that are queued or in progress on streams.
+   * The limit for all members together is twice as high, and a member gets no more than remains
+   * free of it. Further messages fail with ERR_OVERLOAD.
    */
   userStreams: 1_024,
   /**
-   * The maximum number of streams that carry user messages to one member while the backlog for that
-   * member grows. Further messages wait.
+   * A growing backlog of user messages to one member raises the number of concurrent streams to it
+   * up to this limit. A distant member may get more (see `distantStreams`). Further messages wait.
    */
   backlogStreams: 128,
   /**
@@ -122,9 +126,14 @@ export const limits = {
    */
   bufferedEvents: 4_096,
   /**
-   * How many failed members and join addresses are kept for retrying. The oldest is dropped first.
+   * How many failed members, and how many join addresses, are kept for retrying. The oldest is
+   * dropped first. The lists of members to verify and of recently returned members have this limit
+   * too.
    */
   reconnectTargets: 1_024,
-  /** How many peers have their own rate limit for warnings. Further peers share one limit. */
+  /**
+   * How many pairs of a warning code and a peer have their own rate limit for warnings. Further
+   * pairs share one limit.
+   */
   warnedPeers: 1_024,
 } as const

@@ -17,7 +17,10 @@ export interface Rules {
   readonly localHealthSuspicion: boolean
   /** Tell a suspected member about the suspicion when pinging it (Lifeguard, IV-C). */
   readonly buddySystem: boolean
-  /** Turns on all differences from Go's memberlist that `docs/internals/protocol.md` lists. */
+  /**
+   * Turns on our changes to the protocol of Go's memberlist, which `docs/internals/protocol.md`
+   * describes.
+   */
   readonly beyondGo: boolean
 }
 

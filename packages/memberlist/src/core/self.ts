@@ -54,7 +54,10 @@ export function announceSelf(core: Core, finished?: (outcome: BroadcastOutcome) 
   } else finished?.('shed')
 }
 
-/** Sets our incarnation to one above the given one, and gossips our alive message. */
+/**
+ * Sets our incarnation to one above the given one, and gossips our alive message. At the highest
+ * 32-bit value, the incarnation stays the same, or wraps around under Go's rules.
+ */
 export function raiseIncarnation(
   core: Core,
   incarnation: number,

@@ -5,7 +5,10 @@ export class Counters {
   packetsSent = 0
   bytesSent = 0
   sendFailures = 0
-  /** The state changes that we gossiped (Go: `memberlist.msg.alive`, `.suspect` and `.dead`). */
+  /**
+   * The alive, suspect and dead messages that changed our table, including our own conclusions (Go:
+   * `memberlist.msg.alive`, `.suspect` and `.dead`).
+   */
   aliveMessages = 0
   suspectMessages = 0
   deadMessages = 0
@@ -28,7 +31,10 @@ export class Counters {
   gossipRounds = 0
 }
 
-/** The engine's statistics. `protocol` has cumulative counters, and the rest are current values. */
+/**
+ * The engine's statistics. The counters in `protocol` and `queue.shed` are cumulative, and the rest
+ * are current values.
+ */
 export interface ProtocolStats {
   readonly members: {
     readonly alive: number
@@ -44,7 +50,10 @@ export interface ProtocolStats {
     /** The number of user broadcasts in the gossip queue. */
     readonly user: number
     readonly userBytes: number
-    /** The number of user broadcasts that were dropped because the queue was full. */
+    /**
+     * The number of user broadcasts that were dropped, because the queue was full, they no longer
+     * fitted into a packet, or the member stopped.
+     */
     readonly shed: number
   }
   readonly protocol: Readonly<Record<keyof Counters, number>>

@@ -1,6 +1,6 @@
 /**
- * Manages the single timer of the links. Request timeouts may fire it twenty times a second.
- * Checking all peers that often would be too expensive, so that check has its own deadline.
+ * Manages the single timer of the links. Request timeouts may fire it many times a second. Checking
+ * all peers that often would be too expensive, so that check has its own deadline.
  */
 export class Alarm {
   private readonly wakeAfter: (delayMs: number) => void

@@ -9,8 +9,8 @@ import { Connection, type DialAttempt, Link, Peer } from './link.ts'
  */
 const VERSION = 5
 /**
- * If both sides dial at once, the member with the smaller name has priority, but only for this long
- * after its first attempt.
+ * If both sides dial at once, the member with the smaller name has priority for this long after its
+ * first attempt. `isOurTurn` has the cases in which it keeps priority for longer.
  */
 const OUR_TURN_MS = 1_000
 /** If the periodic check runs this late, we assume that our thread was blocked. */
@@ -34,7 +34,7 @@ export interface ConnectorOptions {
   readonly version?: number
 }
 
-/** The connector's callbacks into the rest of the links. */
+/** The callbacks through which the connector calls `Links`, which owns it. */
 export interface ConnectorHooks {
   /** Opens a connection to a peer. Report the result with `dialled` or `dialFailed`. */
   dial(attempt: DialAttempt): void
@@ -98,8 +98,9 @@ export class Connector {
   private readonly options: ConnectorOptions
   private readonly hooks: ConnectorHooks
   /**
-   * The incoming connections that have not finished the link's handshake. The listener limits their
-   * number.
+   * The incoming connections that have not finished the link's handshake. Their number has no
+   * limit, but each has passed the listener's check of the key and label, and is closed after
+   * `slowGreetingMs`.
    */
   private readonly greeting = new Set<Connection>()
 
@@ -252,7 +253,8 @@ export class Connector {
   }
 
   /**
-   * Restarts the timeouts of running dials after our thread was blocked, up to `DIAL_STEPS` times.
+   * Restarts the timeouts of running dials after our thread was blocked, at most `DIAL_STEPS` - 1
+   * times for each dial.
    */
   noteDelay(now: number, lateMs: number): void {
     if (lateMs < BLOCKED_MS) return

@@ -18,6 +18,7 @@ import { decodeRuns, RUNS_TYPE, type Run } from './topics/codec.ts'
 //
 // Integers are unsigned varints in their shortest form, and text is preceded by its length. New fields
 // are added at the end of a body, and a reader ignores any bytes after the fields that it knows.
+// That does not work for a body that ends with a payload, which takes all the remaining bytes.
 
 /**
  * Why a link is closed. `protocol` means an invalid or unexpected frame, `limit` an exceeded limit.
@@ -42,7 +43,10 @@ export interface Announcement {
 interface Bodies {
   hello: { from: string; to: string; instanceId: string; version: number }
   welcome: { instanceId: string; version: number }
-  /** The first frame that each side sends after `hello` and `welcome`. */
+  /**
+   * A batch of subscriptions. It is the first frame that each side sends after `hello` and
+   * `welcome`, and may be sent again later.
+   */
   subscriptions: { announcements: readonly Announcement[]; hasMore: boolean }
   subscribe: { announcement: Announcement }
   unsubscribe: { subscriptionId: number }

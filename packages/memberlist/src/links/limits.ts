@@ -13,8 +13,8 @@ export const linkLimits = {
    */
   logHeapBytes: 32 * 1024 * 1024,
   /**
-   * A run (a batch of one topic's messages) accepts no more messages once it has this size. A frame
-   * holds twice this size.
+   * A run (a batch of one topic's messages) accepts no more messages once it has this size. Runs
+   * share a frame of up to twice this size, and a larger run gets a frame of its own.
    */
   runBytes: 32 * 1024,
   /**
@@ -48,7 +48,10 @@ export const linkLimits = {
    * The memory for reassembling large frames, for all peers. When it is full, senders have to wait.
    */
   reassemblyBytes: 64 * 1024 * 1024,
-  /** The maximum size of a request or response. A larger one is refused with ERR_TOO_LARGE. */
+  /**
+   * The maximum size of a request or response. A larger one is refused with ERR_TOO_LARGE. Binary
+   * requests and all responses may exceed it a little, as long as they fit into a frame.
+   */
   requestBytes: 16 * 1024 * 1024,
   /** The maximum size of the name of a topic or handler. */
   nameBytes: 255,
@@ -77,23 +80,32 @@ export const linkLimits = {
    */
   announceAgainMs: 10_000,
   /**
-   * After this long without a byte from a peer, the link closes, and subscribers are notified that
-   * they may have missed messages.
+   * After this long without a frame from a peer, the link closes, and subscribers are notified that
+   * they may have missed messages. The link closes sooner if gossip reports the peer as gone.
    */
   silenceMs: 15_000,
   /** How long we keep the connection to an exiting process open, to see when that process ends. */
   exitMs: 60_000,
   /** We send a ping on a link after sending nothing else for this long. */
   pingAfterMs: 5_000,
-  /** We probe a link after receiving nothing on it for this long. */
+  /**
+   * We probe a link after receiving nothing on it for this long. In a large cluster, an idle link
+   * waits longer.
+   */
   probeAfterMs: 500,
-  /** After receiving this many bytes, we send a ping to show that we are still reading. */
+  /**
+   * After receiving this many bytes, we send a ping to show that we are still reading, unless we
+   * have just sent something else.
+   */
   acknowledgeBytes: 32 * 1024,
   /** A peer that has not answered a probe or a dial for this long counts as unreachable. */
   overdueMs: 1_000,
   /** A peer that has not answered a probe or a dial for this long counts as lost. */
   unansweredMs: 3_000,
-  /** We warn about a peer that has been unreachable for this long. */
+  /**
+   * We warn about a peer that has been unreachable for this long, or for `silenceMs` if the peer
+   * closed the last link itself.
+   */
   reportMs: 8_000,
   /**
    * How long we still wait for an unresponsive link to answer, once a replacement connection is
@@ -120,7 +132,10 @@ export const linkLimits = {
   unproven: 1_024,
   /** The maximum number of dials in progress. Further dials wait. */
   attempts: 64,
-  /** The maximum number of TLS handshakes in progress. A further handshake closes the oldest. */
+  /**
+   * The maximum number of incoming TLS handshakes in progress. A further handshake closes the
+   * oldest.
+   */
   handshakes: 64,
   /**
    * The first delay before redialling a lost link. It doubles each time, up to `longestRetryMs`.
@@ -128,8 +143,8 @@ export const linkLimits = {
   retryMs: 100,
   longestRetryMs: 5_000,
   /**
-   * A peer that has refused connections for this long counts as lost. A starting process, for
-   * example, then stops waiting for that peer.
+   * A peer without a link counts as lost once our connections to it have been failing for this
+   * long. A starting process, for example, then stops waiting for that peer.
    */
   lostMs: 1_000,
   /**
@@ -139,11 +154,15 @@ export const linkLimits = {
   lastResponsesMs: 100,
   /** A one-way message waits this long for a link, and is then dropped. */
   oneWayMs: 1_000,
-  /** The maximum number of requests in flight to or from one peer. More are refused. */
+  /**
+   * The maximum number of requests in flight to one peer. More are refused. A request's `headroom`
+   * multiplies this limit, so we accept `MOST_HEADROOM` times as many from a peer.
+   */
   inFlightRequests: 16_384,
   /**
-   * The maximum total size of the requests in flight to one peer. Further requests are refused. If
-   * a peer leaves more than this many bytes of our responses unread, its link is closed.
+   * The maximum total size of the requests in flight to one peer, which a request's `headroom`
+   * multiplies. Further requests are refused. If a peer leaves more than this many bytes of our
+   * responses unread, its link is closed.
    */
   inFlightBytes: 64 * 1024 * 1024,
   /** A slow peer may delay the result of a publish by this long. */

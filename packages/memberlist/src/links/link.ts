@@ -131,8 +131,8 @@ export class Link {
   /** The offset of the next entry in our log to send to this peer. */
   cursor = Number.POSITIVE_INFINITY
   /**
-   * The `serial` of the latest batch of messages that we have sent to this peer. Serials order the
-   * batches across topics.
+   * The `serial` of the latest batch of messages that we have sent to this peer, not counting
+   * independent topics. Serials order the batches across topics.
    */
   lastSerial = 0
   /** When we close the link, so that the peer reannounces the subscriptions we had no room for. */

@@ -22,7 +22,10 @@ import { LinkTopics } from './topics/topics.ts'
 export interface LinkEffects extends SubscriberEffects, RequestEffects {
   /** Connects to the peer. The driver then calls `Connector.dialled` or `Connector.dialFailed`. */
   dial(attempt: DialAttempt): void
-  /** Reports that connecting to a live peer has failed for 8 s. Called once per outage. */
+  /**
+   * Reports that a live peer has been unreachable for 8 s, or for 15 s if it closed the last link
+   * itself. Called once per outage.
+   */
   unreachable(peer: string): void
   /**
    * Reports, once, that there are more peers than `limits.links`. Each new link then closes the
@@ -43,7 +46,7 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
   wakeAfter(delayMs: number): void
 }
 
-/** How often all peers are checked. */
+/** The longest time between two checks of all peers. */
 const WATCH_MS = 1_000
 
 export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
@@ -64,10 +67,12 @@ export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
  * A gap is a notice to a subscriber that it may have missed messages. For each subscriber, topic
  * and publishing process, the links guarantee:
  *
- * - Order: messages arrive in the order in which they were published, also across topics.
+ * - Order: messages arrive in the order in which they were published. That also holds across
+ *   topics, except for independent topics and for peers before version 5.
  * - Cover: a message published after the subscription either arrives or is followed by a gap,
  *   unless the publisher died before it ever reached the subscriber.
- * - Time: a gap is reported at most 15 s after the last contact with a known publisher.
+ * - Time: a gap is reported by the first check of all peers that comes 15 s or more after the last
+ *   contact with a known publisher.
  * - Calm: without a fault there is no gap, once the publisher knows the subscription.
  * - Recovery: once the faults are over, every new message arrives.
  */

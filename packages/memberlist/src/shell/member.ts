@@ -35,7 +35,7 @@ export interface Member {
   readonly local: boolean
   /** When we last saw its state change, in milliseconds since the epoch. */
   readonly since: number
-  /** Round-trip time of the last probe in milliseconds, if one was measured. */
+  /** The round-trip time in milliseconds of the last probe that it answered directly, if any. */
   readonly roundTripMs: number | undefined
   /** Set while the member is suspected: its accusers, and the deadline in ms since the epoch. */
   readonly suspicion: SuspicionSnapshot | undefined

@@ -53,7 +53,7 @@ export interface NodeOptions {
  *
  *   transport ──packet──▶ engine ──sendPacket──▶ transport
  *             ──stream──▶ exchanges ──merge──▶ engine
- *   timers ◀──setTimer── engine ──tell──▶ events ──▶ application, in a microtask of its own
+ *   timers ◀──setTimer── engine ──emit──▶ events ──▶ application, in a microtask of its own
  */
 export class MemberlistNode implements Effects, Parts {
   readonly clock: Clock
@@ -230,7 +230,9 @@ export class MemberlistNode implements Effects, Parts {
     })
   }
 
-  /** Releases all resources, in the reverse order of their creation. */
+  /**
+   * Releases all resources. The engine and the events stop last, after the transport has closed.
+   */
   async close(): Promise<void> {
     if (this.isClosed) return
     this.isClosed = true

@@ -6,7 +6,7 @@ import type { RejectionReason } from '../wire/rejection.ts'
 export interface MemberlistStats extends ProtocolStats {
   readonly streams: Readonly<StreamCounters>
   readonly transport: Readonly<TransportCounters>
-  /** The number of rejected packets and streams, by reason. */
+  /** The number of rejected packets, streams and single messages, by reason. */
   readonly rejected: Readonly<Record<RejectionReason, number>>
 }
 

@@ -25,7 +25,8 @@ interface Pending {
  * meanwhile. If the timer is later than the threshold, the engine is told that this process
  * stalled.
  *
- * The number of timers is bounded: the engine has a few for itself and some for each suspicion.
+ * The number of timers is bounded: the engine has a few for itself, and some for each suspicion and
+ * each pending ping.
  */
 export class Timers {
   private readonly options: TimersOptions

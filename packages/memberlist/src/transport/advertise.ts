@@ -61,9 +61,9 @@ export function localHosts(): (host: string) => boolean {
 const MAX_ROUTES = 16
 
 /**
- * Returns the local address that the peers can reach. This is our own address if the list of peers
- * contains it, and otherwise the source address of the route to them. Returns undefined if neither
- * is found.
+ * Returns the local address that the peers can reach. If the list of peers contains an address of
+ * this machine, but not `current`, that address is the result. Otherwise it is the source address
+ * of the route to the other peers. Returns undefined if neither is found.
  *
  * @param current the address advertised so far, which is kept unless another is better
  */

@@ -11,20 +11,20 @@ export class TransportCounters {
   /** Packets that arrived before `start`. */
   packetsEarly = 0
   /**
-   * The number of packets that could not be sent, by the system's error code. We detect EMSGSIZE
-   * and EADDRNOTAVAIL ourselves, before sending. For packets to the host that we last received
-   * from, only a sample of the failures is counted (see `udp.ts`).
+   * The number of packets that could not be sent, by the system's error code. We also detect
+   * EMSGSIZE, EINVAL, EAFNOSUPPORT and ENOBUFS ourselves, before sending. For UDP packets to the
+   * host that we last received from, only a sample of the failures is counted (see `udp.ts`).
    */
   readonly sendFailures: Record<string, number> = {}
-  /** Errors while reading from the packet socket. */
+  /** Errors while reading from the UDP socket or, in a TCP transport, rejected frames. */
   receiveErrors = 0
   /** Streams that peers have opened. */
   streamsIn = 0
   /** Streams that we opened. */
   streamsOut = 0
   /**
-   * Incoming streams that were closed at once, because of the limit or because they came before
-   * `start`.
+   * Incoming connections that were closed at once: they exceeded the limit, came before `start`,
+   * had already hung up, or failed the TLS handshake.
    */
   streamsRefused = 0
   /** Errors while accepting streams, for example because there are no file descriptors left. */

@@ -7,7 +7,9 @@ import { type Resolver, systemResolver } from './resolver.ts'
 import type { Endpoint } from './transport.ts'
 
 export interface ResolveOptions {
-  /** The port for an address that has none. As in Go, this is our own port. */
+  /**
+   * The port for an address that has none. As in Go, this is usually our own port; see `joinPort`.
+   */
   readonly defaultPort: number
   /** The DNS resolver. Default: `systemResolver()`. */
   readonly resolver?: Resolver | undefined

@@ -6,7 +6,7 @@ import type { Writer } from './writer.ts'
 // The suspect and dead messages. Both have the same body, which we call an accusation.
 //
 // suspect = 03 accusation    a member did not answer; it has until the suspicion timeout to refute
-// dead    = 05 accusation    the member did not refute in time, or is leaving if From = Node
+// dead    = 05 accusation    the member did not refute in time, crashed, or is leaving if From = Node
 //
 // accusation = map
 //   From         str      the accuser's name

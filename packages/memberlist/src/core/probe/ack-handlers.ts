@@ -32,9 +32,9 @@ export abstract class AckHandler {
 }
 
 /**
- * The pending ack handlers, by sequence number (Go: `ackHandlers`). There is one for the running
- * probe, for each liveness check and for each ping of the application, and at most
- * `limits.relayedPings` for indirect pings.
+ * The pending ack handlers, by sequence number (Go: `ackHandlers`). Every ping packet whose ack we
+ * await has one: those of probes, liveness checks, crash detection and the application, among
+ * others. At most `limits.relayedPings` are for indirect pings.
  *
  * Sequence numbers are random, so that only someone who can read our pings can answer them.
  * Checking an ack's source address would add nothing: a host with several addresses may reply from

@@ -15,7 +15,7 @@ const ROUND_MS = 50
  *
  * - If the member answers in any way, it is alive.
  * - If a connection is refused and a helper acks its own ping, the member has crashed.
- * - If neither happens within the probe timeout, the normal probes decide.
+ * - If neither happens within a probe timeout after the rounds, the normal probes decide.
  *
  * The helper's ack shows that we are not the member that is cut off. A cluster of two has no
  * helper, so there the refused connection is enough.

@@ -68,7 +68,10 @@ export class PingResponder {
     if (isTrusted && ping.node.length > 0) core.sync.pingedBy(to, ping.sourceNode)
   }
 
-  /** Returns the ack for a TCP ping, without its type byte, or undefined if we must not reply. */
+  /**
+   * Returns the encoded ack for a TCP ping, or undefined if we must not reply. `message` is the
+   * ping without its type byte.
+   */
   answerStream(message: Omit<StreamMessage, 'type'>, from: Address): Uint8Array | undefined {
     const reader = readerOf(message)
     const ping = new PingView()

@@ -20,7 +20,9 @@ const NACK_VERSION = 4
  *          └─ time-out: indirect pings and a stream ping
  *                                ├─ ack ───────────────── alive; health improves
  *                                ├─ answer by stream ──── alive; twice in a row: a warning that UDP is blocked
- *                                └─ end of the interval ─ suspected; health gets worse
+ *                                └─ end of the interval ─ suspected; health usually gets worse
+ *
+ * A failed probe leaves our health unchanged if we asked for nacks and all of them arrived.
  */
 class Probe extends AckHandler {
   readonly record: NodeRecord
@@ -75,7 +77,7 @@ class Probe extends AckHandler {
     this.nacks = Math.min(this.nacks + 1, this.nacksExpected)
   }
 
-  /** Called twice: when the direct ping times out, and when the whole probe times out. */
+  /** Called when the direct ping times out, and again when the whole probe times out. */
   timedOut(): void {
     const { core, record, slot, nacksExpected } = this
     if (!this.isIndirect) {

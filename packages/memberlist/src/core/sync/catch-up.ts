@@ -27,8 +27,8 @@ const WINDOW_PAUSES = 4
  */
 const PAUSE_SHARE = 1 / 60
 /**
- * After any push/pull, the next extra push/pull waits for this multiple of the first one's
- * duration.
+ * After one of our push/pulls has succeeded, the next extra push/pull waits for this multiple of
+ * the time that it took.
  */
 const REST_PER_DURATION = 2
 const REMEMBERED_PARTNERS = 32

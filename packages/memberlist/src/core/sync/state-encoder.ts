@@ -18,7 +18,8 @@ export interface StateContents {
   /** Asks the peer to leave out its user state. */
   readonly isMembersOnly?: boolean
   /**
-   * Selects the members to include. The default is all members, even if they are dead or have left.
+   * Selects the members to include. By default, members that are dead or have left are included
+   * too.
    */
   readonly includes?: (slot: number, record: NodeRecord) => boolean
 }

@@ -32,8 +32,8 @@ export interface PeerEntry {
  *    like the member's own leave message. A dead or suspect entry only starts a suspicion of our
  *    own.
  *
- * Unless gossip is congested, we gossip every entry that is new to us, even while joining. That is
- * how the early members learn of the later ones.
+ * Unless gossip is congested, we gossip every change that an entry makes, even while joining. That
+ * is how the early members learn of the later ones.
  *
  * No entry is applied before all are verified. The table may change between two steps, which is
  * safe because each entry is compared with the table as it is at that moment.
@@ -156,7 +156,7 @@ export class StateMerge {
 
   /**
    * Whether this process has connected to itself, which shows in a message whose only entry is our
-   * own. Any other peer would have sent its own entry too. Read this only after `apply`.
+   * own. In a join, any other peer would have sent its own entry too. Read this only after `apply`.
    */
   get isFromSelf(): boolean {
     const { nodes, node } = this

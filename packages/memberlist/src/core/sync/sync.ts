@@ -127,8 +127,8 @@ export class Sync {
 
   /**
    * Schedules an extra push/pull, after a twelfth to a quarter of the usual interval, because
-   * gossip is congested. It omits the user state, which may be large and can wait for the regular
-   * push/pull.
+   * gossip is congested. Does nothing if a push/pull is due within that quarter anyway. The extra
+   * one omits the user state, which may be large and can wait for the regular push/pull.
    */
   hurry(): void {
     const { settings, random, now } = this.core
@@ -326,8 +326,8 @@ export class Sync {
   }
 
   /**
-   * Whether we know no other member and are not leaving. Otherwise, this also resets the join
-   * backoff.
+   * Whether we know no other member and are not leaving. If the answer is no, this also resets the
+   * join backoff.
    */
   private isAlone(): boolean {
     const isAlone = !this.core.leaving && !this.core.hasCompany

@@ -38,7 +38,8 @@ export class Members {
   private readonly countByState = [0, 0, 0, 0]
   private cursor = 0
   /**
-   * Increases with every change to the table, so that a cached result can be checked for staleness.
+   * Increases with every change to the table except a new round-trip time, so that a cached result
+   * can be checked for staleness.
    */
   version = 0
   /**
@@ -102,7 +103,7 @@ export class Members {
     return this.changedAt[slot]
   }
 
-  /** Round-trip time of the last probe in ms, or 0 if none was measured. */
+  /** The round-trip time in ms of the last probe that got a direct ack, or 0 if there was none. */
   roundTripMs(slot: number): number {
     return this.roundTrips[slot]
   }

@@ -10,7 +10,7 @@ const MAX_SHARED_BYTES = SLAB_BYTES / 4
  * objects, and above 64 bytes also an allocation outside the heap. That overhead is larger than a
  * name and an address.
  *
- * A block is garbage collected together with the last array in it, so one array keeps at most a
+ * A block is garbage collected together with the last array in it, so a short array keeps at most a
  * kilobyte alive.
  */
 export class Slab {

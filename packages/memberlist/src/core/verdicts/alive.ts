@@ -22,12 +22,14 @@ import {
 /**
  * Handles an alive message, from a packet or from an entry of a push/pull (Go: `aliveNode`).
  *
- * - A message with a known name and address, and no higher incarnation, is ignored early.
+ * - A message with another member's known name and address, and no higher incarnation, is ignored
+ *   early.
  * - A malformed, incompatible, vetoed, disallowed or implausible message is rejected.
  * - A message about us is refuted if it is wrong. If it has another address, `OwnName` handles it.
  * - For a new member, `Admission` decides when to add it.
- * - For a known member at a new address, `AddressConflicts` pings both addresses.
- * - Any other message is applied to the table, gossiped, and emitted as an event.
+ * - For a known member at a new address, `AddressConflicts` pings both addresses, unless the name
+ *   is free (see `isNameFree`) or both addresses lead to one socket (see `isSameSocket`).
+ * - Any other newer message is applied to the table, gossiped, and emitted as an event.
  */
 export class AliveMessages {
   readonly admission: Admission

@@ -7,6 +7,8 @@ import { ALIVE, DEAD, LEFT, SUSPECT } from '../table/state.ts'
 
 /**
  * Marks a member as alive with this record: updates the table, gossips the change and emits events.
+ * While gossip is congested, a new member that we learned of over TCP is spread by an extra
+ * push/pull instead.
  */
 export function applyAlive(
   core: Core,

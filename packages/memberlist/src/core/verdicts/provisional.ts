@@ -35,7 +35,8 @@ export function provisionalMs(core: Core, slot: number): number {
  * Follows up on a member that was declared dead before it had the usual time to refute. Until that
  * time is over, we keep sending the dead message to the member, with a ping whose ack would carry
  * the refutation. If we declared the member dead ourselves, we also send the dead message and any
- * refutation directly to the other members, since gossip is slower and can miss a member.
+ * refutation directly to up to `limits.toldDirectly` other members, since gossip is slower and can
+ * miss a member.
  */
 export class ProvisionalVerdict implements Task {
   isOver = false
@@ -52,8 +53,9 @@ export class ProvisionalVerdict implements Task {
   private leftMs: number
 
   /**
-   * Starts resending the dead message to the member. Call this after the member has been marked as
-   * dead in the table.
+   * Starts resending the dead message to the member, unless we already do that for
+   * `limits.provisionalVerdicts` members. Call this after the member has been marked as dead in the
+   * table.
    */
   static start(core: Core, slot: number, forMs: number, isOurs: boolean): void {
     if (core.provisionalVerdicts >= limits.provisionalVerdicts) return

@@ -50,7 +50,10 @@ function confirm(core: Core, suspicion: Suspicion, from: Span): void {
   armSuspicion(core, suspicion)
 }
 
-/** We expect at least as many confirmations of a suspicion as Go does with its LAN settings. */
+/**
+ * We expect at least as many confirmations of a suspicion as Go does with its LAN settings, unless
+ * the cluster is too small to provide them.
+ */
 const LEAST_CONFIRMATIONS = 2
 
 function startSuspicion(core: Core, slot: number, incarnation: number, from: Span): void {
@@ -98,10 +101,11 @@ export function accuse(
 }
 
 /**
- * Resends the suspect message to each member that we were the first to suspect, so that it can
- * refute in time even if gossip missed it. This continues after a confirmation, which is no proof
- * of failure because a push/pull turns one member's suspicion into another's. The engine calls this
- * in every probe interval. Go has no equivalent.
+ * Resends the suspect message to the members that we were the first to suspect, at most
+ * `limits.accusationsAgain` of them, so that they can refute in time even if gossip missed them.
+ * This continues after a confirmation, which is no proof of failure because a push/pull turns one
+ * member's suspicion into another's. The engine calls this in every probe interval. Go has no
+ * equivalent.
  */
 export function accuseAgain(core: Core): void {
   if (!core.rules.beyondGo || core.suspicions.size === 0) return

@@ -21,9 +21,9 @@ interface PendingRequest {
 }
 
 /**
- * Our requests to one peer. Each request ends exactly once. A request that was written is never
- * resent, since its handler may have run, so it ends as `lost` if its link breaks. A request that
- * was not written yet goes out on the next link.
+ * Our requests to one peer. Each request ends exactly once. A request that was completely written
+ * is never resent, since its handler may have run, so it ends as `lost` if its link breaks. A
+ * request that was not written yet, or only in part, goes out on the next link.
  */
 export class Requester {
   /** When all pending requests end because the peer has failed. Infinity while it has not. */

@@ -89,7 +89,8 @@ export class LinkRequests {
 
   /**
    * Writes a one-way message straight to the link, in order with requests. Returns false, and sends
-   * nothing, unless a link of version 4 is open to that instance of the member and has room.
+   * nothing, unless a link of version 4 or later is open to that instance of the member and has
+   * room.
    */
   sendDirect(now: number, name: string, instanceId: string, data: Uint8Array): boolean {
     const { limits } = this

@@ -28,7 +28,10 @@ export interface RequestHead {
 export interface OutgoingRequest extends RequestHead, OutgoingContent {
   /** The factor by which this request may exceed the limits on requests in flight. Default: 1. */
   readonly headroom?: number
-  /** Receives the result. It is called exactly once, unless the request is cancelled. */
+  /**
+   * Receives the result. It is called exactly once, unless the request is cancelled, or is refused
+   * before it is queued.
+   */
   settle(result: RequestResult): void
 }
 

@@ -61,7 +61,7 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
 
 /** @internal */
 export type LinkWarning =
-  /** A member is in the cluster, but its link port is unreachable. */
+  /** A member is in the cluster, but links to it cannot be opened, or keep stalling. */
   | 'links-blocked'
   /**
    * There are more members than the link limit allows, or we have more subscriptions than a peer
@@ -103,7 +103,10 @@ function systemEnvironment(): LinkEnvironment {
   }
 }
 
-/** Runs a member's `Links` on sockets and timers, none of which keep the process alive. */
+/**
+ * Runs a member's `Links` on sockets and timers. Its listeners, open links and periodic timers do
+ * not keep the process alive.
+ */
 export class LinkNode {
   /** The TCP port on which this member accepts links. */
   port = 0
@@ -249,7 +252,10 @@ export class LinkNode {
     return this.isLost(name) ? outdatedRuntime() : undefined
   }
 
-  /** Whether this member has refused connections for one second, or has not answered for three. */
+  /**
+   * Whether our connections to this member have been failing for one second, or it has not answered
+   * for three.
+   */
   isLost(name: string): boolean {
     return this.links.liveness.isLost(this.clock.now(), name)
   }

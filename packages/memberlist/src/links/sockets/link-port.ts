@@ -17,7 +17,8 @@ const BUSY_SHARE = 0.9
 /** Why connections were closed before they could become links. */
 export interface LinkPortCounters {
   /**
-   * Connections whose first bytes (the preamble) did not prove this cluster's gossip key and label.
+   * Connections whose first bytes (the preamble) did not prove this cluster's gossip key and label,
+   * or requested a TLS handshake that we cannot start.
    */
   strangers: number
   /** Connections that did not send their first bytes (the preamble) in time. */

@@ -63,9 +63,10 @@ export class SocketPipe implements LinkPipe {
   }
 
   /**
-   * Writes a frame at once. Frames that follow before that write completes are sent together.
-   * Node's TLS accepts only one write per turn of the event loop, so with TLS the first frame also
-   * waits until the running code has finished.
+   * Writes a frame, normally at once. Frames that follow before that write completes are sent
+   * together. Node's TLS accepts only one write per turn of the event loop, so with TLS the first
+   * frame also waits until the running code has finished. If this thread has been busy, the frame
+   * waits until the socket has been read (see `flushUnlessStale`).
    */
   write(frame: Uint8Array): void {
     if (this.isClosing) return

@@ -23,8 +23,8 @@ export interface LogEntry extends EncodedRuns {
 
 /**
  * Our recently published messages, on all topics. Each peer has a cursor into this log instead of
- * its own queue. One limit therefore covers all peers, and neither a briefly disconnected peer nor
- * a new member misses messages.
+ * its own queue. One limit therefore covers all peers, and a briefly disconnected peer or a new
+ * member can catch up on the messages that are still in the log.
  *
  * An entry's offset is the number of entries appended before it. The newest entry is never dropped.
  */

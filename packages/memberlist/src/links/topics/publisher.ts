@@ -29,7 +29,8 @@ const SWEEP_PER_TRIM = 5_000
  *   needs.
  *
  * A peer receives messages in the order of publishing, across topics. The replay for a new
- * subscription therefore goes back no further than the peer's latest message on any topic.
+ * subscription therefore goes back no further than the peer's latest message on any topic. Neither
+ * applies to independent topics, or to peers before version 5.
  *
  * When the memory budget is exhausted, we keep a peer's subscription only if we have published on
  * its topic. If we then publish on a new topic, we reopen the link, and the peer announces all its

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 
 const LEAST_SEGMENT_BYTES = 512
-/** A full log has this many segments. */
+/** A full log has about this many segments. */
 const SEGMENTS = 16
 
 /**

@@ -15,7 +15,8 @@ export interface Publication extends Messages {
    */
   readonly isIndependent?: boolean
   /**
-   * Called with the number of subscribed peers, once the messages are written to all their links.
+   * Called with the number of subscribed peers, once the messages are written to all their links. A
+   * slow or unreachable peer delays the call only for a limited time; see `Receipts`.
    */
   settle(receivers: number): void
 }

@@ -61,11 +61,14 @@ export type MemberlistEvent =
   | { readonly type: 'pause'; readonly pausedMs: number }
   | MemberlistWarning
 
-/** A problem that an operator should know about. It is reported once per peer and interval. */
+/**
+ * A problem that an operator should know about. Most warnings are reported at most once per peer
+ * and interval.
+ */
 export interface MemberlistWarning {
   readonly type: 'warning'
   readonly code: WarningCode
-  /** One sentence: what happened and what to do. */
+  /** What happened and what to do, in whole sentences. */
   readonly text: string
   readonly host?: string
   readonly port?: number
@@ -75,11 +78,13 @@ export type WarningCode =
   | RejectionReason
   /** A member answers over TCP but not over UDP. */
   | 'udp-blocked'
-  /** A member's port for links cannot be reached. */
+  /**
+   * Links to a member cannot be opened, for example because its port is blocked, or keep stalling.
+   */
   | 'links-blocked'
   /**
    * There are more members than the link limit allows, so each new link closes the least recently
-   * used one.
+   * used one. Or this process has more subscriptions than a peer with an earlier release accepts.
    */
   | 'links-crowded'
   /** A delegate or listener of the application threw an error. The member continues. */
@@ -95,11 +100,14 @@ export type WarningCode =
    * may mistake it for application data. This is reported once.
    */
   | 'metadata-record'
-  /** A push/pull, join or reconnection failed. */
+  /**
+   * A push/pull, join or reconnection failed, other members cannot reach the advertised address, or
+   * the transport has broken.
+   */
   | 'exchange-failed'
   /** Another running process has this member's name. */
   | 'name-taken'
-  /** A queue is full and drops messages. */
+  /** A queue or another limit is exhausted, so messages, events or streams were dropped. */
   | 'overload'
   /** The process was paused, or its event loop was blocked. */
   | 'stalled'

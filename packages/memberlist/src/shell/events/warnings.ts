@@ -36,7 +36,7 @@ export const refusalSentences: Partial<Record<RejectionReason, string>> = {
  * `limits.warnedPeers` peers, further peers share one interval.
  */
 export class Warnings {
-  /** The number of rejected packets and streams, by reason. */
+  /** The number of rejected packets, streams and single messages, by reason. */
   readonly rejections = Object.fromEntries(rejectionReasons.map((reason) => [reason, 0])) as Record<
     RejectionReason,
     number
@@ -82,7 +82,7 @@ export class Warnings {
     this.warnNow({ type: 'warning', code: 'unknown-type', text, host, port })
   }
 
-  /** @param text one or two whole sentences */
+  /** @param text whole sentences */
   warn(code: WarningCode, text: string, host = '', port = 0): void {
     if (!this.isDue(`${code} ${host}`)) return
     this.warnNow(

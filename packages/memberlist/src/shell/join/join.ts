@@ -34,7 +34,10 @@ export interface JoinOutcome {
   readonly name: string | undefined
   /** The IP address and port, or undefined if the address did not resolve. */
   readonly resolved: Endpoint | undefined
-  /** True if the address leads to this member itself. */
+  /**
+   * True if the address leads to this member itself. It is also true if the address was skipped
+   * without an error, as a retry in the background may do.
+   */
   readonly local: boolean
   /** Why the attempt failed, or undefined if the address was reached. */
   readonly error: MemberlistError | undefined
@@ -63,7 +66,7 @@ interface Joining {
   readonly clock: Clock
   /** Aborts the attempts. */
   readonly signal: AbortSignal
-  /** Joins one target. Resolves with false if no other member is there, as at our own address. */
+  /** Joins one target. Resolves with false if it is our own address, or was skipped. */
   readonly reach: (target: Target) => Promise<boolean>
   /**
    * How long to wait for the remaining attempts after the latest success. Attempts that take longer

@@ -46,12 +46,12 @@ interface Attempt {
 
 /**
  * Runs the application's joins, and the retries that the engine requests while this member is alone
- * or other members are missing. Every join that the application did not request must pass the
- * `JoinRule`.
+ * or other members are missing. Every join that this class makes without the application's request
+ * must pass the `JoinRule`.
  *
  * A silent address must not delay the retries of other addresses, so attempts overlap. A retry
- * reuses the lookups and exchanges that are still running, so a slow address never gets two at
- * once.
+ * reuses the lookups and exchanges that are still running, so it never adds a second one for a slow
+ * address.
  */
 export class Joiner {
   readonly seeds: Seeds

@@ -36,8 +36,8 @@ export type LinkAnswer = (question: LinkContent, from: string) => LinkContent
 
 /**
  * Sends requests between members, over one persistent connection for each pair. The connection is
- * encrypted with the gossip key, and is opened for the first request. Only members that have also
- * opened links can receive requests. Other members are not affected.
+ * encrypted with the gossip key, if there is one, and is opened for the first request. Only members
+ * that have also opened links can receive requests. Other members are not affected.
  *
  * ```ts
  * const links = await MemberLinks.open(list)
@@ -111,9 +111,9 @@ export class MemberLinks implements AsyncDisposable {
 
   /**
    * Sends a request, and resolves with the response. Resolves with undefined if the request times
-   * out, the member is gone, the connection breaks, no handler has that name, or too many requests
-   * are pending. The member may have received the request even then. Without `timeoutMs`, the call
-   * waits as long as the connection works.
+   * out, the member is gone, the connection breaks, no handler has that name, the handler throws,
+   * or too many requests are pending. The member may have received the request even then. Without
+   * `timeoutMs`, the call waits as long as the connection works.
    */
   ask(
     member: string,

@@ -11,8 +11,8 @@ export type PartnerChoice = Choice<Member>
 /**
  * The application's hooks. Most correspond to one of Go's delegates, and each is optional. Where a
  * Go delegate may block, the hook may return a promise. If a hook that can refuse something throws
- * or rejects, that counts as a refusal. Any such error is reported as a `callback-failed` warning,
- * and never stops the member.
+ * or rejects, that counts as a refusal. A hook's error is reported as a `callback-failed` warning,
+ * and does not stop the member. The exception is `nodeMeta`, whose error makes `create` fail.
  */
 export interface Delegate {
   /**
@@ -68,7 +68,7 @@ export interface Delegate {
   choosePartners?(choice: PartnerChoice): readonly Member[] | undefined
 }
 
-/** The logging methods that we use. pino and `console` both have them. */
+/** The methods that a logger must have. pino and `console` both have them. */
 export interface Logger {
   debug(data: object, message: string): void
   info(data: object, message: string): void
@@ -144,8 +144,8 @@ export interface CreateOptions extends Optional<Settings> {
   /** Your hooks, for example to add state to a push/pull or to refuse a member. Default: none. */
   readonly delegate?: Delegate | undefined
   /**
-   * Receives the member's log, including its warnings. pino and `console` both fit. Default: none,
-   * so listen for the event `warning`.
+   * Receives the member's warnings. pino and `console` both fit. Default: none, so listen for the
+   * event `warning`.
    */
   readonly logger?: Logger | undefined
   /** Looks up the DNS names among the join addresses. Default: this machine's resolver. */

@@ -37,7 +37,8 @@ type PingRequest = Extract<StreamRequest, { readonly kind: 'ping' }>
 /**
  * Handles incoming and outgoing streams (Go: `handleConn`, `sendAndReceiveState`,
  * `sendPingAndWaitForAck`, `SendReliable`). Each stream carries one request and at most one reply,
- * within `tcpTimeoutMs`.
+ * normally within `tcpTimeoutMs`. Pings, crash watches and queued messages have their own
+ * deadlines.
  */
 export class Exchanges {
   readonly counters = new StreamCounters()

@@ -80,7 +80,8 @@ export class ReadPacer {
     await queued.turn
     await yieldToLoop(this.parts.clock)
     queued.end(true)
-    // This throws if the stream was evicted while it waited. The sender then resends the message.
+    // This throws if the stream was evicted while it waited. A hearsay sender then resends the
+    // message.
     await this.hold(limited, bytes)
   }
 

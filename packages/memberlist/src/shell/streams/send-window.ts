@@ -3,11 +3,15 @@ import { limits } from '../../limits.ts'
 import { isPeerFull } from './framing.ts'
 
 /**
- * The minimum number of concurrent streams to one peer. Twenty senders that each open this many
- * stay within the receiver's default `maxStreams`.
+ * The smallest window: this many streams to one peer may be open at once, unless their messages are
+ * large. Twenty senders that each open this many stay within the receiver's default `maxStreams`.
  */
 const MIN_STREAMS = 12
-/** The most bytes that the open streams to one peer may carry together. */
+/**
+ * Limits the concurrency of large messages. A message of n bytes starts only while fewer than
+ * `MAX_OPEN_BYTES` / n streams to the peer are open. This is no cap on the total, because the open
+ * streams may carry larger messages.
+ */
 const MAX_OPEN_BYTES = 16 * 1024 * 1024
 /**
  * How long we keep the number of concurrent streams low after a peer refused a stream as
@@ -22,9 +26,9 @@ const BACK_OFF_MS = 30_000
  *   a stream fails or is slow                          the window halves
  *   a stream succeeds, and the backlog has grown       the window widens by one
  *
- * The window widens only while the backlog grows, because sends would otherwise end up failing with
- * `ERR_OVERLOAD`. A single burst, or a caller that awaits its messages, loses nothing by waiting.
- * If many such senders widened their windows, they would overload the peer.
+ * The window widens only while the backlog grows, which would otherwise end in `ERR_OVERLOAD`. A
+ * single burst, or a caller that awaits its messages, loses nothing by waiting. If many such
+ * senders widened their windows, they would overload the peer.
  */
 export class SendWindow {
   private readonly clock: Clock

@@ -82,8 +82,8 @@ export class UserStreams {
   }
 
   /**
-   * Sends a message, and retries while the peer refuses it as overloaded. Other failures are not
-   * retried, because the peer may have received the message.
+   * Sends a message, and retries for up to `tcpTimeoutMs` while the peer refuses it as overloaded.
+   * Other failures are not retried, because the peer may have received the message.
    */
   private async deliver(
     message: Uint8Array,
