@@ -17,7 +17,7 @@ export function beginsLikeStream(bytes: Uint8Array, start: number, end: number):
   if (end - start < SIGNATURE_LENGTH) return false
   const type = bytes[start]
   const next = bytes[start + 1]
-  // The top byte of the length. No member sends 32 MiB or more.
+  // This is the top byte of the length. No member sends an encrypted stream of 32 MiB or more.
   if (type === ENCRYPT) return next <= 1
   // Every message starts with a struct, which is a msgpack map of up to 15 fields.
   return streamTypes.has(type) && (next & 0xf0) === 0x80

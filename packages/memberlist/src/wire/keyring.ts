@@ -23,7 +23,9 @@ interface Entry extends PreparedKey {
  * key costs one failed decryption.
  */
 export class Keyring {
-  /** The keys: the primary key first, then the others in the order in which they were added. */
+  /**
+   * The keys, with the primary key first. `add` appends a key, and `use` moves one to the front.
+   */
   private entries: readonly Entry[] = []
 
   /**

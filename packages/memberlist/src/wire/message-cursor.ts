@@ -13,9 +13,9 @@ export const MAX_NESTED_LAYERS = 4
  * Iterates over the messages of a decrypted packet, through any compound and compress layers. One
  * cursor is reused for all packets.
  *
- * The work per packet is limited. An uncompressed layer is shorter than the layer around it, all
- * decompressed data together is at most PACKET_DECOMPRESSED_BYTES, and there are at most
- * MAX_NESTED_LAYERS layers.
+ * The work per packet is limited. An uncompressed layer is shorter than the layer around it, the
+ * cursor decompresses at most PACKET_DECOMPRESSED_BYTES in total, and there are at most
+ * MAX_NESTED_LAYERS layers. `PacketOpener` limits the packet's outer compression separately.
  */
 export class MessageCursor {
   type = 0

@@ -5,7 +5,7 @@ import type { RejectionReason } from './rejection.ts'
 import { snappyDecompress } from './snappy.ts'
 
 /**
- * The maximum decompressed size of a packet. Honest packets are at most 64 KiB before compression.
+ * The maximum decompressed size of a UDP packet. Honest ones are at most 64 KiB before compression.
  * Go allows 40 MiB, which would take most of a second for one packet.
  */
 export const PACKET_DECOMPRESSED_BYTES = 1024 * 1024

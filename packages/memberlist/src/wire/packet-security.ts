@@ -17,12 +17,17 @@ export interface PacketSecurity {
   skipInboundLabelCheck: boolean
   /** The gossip keys. If the keyring is undefined or empty, nothing is encrypted. */
   keyring: Keyring | undefined
-  /** Whether to reject input that we cannot decrypt. If false, it is read as plaintext. */
+  /**
+   * Whether to reject plaintext although we have a key. If false, input that we cannot decrypt is
+   * read as plaintext, unless it looks encrypted.
+   */
   verifyIncoming: boolean
   verifyOutgoing: boolean
   /** The encryption version: 1, or 0 for a cluster that uses protocol version 1. */
   encryptionVersion: EncryptionVersion
-  /** Whether to compress streams, and packets if that makes them smaller. */
+  /**
+   * Whether to compress packets and streams. Data that compresses badly may still be sent as it is.
+   */
   compression: boolean
 }
 

@@ -8,7 +8,10 @@ export const rejectionReasons = [
   'empty',
   /** The input is shorter than its own length fields claim. */
   'truncated',
-  /** The msgpack is invalid: it has a wrong encoding, a wrong type, or too much nesting. */
+  /**
+   * The msgpack has a wrong encoding, a wrong type, too many values or too much nesting, or a user
+   * message has a sender name that is too long.
+   */
   'malformed',
   /** A number is outside the range of its field. */
   'out-of-range',
@@ -46,9 +49,12 @@ export const rejectionReasons = [
   'wrong-name',
   /** A member's protocol versions are invalid, or do not overlap with the cluster's. */
   'version',
-  /** A member's address is not in the allow list. */
+  /** The address of a member or of a message's sender is not in the allow list. */
   'address-not-allowed',
-  /** A member has an invalid name or address, or too much metadata. */
+  /**
+   * A message has an invalid member name or address or too much metadata, or announces a new member
+   * with incarnation 0.
+   */
   'bad-member',
   /** A known member's name is claimed from another address. */
   'name-conflict',
@@ -58,7 +64,7 @@ export const rejectionReasons = [
   'incarnation-jump',
   /** The application's hook refused the member or the merge. */
   'vetoed',
-  /** One of our queues or tables was full. */
+  /** One of our queues or tables was full, or we had no capacity for a stream. */
   'overload',
 ] as const
 

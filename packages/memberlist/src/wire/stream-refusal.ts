@@ -2,9 +2,10 @@ import { limits } from '../limits.ts'
 import type { RejectionReason } from './rejection.ts'
 
 /**
- * The texts of the err messages that we send if a request fails before its type is known. They
- * match Go's `readStream`, because operators know those texts and search for them. We send no reply
- * for a wrong label, a stream that just ends, or an error after the type is known.
+ * The texts of the err messages that we send if a request fails before its type is known, or if we
+ * are overloaded. All but `overloaded` match Go's `readStream`, because operators know those texts
+ * and search for them. We send no reply for a wrong label, a stream that just ends, or an invalid
+ * message whose type is known.
  */
 export const refusals = {
   noKey: 'remote state is encrypted and encryption is not configured',
@@ -31,7 +32,8 @@ export const refusals = {
 } as const
 
 /**
- * Thrown when a peer's stream violates the protocol, or has a label or key that we do not accept.
+ * Thrown when a peer's stream violates the protocol, has a label or key that we do not accept, or
+ * arrives while we are overloaded.
  */
 export class StreamRejection extends Error {
   readonly reason: RejectionReason
