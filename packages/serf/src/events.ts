@@ -35,7 +35,7 @@ export interface QueryEvent {
   readonly timeoutMs: number
   /**
    * Sends the response to the query. Returns false and sends nothing if the query has timed out or
-   * was already answered.
+   * was already answered, or if this member was shut down.
    * @throws MemberlistError ERR_TOO_LARGE
    */
   readonly respond: (payload: string | Uint8Array) => boolean

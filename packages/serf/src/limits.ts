@@ -1,13 +1,13 @@
 /**
- * The limits of the Serf layer. The size limits apply to the encoded message, and are Serf's
- * defaults.
+ * The limits of the Serf layer. The limits in bytes apply to the encoded message, and those for
+ * sending are Serf's defaults.
  */
 export const serfLimits = {
   /** The maximum size of a user event that we send. A larger event fails with ERR_TOO_LARGE. */
   eventBytes: 512,
   /**
-   * The maximum size of a query that we send, including its filters. A larger query fails with
-   * ERR_TOO_LARGE.
+   * The maximum size of a query that we send, including its filters. A query that is larger, or
+   * does not fit into a packet, fails with ERR_TOO_LARGE.
    */
   queryBytes: 1_024,
   /** The maximum size of a response that we send. A larger response fails with ERR_TOO_LARGE. */
@@ -36,7 +36,8 @@ export const serfLimits = {
   gossipedTicks: 128,
   /**
    * The maximum number of our events that wait to be gossiped. A further event fails with
-   * ERR_OVERLOAD.
+   * ERR_OVERLOAD. Until this member has joined a cluster, it displaces the oldest waiting event
+   * instead.
    */
   waitingEvents: 4_096,
   /**

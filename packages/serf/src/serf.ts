@@ -177,7 +177,7 @@ export class Serf implements AsyncDisposable {
 
   /**
    * All members, including those that failed or left within the last `reconnectTimeoutMs` (24 hours
-   * by default).
+   * by default) and were not pruned.
    */
   get members(): readonly SerfMember[] {
     return this.engine.members.all
@@ -209,7 +209,9 @@ export class Serf implements AsyncDisposable {
 
   /**
    * Gossips a user event to all members, including this one. In a burst, the events are queued and
-   * sent in turn. Events that are sent before a join are queued until the join succeeds.
+   * sent in turn. Events that are sent before `join` has succeeded wait for it for up to a minute.
+   * If another member joins this one before any call of `join`, the waiting events reach only
+   * members that ask for a replay.
    * @throws MemberlistError ERR_CONFIG, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   userEvent(
