@@ -46,7 +46,7 @@ export type RunEvent =
       readonly to: number
       readonly why: string
     }
-  /** A request or answer arrived on a stream, or the stream failed. */
+  /** A stream was opened, its request or answer arrived, or it failed. */
   | {
       readonly type: 'stream'
       readonly at: number
@@ -81,7 +81,10 @@ export type RunEvent =
       readonly from: string
       readonly reason: string
     }
-  /** The scenario caused a fault, such as a crash or a partition, or ended all faults. */
+  /**
+   * The scenario caused or ended a fault, such as a crash or a partition, or carried out another
+   * step, such as a join or a broadcast.
+   */
   | {
       readonly type: 'fault'
       readonly at: number
@@ -104,7 +107,10 @@ export interface RunResult {
   readonly hash: string
   readonly events: number
   readonly virtualMs: number
-  /** False if the callback `progress` ended the run early. */
+  /**
+   * False if the run ended early, for example at a violation or because the callback `progress`
+   * returned false.
+   */
   readonly complete: boolean
   readonly violations: readonly Violation[]
   readonly measures: Measures
@@ -130,7 +136,7 @@ export interface Measures {
    * if they never did.
    */
   readonly convergenceMs: number | undefined
-  /** Joins, failures and leaves that members reported after all had started. */
+  /** Joins, failures and leaves that members reported after all first knew each other. */
   readonly viewChanges: number
   /** For each member, how often it was declared failed although it was alive. */
   readonly wronglyFailed: Uint32Array
@@ -159,7 +165,8 @@ export interface CrashMeasure {
 /**
  * Counts how often a live member was declared failed. In the field names, `about` is the accused
  * member and `at` is the observer. Each is "disturbed" if a fault had hit it (a pause, slowness,
- * loss or a partition), and "healthy" otherwise.
+ * loss, a partition or a jump of its monotonic clock) or it forged messages, and "healthy"
+ * otherwise.
  */
 export interface FalsePositives {
   aboutHealthyAtHealthy: number

@@ -29,7 +29,10 @@ export type Step = { readonly at: Time } & (
   | {
       readonly do: 'crash'
       readonly who: Choice
-      /** How long the member stays down before it restarts. By default it never restarts. */
+      /**
+       * How long the member stays down before it restarts. By default it stays down. If all seed
+       * members are gone when the faults end, however, the first one is restarted.
+       */
       readonly downMs?: Time
       /** Whether the new process knows the members that the old one knew. Default: false. */
       readonly memory?: boolean
@@ -176,10 +179,10 @@ export interface Scenario {
   readonly network: Network
   /**
    * With `joined`, all members know each other from the start. With `bootstrap`, all join the first
-   * member at time 0.
+   * member as soon as they start.
    */
   readonly start: 'joined' | 'bootstrap'
-  /** With `joined`: how long to run before the steps and measurements begin. */
+  /** How long the members run before the steps and measurements begin. */
   readonly settleMs: number
   /** The largest error in the speed of a member's monotonic clock, as a fraction. Default: 0. */
   readonly clockDrift?: number
@@ -188,11 +191,14 @@ export interface Scenario {
   readonly safetyMs: number
   /**
    * How long after the faults end all members must agree. Default: `livenessBoundMs` of the
-   * settings. With 0, the run ends while the faults are still active, and the final checks are
-   * skipped.
+   * settings, plus extra time for a key/value store or a topic. With 0, the run ends while the
+   * faults are still active, and the final checks are skipped.
    */
   readonly livenessMs?: number
-  /** How long the run continues after the faults end. Default: `livenessMs`. */
+  /**
+   * How long the run continues after the faults end. A value below `livenessMs` has no effect.
+   * Default: `livenessMs`.
+   */
   readonly endsAfterMs?: number
   readonly checkers: 'all' | readonly CheckerName[]
   /** Whether members have a key/value replica, which gets random writes. Default: false. */

@@ -11,7 +11,7 @@ export interface ShrinkOptions {
 }
 
 export interface Shrunk {
-  /** The smallest scenario that still fails. */
+  /** The smallest failing scenario that was found. */
   readonly scenario: Scenario
   readonly result: RunResult
   readonly runs: number

@@ -14,8 +14,8 @@ export interface TraceOptions {
 }
 
 /**
- * Repeats the run and lists what happened around the violation: all faults, the events of the
- * members concerned, and their packets and streams.
+ * Repeats the run and lists what led up to the violation: the faults, the events of the members
+ * concerned, and the packets and streams that were sent to them.
  */
 export function traceAround(
   scenario: Scenario,

@@ -47,8 +47,8 @@ export function memberFor(
 }
 
 /**
- * Returns the members that are running and have not left. In the end, every view should list
- * exactly these.
+ * Returns the members that are running and have not left, except stranded ones (see `isStranded`).
+ * In the end, all of them should list each other.
  */
 export function stayed({ members }: Checked): SimulatedMember[] {
   const live = members.filter((member) => member.isLive && !member.hasLeft)

@@ -10,8 +10,8 @@ interface KnownIncarnation {
 
 /**
  * Incarnations only grow: the incarnation that a process knows for a member, including itself,
- * never decreases. The exception is a new member that reuses the name of a member that was
- * forgotten, left, or has long been dead.
+ * never decreases. The check starts afresh when a name is forgotten or moves to another address,
+ * because a new member may reuse the name of one that was forgotten, left, or has long been dead.
  */
 export function incarnationsOnlyGrow(world: Checked): Checker {
   /**

@@ -45,7 +45,7 @@ export interface Objectives {
 
 export interface Objective {
   readonly latency: Estimate | undefined
-  /** The number of times that any member declared a healthy member failed. */
+  /** The number of times that any member declared a running member failed. */
   readonly falsePositives: Estimate | undefined
   readonly bytes: Estimate | undefined
   /** Whether no other candidate is at least as good in all three goals, and better in one. */

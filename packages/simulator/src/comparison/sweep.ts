@@ -39,8 +39,9 @@ function pairs(settings: Partial<Settings>): string[] {
 }
 
 /**
- * The probe time-out must be below the probe interval. If only the interval is swept, the time-out
- * changes in proportion, as it would if somebody tuned it by hand.
+ * The probe timeout must be below the probe interval. If the interval is swept, and neither the
+ * sweep nor the scenario sets the timeout, the timeout changes in proportion, as it would if
+ * somebody tuned it by hand.
  */
 function followingTimeout(scenario: Scenario, swept: Partial<Settings>): Partial<Settings> {
   const isGiven = 'probeTimeoutMs' in swept || 'probeTimeoutMs' in scenario.settings

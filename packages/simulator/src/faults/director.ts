@@ -13,7 +13,7 @@ export class Director {
   readonly draws: Generator
   /** Whether the faults have been healed. After that, no new fault begins. */
   isOver = false
-  /** The function that restarts each member that is down, by member index. */
+  /** The function that restarts each member that is due to restart, by member index. */
   readonly starting = new Map<number, () => void>()
   /** Actions that run shortly before the final checks. There is at most one for each step. */
   readonly afterRecovery: (() => void)[] = []

@@ -50,7 +50,7 @@ export function crash(world: World, member: SimulatedMember, hostLives = false):
 
 /**
  * Starts a new process for a member. The process joins the configured seeds and, if `remembered` is
- * given, also the members that the old process knew.
+ * given, also members that the old process knew, up to `ADDRESSES_TO_JOIN` addresses in all.
  */
 export function restart(
   world: World,
@@ -70,7 +70,8 @@ export function restart(
 const ADDRESSES_TO_JOIN = 16
 
 /**
- * Returns the addresses of all peers that a member knows, as the member would save them to disk.
+ * Returns the addresses of the peers that a member sees as alive or suspected, as the member would
+ * save them to disk.
  */
 export function knownHosts(member: SimulatedMember): string[] {
   return member.running

@@ -53,7 +53,10 @@ export function perform<Kind extends Step['do']>(
   performers[step.do](director, step)
 }
 
-/** Ends all faults: connections work again, paused members continue, and stopped members start. */
+/**
+ * Ends all faults: connections work again, paused members continue, and members that are due to
+ * restart do so now.
+ */
 export function endFaults(director: Director): void {
   const { world } = director
   director.isOver = true

@@ -3,7 +3,7 @@ import { summarize } from '../results/run-summary.ts'
 import { simulate } from '../simulate.ts'
 import type { FromWorker, ToWorker } from './messages.ts'
 
-// A thread that runs jobs, one at a time. It ends when the pool closes its port.
+// A thread that runs jobs, one at a time, until the pool terminates it.
 
 const port = parentPort
 if (port === null) throw new Error('This file is started by the pool, as a worker thread.')

@@ -6,7 +6,7 @@ import { settingsOf } from '../world/world.ts'
 import { markup } from './chart/svg.ts'
 
 /**
- * All settings of the runs. Those that differ from the profile or between candidates are marked.
+ * Lists all settings of the runs, and marks those that any candidate's scenario sets explicitly.
  */
 export function settingsSection(outcomes: readonly Outcome[]): string {
   const all = outcomes.map(({ scenario }) => settingsOf(scenario))

@@ -13,15 +13,12 @@ const told: Readonly<Record<string, number>> = {
   forget: 0,
 }
 
-/**
- * The kinds of packet that the timeline distinguishes. A packet is classified by its most important
- * message.
- */
+/** The kinds of packet that the timeline distinguishes. `contentOf` classifies each packet. */
 export const messageKinds = ['ping', 'ack', 'gossip', 'suspect', 'alive', 'dead', 'user'] as const
 
 /**
- * The history of a run as plain JSON: how each member saw one chosen member (the subject), and
- * every message.
+ * The history of a run as plain JSON: how each member saw one chosen member (the subject), and up
+ * to `MAX_MESSAGES` packets.
  */
 export interface Timeline {
   readonly seed: number
@@ -54,12 +51,15 @@ type Message = readonly [
   isLost: 0 | 1,
 ]
 
-/** The message kinds from this index on carry news about a member. */
+/** The message kinds from this index on, except `user`, carry news about a member. */
 const FIRST_NEWS = messageKinds.indexOf('suspect')
 const MAX_BELIEFS = 100_000
 const MAX_MESSAGES = 40_000
 const MAX_FAULTS = 2_000
-/** How long before the first event the timeline starts. */
+/**
+ * The recording of packets starts this long before the recorder's `fromMs`, or before the fault
+ * that chooses the subject.
+ */
 const LEAD_MS = 1_000
 
 /**

@@ -68,14 +68,17 @@ export function summarize(result: RunResult, { safetyMs, steps }: Scenario): Run
 }
 
 /**
- * Whether a step restarts the members that it stops. They may return unnoticed, so such a run does
- * not measure detection.
+ * Whether a step crashes members and restarts them. They may return unnoticed, so such a run does
+ * not report figures for detection.
  */
 function comesBack(step: Step): boolean {
   return step.do === 'restart-all' || (step.do === 'crash' && step.downMs !== undefined)
 }
 
-/** Whether a step can make the views differ. Without such a step, convergence is not reported. */
+/**
+ * Whether a step can make the views differ, other than by a `crash`, which has figures of its own.
+ * Without such a step, convergence is not reported.
+ */
 function divides({ do: what }: Step): boolean {
   return what !== 'broadcast' && what !== 'send' && what !== 'publish' && what !== 'crash'
 }

@@ -108,7 +108,10 @@ export class SimulatedMember implements Effects {
   /** Whether the port refuses connections, because the process has died and its host has not. */
   refuses = false
   watches: SimulatedWatches | undefined
-  /** A fault has hit this member during the run: a pause, slowness, loss or a partition. */
+  /**
+   * Whether a fault has hit this member during the run (a pause, slowness, loss, a partition or a
+   * jump of its monotonic clock), or it has forged messages.
+   */
   isDisturbed = false
   /** Whether a hostile member has forged messages about this member. */
   isForgedAbout = false

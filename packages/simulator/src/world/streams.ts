@@ -279,8 +279,8 @@ function localStateOf(member: SimulatedMember): Uint8Array {
 }
 
 /**
- * Wraps a push/pull message. A message with the whole member table is encoded only on demand. Any
- * other message is short, and is encoded at once.
+ * Wraps a push/pull message. A message with the whole member table is encoded only on demand. A
+ * message with a filtered table is usually short, and is encoded at once.
  */
 function contentOf(
   member: SimulatedMember,

@@ -40,8 +40,9 @@ export interface WorldOptions {
  *          ── setTimer ────────────────────────────────────────────────▶ EventQueue ──▶ engine
  *          ── emit ─▶ checkers, measurements, observer; everything goes into one hash
  *
- * The effects that an engine requests happen later, never during the call into that engine. The
- * steps of the scenario begin at virtual time 0. Before that, the members may find each other.
+ * The packets, streams and timers that an engine requests are delivered later, never during the call
+ * into that engine. The steps of the scenario begin at virtual time 0. Before that, the members may
+ * find each other.
  */
 export class World implements Checked, MemberWorld, TopicWorld {
   readonly scenario: Scenario
@@ -76,7 +77,10 @@ export class World implements Checked, MemberWorld, TopicWorld {
    * makes no difference.
    */
   skipsKnownStates = true
-  /** Whether all members have started. Changes of their views are measured only from then on. */
+  /**
+   * Whether the steps have begun in a joined cluster, or a bootstrap has finished. Changes of the
+   * members' views are counted only from then on.
+   */
   isSettled = false
   /** The most recent packets and the callback that records them, in runs with forged messages. */
   heard: Uint8Array[] = []
