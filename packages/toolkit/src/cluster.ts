@@ -169,7 +169,7 @@ export class Cluster implements AsyncDisposable {
    * Sends a request to another process or to this one, and returns the result of its handler. The
    * handler never runs twice for one request.
    * @throws HearsayError ERR_MEMBER_GONE, ERR_UNKNOWN_MEMBER, ERR_NO_HANDLER, ERR_HANDLER,
-   * ERR_OVERLOAD, ERR_TIMEOUT, ERR_ABORTED, ERR_DATA, ERR_CLOSED
+   * ERR_OVERLOAD, ERR_TIMEOUT, ERR_ABORTED, ERR_DATA, ERR_TOO_LARGE, ERR_CLOSED
    */
   ask<Asked extends Handler = Handler<unknown>>(
     to: Target,
@@ -220,9 +220,10 @@ export class Cluster implements AsyncDisposable {
   /**
    * Keeps `run` running on exactly one of the processes that call this method. It stays on that
    * process until the process leaves or cannot renew its lease. Then `signal` aborts, and another
-   * process takes over. If `run` throws, it is restarted after a pause. If it returns, it does not
-   * run again until another process takes over. A second registration with the same name replaces
-   * the first.
+   * process takes over. In a long partition it can run on each side, unless `minimum` or a
+   * coordinator prevents it. If `run` throws, it is restarted after a pause. If it returns, it does
+   * not run again until another process takes over. A second registration with the same name
+   * replaces the first.
    * @throws HearsayError ERR_OVERLOAD, ERR_CLOSED
    */
   singleton(name: string, run: Run): StopSingleton {

@@ -27,7 +27,7 @@ type FirstUse = string | readonly [by: string, namespace: string]
 
 /**
  * Once this many namespaces are recorded, we record only the first segment of a new namespace, such
- * as `shop` for `shop:users:7`.
+ * as `shop` for `shop:users:7`. At twice this number, we stop recording.
  */
 const MAX_NAMESPACES = 1_000
 const RETRY_MS = 2_000

@@ -111,7 +111,8 @@ export function decodeOne({ form, data, value }: Content): unknown {
 }
 
 /**
- * Returns a copy of the value as another process would receive it. @throws HearsayError ERR_DATA
+ * Returns a copy of the value as another process would receive it.
+ * @throws HearsayError ERR_DATA
  */
 export function copyValue(value: unknown): unknown {
   return decodeOne(encodeOne(value))

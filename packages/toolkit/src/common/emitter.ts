@@ -35,8 +35,8 @@ export function stopOf(end: () => unknown, signal?: AbortSignal): Stop {
 }
 
 /**
- * Implements a public `on` method: checks the options and adds the listener. @throws HearsayError
- * ERR_CONFIG
+ * Implements a public `on` method: checks the options and adds the listener.
+ * @throws HearsayError ERR_CONFIG
  */
 export function listen(add: () => () => unknown, options: ListenerOptions | undefined): Stop {
   checkOptionsOf('on', { ...options }, 'signal')

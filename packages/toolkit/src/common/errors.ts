@@ -1,10 +1,19 @@
 /** All error codes of this package. A new code means a new minor release. */
 export const errorCodes = [
-  /** An option or an environment variable is wrong. Nothing was opened. */
+  /**
+   * An option, an argument or an environment variable is wrong. If `joinCluster` throws this,
+   * nothing was opened.
+   */
   'ERR_CONFIG',
-  /** A gossip key is not 16, 24 or 32 bytes long, or is not valid base64. Nothing was opened. */
+  /**
+   * A gossip key is not 16, 24 or 32 bytes long, or is neither base64 nor hexadecimal. Nothing was
+   * opened.
+   */
   'ERR_KEY',
-  /** The name of a topic, handler, map, … is empty, too long, or reserved. */
+  /**
+   * The name of a topic, handler, map, … is empty, too long, or reserved, or the id of an object or
+   * stream is empty or too long.
+   */
   'ERR_NAME',
   /** There is no way to find the other processes here. The message says what to set. */
   'ERR_DISCOVERY',
@@ -14,29 +23,50 @@ export const errorCodes = [
   'ERR_START',
   /** The value cannot be sent, for example because it contains a function. Nothing was sent. */
   'ERR_DATA',
-  /** The value is larger than allowed. Nothing was sent. */
+  /**
+   * A value or a stream is larger than allowed, the maps are full, or this process has too many
+   * subscriptions. Nothing was sent.
+   */
   'ERR_TOO_LARGE',
   /** The operation timed out. */
   'ERR_TIMEOUT',
-  /** The caller's AbortSignal aborted. */
+  /**
+   * The caller's AbortSignal aborted, or the work was cut off, for example because an object closed
+   * or a stream was started again.
+   */
   'ERR_ABORTED',
   /** No member has this name. Nothing ran. */
   'ERR_UNKNOWN_MEMBER',
-  /** The target member left, failed or restarted. The handler may have run. */
+  /**
+   * The target member, or the process that held a stream, left, failed or restarted, or the stream
+   * has expired. The handler may have run.
+   */
   'ERR_MEMBER_GONE',
-  /** The target member has no handler with that name. */
+  /**
+   * The target member has no handler with that name, no process with that handler can own the key,
+   * or an object has no such method.
+   */
   'ERR_NO_HANDLER',
-  /** The handler threw; `cause` has its `message` and `code`. */
+  /**
+   * The handler, an object's code or a stream's producer threw; `cause` has the error's `message`
+   * and `code`.
+   */
   'ERR_HANDLER',
-  /** Too many requests are in progress. Nothing ran. Try again later. */
+  /**
+   * One of hearsay's limits is reached, or the target is too busy to answer in time. Nothing ran,
+   * unless a running stream ends with this code. Try again later.
+   */
   'ERR_OVERLOAD',
-  /** This process already has a singleton of this name. */
+  /** No longer thrown: a second singleton with the same name replaces the first. */
   'ERR_SINGLETON',
-  /** The lock's lease expired or passed to another process before the work ended. */
+  /**
+   * The lease of a lock, singleton or object expired or passed to another process before the work
+   * ended, or a fenced transaction is over.
+   */
   'ERR_LEASE_LOST',
   /** The coordinator cannot be used. The message says why. */
   'ERR_COORDINATOR',
-  /** This process has left the cluster. */
+  /** This process has left the cluster, or is leaving it. */
   'ERR_CLOSED',
 ] as const
 
@@ -56,8 +86,8 @@ export class HearsayError extends Error {
   override readonly name = 'HearsayError'
   readonly code: ErrorCode
   /**
-   * Set on errors from `ask`. It is false if the handler certainly did not run, so that a retry is
-   * safe.
+   * Set on errors from `ask` and from calls to objects. It is false if the handler or method
+   * certainly did not run, so that a retry is safe.
    */
   declare readonly mayHaveRun?: boolean
 

@@ -2,7 +2,10 @@ import { SegmentedMap } from '@hearsay/memberlist/internal'
 import type { Clock } from '../runtime/runtime.ts'
 import { repeatWhile } from './ticks.ts'
 
-/** How many unused objects may be kept before a sweep starts. */
+/**
+ * Sweeps for unused objects begin once the cache holds this many objects strongly, whether they are
+ * in use or not.
+ */
 const MAX_IDLE = 10_000
 /**
  * How many objects a sweep checks at each call of `keep`, so that no single call checks them all.

@@ -104,7 +104,10 @@ export function trace<Context extends TraceContext, Result>(
   return channel.start.runStores(context, run) as Result
 }
 
-/** Headers beyond this size are omitted, so that tracing never makes a call fail. */
+/**
+ * If the encoded headers together exceed this size, all of them are omitted, so that tracing never
+ * makes a call fail.
+ */
 const MAX_HEADERS_LENGTH = 8_192
 
 export function encodeHeaders(headers: TraceHeaders): string | undefined {

@@ -7,7 +7,10 @@ const MAX_PACKAGE_BYTES = 8 * 1_048_576
 
 /** Identifies this program among the other programs on the same machine. */
 export interface App {
-  /** `name` of the nearest package.json. Undefined if there is none. */
+  /**
+   * `name` of the nearest package.json that has one, within the checkout. Undefined if there is
+   * none.
+   */
   readonly name: string | undefined
   /**
    * The nearest folder with `.git`, or failing that with package.json. Each checkout forms its own

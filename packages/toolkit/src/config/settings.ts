@@ -72,8 +72,9 @@ export interface JoinClusterOptions {
    */
   readonly signals?: boolean | undefined
   /**
-   * The address and port to listen on for gossip. Default: all addresses if there is a key or
-   * `insecure` is set, and otherwise 127.0.0.1, with the first free port from 7946.
+   * The address and port to listen on for gossip. Default: the first free port from 7946, on all
+   * addresses if there is a key, or if `insecure` is set and peers may be on other machines.
+   * Otherwise the default address is 127.0.0.1.
    */
   readonly bind?:
     | { readonly host?: string | undefined; readonly port?: number | undefined }
@@ -87,7 +88,8 @@ export interface JoinClusterOptions {
     | undefined
   /**
    * The TCP port for links, the direct connections between processes. Open it in the firewall like
-   * the gossip port. Default: the gossip port + 1000, or a free port if that is taken.
+   * the gossip port. Default: the first free one of the 100 ports from the gossip port + 1000, or
+   * any free port if all of them are taken.
    */
   readonly linkPort?: number | undefined
   /**
@@ -108,8 +110,8 @@ export interface JoinClusterOptions {
    */
   readonly bootstrapTimeoutMs?: number | undefined
   /**
-   * How long a leaving process may take to hand over state that no other process has. Default
-   * 25,000.
+   * How long a leaving process may take to finish its running work, and to hand over state that no
+   * other process has. Default 25,000.
    */
   readonly drainTimeoutMs?: number | undefined
   /**

@@ -43,8 +43,8 @@ export class Relay<Message extends object> {
   }
 
   /**
-   * Resolves when the connections have accepted the message, or when sending has failed. Never
-   * rejects.
+   * Resolves when the connections have accepted the message, or when sending has failed. It
+   * resolves earlier if the memory budget has no room for another waiting call. Never rejects.
    */
   sendAndWait(message: Message): Promise<void> {
     if (this.isClosed) return Promise.resolve()

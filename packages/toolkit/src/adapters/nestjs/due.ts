@@ -39,8 +39,8 @@ export function dueOfInterval(intervalMs: number, now: number): Due {
 }
 
 /**
- * Returns the job's most recent scheduled time up to `now`, or undefined if there was none in the
- * last day.
+ * Returns the job's most recent scheduled time up to `now`, or undefined if there is none. For a
+ * recurring job, the search goes back only about a day and a half.
  */
 export function dueOfCron(job: CronJob, now: number): Due | undefined {
   const { cronTime } = job

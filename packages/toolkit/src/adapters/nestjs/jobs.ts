@@ -45,8 +45,8 @@ export class Jobs implements ClusterJobs {
   private readonly cronJobs = new CronJobs()
   private names = new Map<object, Map<Job, string>>()
   /**
-   * The names of the jobs that are wrapped in `oncePerCluster`. Undefined once we have warned about
-   * an unwrapped job, and stopped looking for more.
+   * The names of the jobs that are wrapped in `oncePerCluster`. Undefined when we do not look for
+   * unwrapped jobs: if no method has `@OncePerCluster`, or once we have warned about one such job.
    */
   private guarded: Set<string> | undefined = new Set()
   private stopWatching: CancelTimer | undefined

@@ -28,8 +28,8 @@ const ENTRY_BYTES = 1_024
  */
 const ROOM_BYTES = 48
 /**
- * Within this time, every server either receives a broadcast or is notified that it has missed
- * messages.
+ * We assume that within this time, every server either receives a broadcast or is notified that it
+ * has missed messages.
  */
 export const MAX_DELAY_MS = 30_000
 const EVERYONE = Symbol('everyone')
