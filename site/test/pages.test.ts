@@ -90,13 +90,18 @@ it.each([
   ['zh/index', '限流', '限流'],
   ['index', 'distributed lock', 'Run it once'],
   ['zh/index', '分布式锁', '只运行一次'],
-])('The search of %s finds "%s" among its first three results', async (name, words, title) => {
-  const page = await pages.open(`${origin}/${name}.html`)
-  await page.locator('#local-search button').first().click()
-  await page.locator('.VPLocalSearchBox input').fill(words)
-  const results = page.locator('.VPLocalSearchBox .result')
-  await expect.poll(async () => (await results.allInnerTexts()).slice(0, 3).join()).toContain(title)
-})
+])(
+  'The search box on the page %s finds the expected page for "%s" among its first three results',
+  async (name, words, title) => {
+    const page = await pages.open(`${origin}/${name}.html`)
+    await page.locator('#local-search button').first().click()
+    await page.locator('.VPLocalSearchBox input').fill(words)
+    const results = page.locator('.VPLocalSearchBox .result')
+    await expect
+      .poll(async () => (await results.allInnerTexts()).slice(0, 3).join())
+      .toContain(title)
+  },
+)
 
 describe.each(['light', 'dark'] as const)('In the %s theme', (colorScheme) => {
   const shown = [

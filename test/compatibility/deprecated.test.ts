@@ -58,7 +58,9 @@ describe('a program written for the first release', () => {
     expect(calls.map(([text]) => /\w+Ms/.exec(text)[0])).toEqual(['pushMs', 'pullMs'])
   })
 
-  it('runs scenarios with the old rules, with one warning', { tags: 'slow' }, () => {
+  it('can run simulator scenarios with the old protocol rules, and gets one warning', {
+    tags: 'slow',
+  }, () => {
     const calls = warnings()
     const all = (value) => Object.fromEntries(deprecatedRules.map((name) => [name, value]))
     expect(scenarioFrom({ rules: all(false) }, 'file').rules).toEqual(ruleSetOf('go'))

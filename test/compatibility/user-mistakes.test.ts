@@ -64,7 +64,7 @@ describe('a listener that throws', () => {
   })
 
   it.each(sources)(
-    'is printed once by %s, and other listeners still get the event',
+    'has its error printed once by %s, and other listeners still get the event',
     async (_, open) => {
       const [source, event, cause] = await open()
       const other = vi.fn()
@@ -78,29 +78,35 @@ describe('a listener that throws', () => {
     },
   )
 
-  it.each(sources)('is not printed by %s if there is a listener for warnings', async (_, open) => {
-    const [source, event, cause] = await open()
-    const codes = []
-    source.on(event, buggy).on('warning', ({ code }) => codes.push(code))
-    await Promise.resolve(cause()).then(turn)
-    expect([codes, printed]).toEqual([['callback-failed'], []])
-  })
+  it.each(sources)(
+    'does not have its error printed by %s if there is a `warning` listener',
+    async (_, open) => {
+      const [source, event, cause] = await open()
+      const codes = []
+      source.on(event, buggy).on('warning', ({ code }) => codes.push(code))
+      await Promise.resolve(cause()).then(turn)
+      expect([codes, printed]).toEqual([['callback-failed'], []])
+    },
+  )
 
-  it.each(sources)('is printed by %s if it is the listener for warnings', async (_, open) => {
-    const [source] = await open()
-    source.on('warning', buggy).on('unknown', buggy)
-    await turn()
-    expectPrinted(WITH_STACK)
-  })
+  it.each(sources)(
+    'has its error printed by %s if it is itself the `warning` listener',
+    async (_, open) => {
+      const [source] = await open()
+      source.on('warning', buggy).on('unknown', buggy)
+      await turn()
+      expectPrinted(WITH_STACK)
+    },
+  )
 
-  it('is reported to the logger with its error', async () => {
+  it('has its error reported to the logger', async () => {
     const logger = { warn: vi.fn() }
     await joinPeer((await start({ logger })).on('join', buggy))
     expect(logger.warn.mock.calls[0][0].err.stack).toMatch(WITH_STACK)
     expectPrinted()
   })
 
-  it('does not keep messages from other listeners in the toolkit, even if the logger fails too', async () => {
+  it('does not prevent other toolkit listeners from getting messages, even if the logger fails too', async () => {
     await using test = createTestNetwork()
     const topic = (await test.join({ logger: { info() {}, warn: buggy } })).topic('a')
     const other = vi.fn()
@@ -111,9 +117,9 @@ describe('a listener that throws', () => {
   })
 })
 
-describe('a hook', () => {
+describe('a user-supplied hook', () => {
   it.each(['localState', 'mergeRemoteState', 'merge', 'alive'])(
-    '%s that throws has its error printed',
+    'named %s has its error printed if it throws',
     async (hook) => {
       await joinPeer(await start({ delegate: { [hook]: buggy } }), {
         delegate: { localState: () => bytes },
@@ -142,14 +148,17 @@ describe('a hook', () => {
     ['alive', 'accepted', () => undefined],
     ['alive', 'refused', () => Promise.resolve()],
     ['alive', 'refused', () => 1],
-  ])('%s without a boolean result warns once that the peer is %s', async (hook, result, answer) => {
-    const list = await start({ delegate: { [hook]: answer } })
-    // A merge veto does not cover gossip, by which a refused peer would announce itself.
-    const silent = { gossipIntervalMs: 0, probeIntervalMs: 0 }
-    await Promise.all([joinPeer(list, silent), joinPeer(list, silent)])
-    expect(list.members).toHaveLength(result === 'accepted' ? 3 : 1)
-    expectPrinted(`${hook} returned .* is ${result}`)
-  })
+  ])(
+    'named %s that does not return a boolean causes one warning, which says that the peer is %s',
+    async (hook, result, answer) => {
+      const list = await start({ delegate: { [hook]: answer } })
+      // A merge veto does not cover gossip, by which a refused peer would announce itself.
+      const silent = { gossipIntervalMs: 0, probeIntervalMs: 0 }
+      await Promise.all([joinPeer(list, silent), joinPeer(list, silent)])
+      expect(list.members).toHaveLength(result === 'accepted' ? 3 : 1)
+      expectPrinted(`${hook} returned .* is ${result}`)
+    },
+  )
 
   it('that answers link requests cannot send a promise, and a request cannot send plain text', async () => {
     const [one, two] = [await start(), await start()]
@@ -182,12 +191,15 @@ describe('a mistake in the arguments', () => {
     [{ delegate: { alve() {}, merge() {} } }, /delegate.alive\?/],
     [{ delegate: { choosePartner() {}, merge() {} } }, /delegate.choosePartners\?/],
     [{ database: 'hunter2', workers: 2 }, /ignores "database", "workers"/],
-  ])('of create causes one warning without its value: %j', async (options, pattern) => {
-    await start(options)
-    await start(options, Serf)
-    expectPrinted(pattern, pattern)
-    expect(printed.join()).not.toContain('hunter2')
-  })
+  ])(
+    "of create() causes one warning that does not reveal the option's value: %j",
+    async (options, pattern) => {
+      await start(options)
+      await start(options, Serf)
+      expectPrinted(pattern, pattern)
+      expect(printed.join()).not.toContain('hunter2')
+    },
+  )
 
   it('of a store causes one warning that names the right option and the consequence', async () => {
     await using store = await openNativeStore({ dir: 'data' })
@@ -229,7 +241,7 @@ describe('a mistake in the arguments', () => {
     expectPrinted(/{ signal }/, /secretKey\?/)
   })
 
-  it('is reported for a class method whose name has swapped letters', async () => {
+  it('is reported for a member of an options class whose name has two letters swapped', async () => {
     class Options {
       bind = { host: '127.0.0.1', port: 0 }
       lbael = 'shop'

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import { runProgram as example } from '../../packages/memberlist/test/shell/programs.ts'
 
-describe('the examples', () => {
-  it('registry finds live services by their metadata', async () => {
+describe('among the example programs,', () => {
+  it('`registry` finds live services by their metadata', async () => {
     const program = example('registry')
     expect(await program.ended).toBe(0)
     expect(program.lines).toEqual([
@@ -14,7 +14,7 @@ describe('the examples', () => {
     ])
   })
 
-  it('counter reaches the same total on every member', async () => {
+  it('`counter` reaches the same total on every member', async () => {
     const program = example('counter')
     expect(await program.ended).toBe(0)
     expect(program.lines).toEqual([
@@ -26,7 +26,7 @@ describe('the examples', () => {
     ])
   })
 
-  it('chat delivers each line to every member once, and announces joins and leaves', async () => {
+  it('`chat` delivers each line to every member once, and announces joins and leaves', async () => {
     const ann = example('chat', 'ann')
     const address = (await ann.line((line) => line.startsWith('* ann is at'))).split(' ').at(-1)
     const bob = example('chat', 'bob', String(address))

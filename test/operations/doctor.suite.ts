@@ -392,7 +392,7 @@ async function expectFindings(agent, count) {
   }
 }
 
-it.concurrent.for(selected(faults))('doctor names the cause if %s', async ([, row]) => {
+it.concurrent.for(selected(faults))('`hearsay doctor` names the cause if %s', async ([, row]) => {
   const agent = await row.arrange(new Site(await createNetwork()))
   const isNamed = async () => {
     expect((await findingsOf(agent))[0]).toMatch(row.cause)
@@ -405,14 +405,17 @@ it.concurrent.for(selected(faults))('doctor names the cause if %s', async ([, ro
   if (!row.hasSymptoms) await expectFindings(agent, 1)
 })
 
-it.concurrent.for(selected(harmless))('doctor stays silent if %s', async ([, row]) => {
-  const agent = await row.arrange(new Site(await createNetwork()))
-  const isSilent = async () => {
-    expect(await findingsOf(agent)).toEqual([])
-    const calm = expect.stringMatching(/are heard\.$|nothing is wrong\.$/)
-    expect(await hearsay(agent, 'doctor')).toEqual({ exitCode: 0, lines: [calm] })
-  }
-  // A starting agent gets a notice until it is ready.
-  await eventually('silence', isSilent, 30_000)
-  await expectFindings(agent, 0)
-})
+it.concurrent.for(selected(harmless))(
+  '`hearsay doctor` reports no problem if %s',
+  async ([, row]) => {
+    const agent = await row.arrange(new Site(await createNetwork()))
+    const isSilent = async () => {
+      expect(await findingsOf(agent)).toEqual([])
+      const calm = expect.stringMatching(/are heard\.$|nothing is wrong\.$/)
+      expect(await hearsay(agent, 'doctor')).toEqual({ exitCode: 0, lines: [calm] })
+    }
+    // A starting agent gets a notice until it is ready.
+    await eventually('silence', isSilent, 30_000)
+    await expectFindings(agent, 0)
+  },
+)

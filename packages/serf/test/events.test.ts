@@ -79,7 +79,7 @@ describe('a burst of user events', () => {
     }
   })
 
-  test('that arrives newest first is delivered for the last 512 ticks, and the older events are counted as missed', {
+  test('that arrives newest first is delivered only for the latest 512 Lamport times, and the older events are counted as missed', {
     tags: 'slow',
   }, async () => {
     const [a, b] = await pair()
@@ -145,7 +145,7 @@ describe('a user event that is sent before the member has merged any peer state'
     expect([a.heard, b.heard, c.heard]).toEqual([['old'], [], ['old']])
   })
 
-  test('is not counted as missed by a replaying member if it is too old to be replayed', async () => {
+  test('is not counted as missed by a member with replayEvents if it is too old to be replayed', async () => {
     await oldCluster()
     const b = await member('b', { replayEvents: true })
     await join(b, 'a')

@@ -9,7 +9,7 @@ import { engineOf, nodeOf, payload, query } from './samples.ts'
 const intent = (type, name, time, prune = false) => ({ type, name, time, prune })
 
 describe('Serf membership', () => {
-  test('the latest intent decides the status of a member, in whatever order the intents and the member arrive', () => {
+  test("a member's status follows its latest join or leave intent, in whatever order the intents and the news of the member arrive", () => {
     const steps = [
       intent('join', 'e', 1),
       intent('leave', 'e', 2),
@@ -73,7 +73,7 @@ describe('Serf membership', () => {
 })
 
 describe('user events', () => {
-  test('events from before the join are skipped, and missed events are delivered once by push/pull', () => {
+  test('events that were sent before a member joined are skipped, and events that it missed later are delivered once by push/pull', () => {
     const [a, b] = [engineOf('a'), engineOf('b')]
     a.engine.outbox.synced(0)
     a.engine.sendEvent(0, 'old', payload, false)

@@ -53,7 +53,7 @@ describe('a seed that is restarted without a join address', () => {
     ['Go', 'crashed', 'is joined again'],
     ['Node', 'left', 'is joined again'],
     ['Node', 'was forced to leave', 'is joined again'],
-  ])('if it is a %s member that %s, it %s', async (kind, end, outcome) => {
+  ])('after it ran as a %s member and %s, %s', async (kind, end, outcome) => {
     const { again } = await restartSeed(kind, end)
     expect(again.members).toHaveLength(outcome === 'stays out' ? 1 : 2)
   })

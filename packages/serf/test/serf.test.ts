@@ -105,7 +105,7 @@ test.each([
   [1, undefined],
   [0, { host: '127.0.0.1', port: 1 }],
 ])(
-  'leave() broadcasts %i leave intents if the other process with our name is %j',
+  'leave() broadcasts %i leave intents when `nameTakenBy`, the address of another process with our name, is %j',
   async (intents, holder) => {
     const a = await member('a')
     vi.spyOn(a.memberlist, 'nameTakenBy', 'get').mockReturnValue(holder)

@@ -62,8 +62,8 @@ async function picture(page: Page, name: string): Promise<void> {
   await page.screenshot({ path: join(root, target, `report-${name}.png`) })
 }
 
-describe('The report of one set of settings', () => {
-  it('shows results, plots, the seed and the command, accessibly', async () => {
+describe('The HTML report for one set of settings', () => {
+  it('shows the results, plots, seed and command, and is accessible', async () => {
     const page = await pages.open(`${origin}/crash`)
     await page.getByRole('heading', { name: 'crash, 24 members' }).waitFor()
     expect(await page.getByText('hearsay sim --nodes 24 --loss 5% --seed 7 --runs 3').count()).toBe(
@@ -75,7 +75,7 @@ describe('The report of one set of settings', () => {
     await picture(page, 'results')
   })
 
-  it('draws a time-space diagram of one run, which the keyboard pans and zooms', async () => {
+  it('draws a time-space diagram of one simulation run, which can be panned and zoomed with the keyboard', async () => {
     const page = await pages.open(`${origin}/crash`)
     await canvas(page).scrollIntoViewIfNeeded()
     await expect.poll(() => painted(page)).toBeGreaterThan(10_000)
@@ -122,7 +122,7 @@ describe('The report of one set of settings', () => {
   })
 })
 
-describe('The report of a sweep', () => {
+describe('The HTML report that compares several sets of settings', () => {
   it('shows the settings side by side, marks the Pareto set and plots the trade-off', async () => {
     const page = await pages.open(`${origin}/sweep`, { colorScheme: 'dark' })
     await page.getByRole('heading', { name: 'The trade-off' }).waitFor()

@@ -46,7 +46,7 @@ describe('a simulation run', () => {
     expect(measures.convergenceMs).toBeDefined()
   })
 
-  it('counts false positives separately by whether a fault affected the accused member or the observer', () => {
+  it('counts false positives separately, depending on whether a fault affected the accused member or the observer', () => {
     const partition = { at: 0, do: 'partition', who: [0], kind: 'whole' } as const
     const { measures } = simulate(smallScenario([partition]), 1)
     const { falsePositives, wronglyFailed } = measures

@@ -42,7 +42,7 @@ describe('EventQueue', () => {
     )
   })
 
-  it('keeps that order when adding and taking alternate', () => {
+  it('keeps events in order when additions and removals alternate', () => {
     fc.assert(
       fc.property(times, times, (before, after) => {
         const queue = new EventQueue<Entry>()
@@ -74,7 +74,7 @@ describe('EventQueue', () => {
     )
   })
 
-  it('removes the events that pass a test, and keeps the others in order', () => {
+  it('removes the events that match a predicate, and keeps the others in order', () => {
     fc.assert(
       fc.property(times, (all) => {
         const queue = new EventQueue<Entry>()

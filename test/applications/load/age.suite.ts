@@ -3,7 +3,7 @@ import { slowIt } from '../../support/variants.ts'
 import { adapters } from './adapters.mjs'
 import { Aging } from './age.ts'
 
-it('no feature leaks memory for unused names or crashed peers', async () => {
+it('no feature leaks memory for names that are no longer used, or for peers that have crashed', async () => {
   await using aging = await new Aging().start()
   await aging.warmUp()
   const before = await aging.measure()

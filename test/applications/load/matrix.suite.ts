@@ -27,16 +27,16 @@ const uncovered = (names, descriptions) => {
   return names.filter((name) => !covered.includes(name))
 }
 
-it('the load matrix covers every method of Cluster', () => {
+it('the load tests cover every method of Cluster', () => {
   expect(uncovered(Object.getOwnPropertyNames(Cluster.prototype), features)).toEqual([])
 })
 
-it('the load matrix has a large-payload case for every feature and adapter', () => {
+it('the load tests have a large-payload case for every feature and adapter', () => {
   const all = Object.entries({ ...features, ...adapters })
   expect(all.filter(([, { sizes, excused }]) => !sizes && !excused?.size)).toEqual([])
 })
 
-it('the load matrix covers every entry point of the package', () => {
+it('the load tests cover every entry point of the package', () => {
   const manifest = new URL('../../../packages/toolkit/package.json', import.meta.url)
   const paths = Object.keys(JSON.parse(readFileSync(manifest, 'utf8')).exports).slice(1)
   const entries = paths.map((path) => path.slice(2))
@@ -73,7 +73,7 @@ for (const [name, feature] of Object.entries({ ...features, ...adapters })) {
     cell('full', 'throw nothing while every memory share is full', () => full(feature))
 }
 
-describe('the load matrix detects the fault', () => {
+describe('the load tests detect a deliberately introduced fault', () => {
   it.each(['topics', 'requests', 'maps'])('when %s run without time slices', async (name) => {
     onTestFinished(() => vi.restoreAllMocks())
     vi.spyOn(Slices.prototype, 'hasTime', 'get').mockReturnValue(true)

@@ -8,7 +8,7 @@ const MINUTES = Number(process.env.SOAK_MINUTES ?? 9)
 const NOISE_BYTES = 2 ** 20
 const NOISE_DESCRIPTORS = 2
 
-it(`a process does not grow in ${MINUTES} minutes of new names, with a replacement each minute`, {
+it(`a process's memory does not grow over ${MINUTES} minutes in which new names keep appearing and a process is replaced every minute`, {
   timeout: (2 * MINUTES + 10) * 60_000,
 }, async () => {
   const network = await createNetwork()

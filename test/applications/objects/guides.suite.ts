@@ -65,7 +65,7 @@ async function enter({ address }) {
   return client
 }
 
-it("the objects guide's chat routes WebSockets to one room, which keeps its lines while every process is replaced", async () => {
+it('the chat example in the objects guide routes WebSockets to one room, which keeps its messages while every process is replaced', async () => {
   const replicas = await start('objects', 'WebSocketServer', 3)
   const said = []
   while (replicas.length > 0) {
@@ -80,7 +80,7 @@ it("the objects guide's chat routes WebSockets to one room, which keeps its line
   }
 })
 
-it("the objects guide's chat keeps confirmed lines when the room's process crashes", async () => {
+it("the chat example in the objects guide keeps confirmed messages when the room's process crashes", async () => {
   const addition = `process.stdin.on('data', async () => {
     console.log('HOME', (await rooms.locate('/lobby')).object !== undefined)
   })`
@@ -97,7 +97,7 @@ it("the objects guide's chat keeps confirmed lines when the room's process crash
   await expect.poll(() => reader.lines).toEqual(said)
 })
 
-it("the objects guide's alarm fires once, although two processes in a row are stopped", async () => {
+it('the alarm example in the objects guide fires exactly once, even if two processes are stopped one after the other', async () => {
   const [first, second, last] = await start('objects', 'alarms', 3)
   for (const id of ['lamp', 'vase', 'desk']) first.writeLine(id)
   await first.printed('desk has a bid')

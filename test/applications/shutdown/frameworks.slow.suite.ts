@@ -87,7 +87,7 @@ describe.each(variants([12, 12], [11, 6]))('NestJS %i', (major, schedule) => {
     ['with', 'app.enableShutdownHooks()', 'SIGTERM'],
     ['without', '', 143],
   ])(
-    '%s its shutdown hooks finishes running work, and its clients recover',
+    '%s enableShutdownHooks(), finishes running work on shutdown, and its clients recover',
     async (_, hooks, code) => {
       const own = ['common', 'core', 'platform-express', 'platform-socket.io', 'websockets']
       const nest = [...own.map((name) => `${name}@${major}`), `schedule@${schedule}`, 'throttler@6']

@@ -69,7 +69,7 @@ it("the shutdown guide's program finishes a graphile-worker job and exports its 
   expect(exported).toContain('the-last-span')
 })
 
-it('the shutdown lets graphile-worker finish its job when that handles signals itself', async () => {
+it('the shutdown lets graphile-worker finish its job when graphile-worker handles signals itself', async () => {
   const { code, output } = await stopDuringJob((program) =>
     program.replace(', noHandleSignals: true', '').replace(/^ {2}beforeLeave.*$/m, ''),
   )

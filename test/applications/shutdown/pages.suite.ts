@@ -135,7 +135,7 @@ it.each(['hearsaySync', 'WebSocketServer'])(
   },
 )
 
-it('GraphQL: a subscription is broken off, not completed, and no mutation fails', async () => {
+it('GraphQL: a deploy disconnects a subscription instead of completing it, and no mutation fails', async () => {
   const { balancer, deploy } = await startPair(blockOf('adapters/graphql.md', 'createSchema'))
   const post = (query: string, accept: string) =>
     fetch(`http://127.0.0.1:${balancer.port}/graphql`, {

@@ -66,7 +66,7 @@ it('the shutdown finishes requests, then disconnects every kind of client, and t
   expect(child.output).not.toMatch(/cuts off|failed|Error/)
 })
 
-it('a process keeps serving but is not ready during delayMs, until a second signal ends it', async () => {
+it('during delayMs a process keeps serving requests but reports that it is not ready, until a second signal ends the process', async () => {
   const { child, url } = await start({ delayMs: 600_000 })
   child.signal('SIGTERM')
   await child.event({ step: 'unready' })
@@ -87,7 +87,7 @@ it('shutDownOnSignal treats two simultaneous signals as one, and works despite s
   expect(steps()).toEqual(['unready', 'beforeLeave', 'afterLeave ERR_CLOSED'])
 })
 
-it('the shutdown names a request and a hook that exceed drainTimeoutMs, and still leaves', async () => {
+it('the shutdown reports which request and which hook exceeded drainTimeoutMs, and still leaves the cluster', async () => {
   const { child, url, steps } = await start({ hook: 'hangs', options: { drainTimeoutMs: 1_000 } })
   const slow = ending(fetch(`${url}/slow?token=secret`).then((response) => response.text()))
   await child.event({ step: 'began /slow' })

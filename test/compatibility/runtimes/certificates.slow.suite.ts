@@ -92,7 +92,7 @@ describe.concurrent.for(RUNTIMES)('a member on %s', (runtime) => {
     expect(await getsData(dial(port, ofOtherKey, secretOf(2, 'shop')))).toBe(false)
   })
 
-  it('does not resume a session of a removed key under the new one', async () => {
+  it('does not resume a TLS session that was established with a key that has since been removed', async () => {
     const member = await start(runtime)
     const port = await member.call('port')
     const first = dial(port, right)
@@ -106,7 +106,7 @@ describe.concurrent.for(RUNTIMES)('a member on %s', (runtime) => {
     }
   })
 
-  it('closes the socket of a peer that was refused, disconnected or stalls', async () => {
+  it('closes the socket when a peer is refused, disconnects, or stalls during the handshake', async () => {
     const member = await start(runtime)
     const port = await member.call('port')
     for (const options of [right, ofOtherKey]) {

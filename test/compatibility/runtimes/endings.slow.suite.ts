@@ -24,7 +24,7 @@ describe('on Deno', () => {
     ['after, removed', 143],
     ['never', 143],
   ])(
-    'SIGTERM with a Deno signal listener (added relative to joining: %s) exits with code %i',
+    'SIGTERM gives the expected exit code depending on when a Deno signal listener was added relative to joining (%s: code %i)',
     async ([LISTENING, code]) => {
       const { goes, verdict } = await pair({ LISTENING })
       expect([await goes.stop(), await verdict()]).toEqual([code, 'leave'])

@@ -62,7 +62,7 @@ function exercise() {
   }
 }
 
-it('every feature works through a deploy that changes the runtime of each host', async () => {
+it('every feature keeps working through a deploy that changes the JavaScript runtime of each host', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
   const replicas = await startAll(hosts)

@@ -34,7 +34,7 @@ it.each([
   [20, 'today', LAST_RELEASE],
   [1, LAST_RELEASE, 'today'],
 ])(
-  'a burst from %i senders of %s reaches a member of %s exactly once',
+  'each message in a burst from %i senders that run %s reaches a member that runs %s exactly once',
   async (senders, from, to) => {
     const [sender, receiver] = [await start(from), await start(to)]
     await receiver.call('receive')

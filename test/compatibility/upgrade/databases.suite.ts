@@ -11,14 +11,14 @@ const releases = ['0.4', '0.5', '0.6', '0.7', '0.8', '0.9']
 // MariaDB has the format of MySQL.
 const chosen = engines.filter(({ engine }) => IS_ALL || engine !== 'MariaDB')
 
-describe.each(chosen)('On $engine, release', ({ file, start }) => {
+describe.each(chosen)('With $engine as the coordinator,', ({ file, start }) => {
   let newDatabase: () => Promise<Database>
   beforeAll(async () => {
     newDatabase = await start()
   })
 
   it.each(releases)(
-    '%s stores claims, jobs, leases, tokens and an identity that the current release keeps',
+    'the claims, jobs, leases, tokens and store identity that release %s wrote are kept by the current release',
     async (release) => {
       const checkout = await buildReader(release)
       const database = await newDatabase()
@@ -55,7 +55,7 @@ describe.each(chosen)('On $engine, release', ({ file, start }) => {
 
   // Without `--all`, releases run side by side only on PostgreSQL, in deploys.suite.ts.
   it.each(IS_ALL ? releases : [])(
-    '%s shares claims, locks, singletons and the records of jobs with a new process',
+    'a process of release %s shares claims, locks, singletons and job records with a process of the current release',
     async (release) => {
       const checkout = await buildReader(release)
       const { url } = await newDatabase()

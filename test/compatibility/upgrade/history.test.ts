@@ -10,7 +10,7 @@ import {
 } from './history.ts'
 import { buildRelease } from './release.ts'
 
-describe('the rolling deploy check', () => {
+describe('the checker for rolling deploy tests', () => {
   it('finds a claim that two processes won', () => {
     const claim = (by, key) => ({ type: 'claimed', by, key })
     expect(doubledClaims([claim('a', 'x'), claim('b', 'y'), claim('b', 'x')])).toHaveLength(1)
@@ -60,7 +60,7 @@ describe('the rolling deploy check', () => {
     [[1, 2], 1],
     [['gap', 1, 3], 1],
     [[1, 2, 'gap', 2, 3], 1],
-  ])('given the deliveries %j of three messages, finds %i faults', (heard, faults) => {
+  ])('given that three messages were delivered as %j, finds %i faults', (heard, faults) => {
     const history = [
       { by: 'a', type: 'started' },
       { by: 'a', type: 'subscribed' },

@@ -47,7 +47,7 @@ function countInTime(member, call: 'take' | 'hit', keys: { round: number; count:
 }
 
 it.each(variants('0.9', '0.8', '0.7', '0.6', '0.5', '0.3'))(
-  'a rate limiter keeps its counts and blocks in a rolling deploy from %s, and back',
+  'a rate limiter keeps its counts and blocked keys through a rolling upgrade from %s, and through the rollback',
   async (release) => {
     const [network, old] = await Promise.all([createNetwork(), buildRelease(RELEASES[release])])
     const start = async (checkout: string) => {
@@ -94,7 +94,7 @@ function prepareFlexible(cluster, checkout) {
 }
 
 it.each(variants('0.9', '0.8', '0.7', '0.6', '0.5'))(
-  'a rate limiter resets and blocks keys in a cluster with a process of %s',
+  'a rate limiter can reset and block keys in a cluster where one process runs %s',
   async (release) => {
     const [network, checkout] = await Promise.all([
       createNetwork(),

@@ -54,7 +54,7 @@ it('objects and streams stay on the newer processes if the oldest and youngest p
   expect(await staying.run(readAnswer)).toEqual(['one', 'two'])
 })
 
-it('objects and streams move from 0.3 processes and back, with callers of both releases', async () => {
+it('objects and streams move from hearsay 0.3 processes to current ones and back, while processes of both releases call them', async () => {
   const [network, checkout] = await Promise.all([createNetwork(), buildRelease(RELEASES['0.3'])])
   const hosts = network.publish(network.hosts(5))
   const all = await Promise.all(

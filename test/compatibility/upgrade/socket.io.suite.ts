@@ -17,7 +17,7 @@ async function serve(cluster, checkout, room) {
 }
 
 it.each(variants('0.9', '0.1'))(
-  'the Socket.IO adapter lists all rooms in a cluster with a server of %s',
+  'the Socket.IO adapter lists all rooms in a cluster where one server runs %s',
   async (release) => {
     const checkouts = [root, root, await buildRelease(RELEASES[release])]
     const members = []

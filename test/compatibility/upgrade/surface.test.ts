@@ -63,10 +63,16 @@ const brokenBy = (before: string, after: string) => {
   return broken.filter((line) => line.startsWith(`p x${at}_`))
 }
 
-it.each(breaking)('the surface check refuses to change `%s` to `%s`', (before, after) => {
-  expect(brokenBy(before, after)).not.toEqual([])
-})
+it.each(breaking)(
+  'the public API compatibility check rejects changing `%s` to `%s`',
+  (before, after) => {
+    expect(brokenBy(before, after)).not.toEqual([])
+  },
+)
 
-it.each(compatible)('the surface check allows changing `%s` to `%s`', (before, after) => {
-  expect(brokenBy(before, after)).toEqual([])
-})
+it.each(compatible)(
+  'the public API compatibility check allows changing `%s` to `%s`',
+  (before, after) => {
+    expect(brokenBy(before, after)).toEqual([])
+  },
+)

@@ -120,7 +120,7 @@ it('a process that reaches PostgreSQL but no other process can still claim and r
   await expect.poll(() => task.call('running')).toEqual(['clock'])
 })
 
-it('only one of two schemas grants claims in a cluster, and doctor names both', async () => {
+it('when the processes of a cluster use two different PostgreSQL schemas, only one schema grants claims, and `hearsay doctor` names both', async () => {
   const app = { ...newApp(), HEARSAY_JOIN: addressOf(1) }
   const replicas = []
   for (const [index, role] of ['web', 'worker'].entries()) {

@@ -38,7 +38,7 @@ async function setStandby(name: string) {
   await sql(server.url, 'SELECT pg_reload_conf()')
 }
 
-describe.each(ways)('PostgreSQL %s', (way) => {
+describe.each(ways)('the PostgreSQL coordinator, connected %s,', (way) => {
   it('cancels abandoned commits while a synchronous standby is down, and reports that cause', async () => {
     const warn = vi.fn()
     const name = unique()

@@ -96,8 +96,8 @@ async function newRole(more = '') {
   return urlAt(server.port, 'postgres', `${role}:${PASSWORD}`)
 }
 
-describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
-  it.each(ways)('is ended %s only if its own lease is over', async (way) => {
+describe.concurrent('an idle PostgreSQL transaction that has called fence()', () => {
+  it.each(ways)('is terminated only if its own lease has expired (connected %s)', async (way) => {
     const hearsay = urlAt(ports[way], 'postgres', `limited:${PASSWORD}`)
     const { begin, take, expire, warn } = await holding({ hearsay })
     const [living, frozen] = [await begin('living'), await begin('frozen')]
@@ -109,7 +109,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
     expect([(await living.query('COMMIT')).command, warn.mock.calls]).toEqual(['COMMIT', []])
   })
 
-  it('survives the release of its lease while its process lives, unless it is long unused and blocks another holder', async () => {
+  it('stays open after its lease is released while its process is alive, unless it has long been unused and blocks another holder', async () => {
     const { app, begin, release, take, warn } = await holding({ hearsay: server.url })
     const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app, warn)
     const names = ['wanted', 'forgotten']
@@ -129,7 +129,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
     expect(warn).toHaveBeenCalledTimes(2)
   })
 
-  it('is ended with a warning long after its lease was released, unless it is in use or has another lease', async () => {
+  it('is terminated with a warning long after its lease was released, unless it is in use or is fenced with another lease', async () => {
     const { hold, begin, release, expireAt, ownWarn } = await holding({ hearsay: server.url })
     const [used, holder] = [await begin('used'), await begin('first')]
     await fence(holder, await hold('second'))
@@ -151,7 +151,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
     )
   })
 
-  it("is left to the server's timeout long after a release, if no process may end it", async () => {
+  it("is left to the server's idle timeout long after its lease was released, if no process has permission to terminate it", async () => {
     const urls = { hearsay: await newRole(), application: await newRole() }
     const { begin, release, take, expireAt, ownWarn } = await holding(urls)
     const [recent, forgotten] = [await begin('recent'), await begin('forgotten')]
@@ -164,7 +164,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
     expect(ownWarn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('"forgotten"'))
   })
 
-  it('is ended after a release if its heartbeats no longer arrive', async () => {
+  it('is terminated after its lease is released if its heartbeats no longer arrive', async () => {
     const { begin, release } = await holding({ hearsay: server.url })
     const client = await begin()
     await release()
@@ -172,7 +172,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
     expect(await once(client, 'error')).toMatchObject([{ code: '25P03' }])
   })
 
-  it('is ended when hearsay abandons its stuck object, although the process lives', async () => {
+  it('is terminated when hearsay abandons the stuck object that opened it, although its process is still alive', async () => {
     const coordinator = postgres(server.url, { leaseMs: LEASE_MS })
     const logger = { info: vi.fn(), warn: vi.fn() }
     const cluster = await joinCluster({
@@ -196,7 +196,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
     expect(logger.warn.mock.calls.join()).not.toContain('is still open')
   })
 
-  it('is reported but not ended while a statement runs, or with idleTimeoutMs: 0', async () => {
+  it('is reported but not terminated while a statement runs, or with `idleTimeoutMs: 0`', async () => {
     const { begin, take, expire, warn } = await holding({ hearsay: server.url })
     const blocker = await openClient(server.url)
     await blocker.query('SELECT pg_advisory_lock(1)')
@@ -220,7 +220,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
     expect(granted.resource).toContain('frozen')
   })
 
-  it('is ended by the periodic cleanup if no process wants its expired lease', async () => {
+  it('is terminated by the periodic cleanup if its lease has expired and no other process requests that lease', async () => {
     const { app, begin, expire } = await holding({ hearsay: server.url })
     const [living, frozen] = [await begin('living'), await begin('frozen')]
     const ended = vi.fn()
@@ -235,7 +235,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
     expect((await living.query('COMMIT')).command).toBe('COMMIT')
   })
 
-  it("is left to the server's timeout if hearsay's role may not end it", async () => {
+  it("is left to the server's idle timeout if hearsay's database role has no permission to terminate it", async () => {
     const application = await newRole()
     const timeoutWith = async (hearsay: string) => {
       const { begin, take, expire } = await holding({ hearsay, application })
@@ -250,7 +250,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
     expect(await Promise.all(timeouts)).toEqual(['2s', '3s', '2s', '3s'])
   })
 
-  it("is left to the server's timeout while a process of an older release is listed", async () => {
+  it("is left to the server's idle timeout while the coordinator lists a process that runs an older hearsay version", async () => {
     const { app, begin } = await holding({ hearsay: server.url })
     const lookUp = async (port: number) => {
       const { discovery } = await connect(postgres(server.url), app)
@@ -316,7 +316,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
   })
 
   it.for([...ways, 'with a role that may not end it'])(
-    'outlasts the timeout while its holder lives: %s',
+    'stays open beyond the idle timeout while its lease holder is alive: %s',
     async (way) => {
       const limited = urlAt(ports[way] ?? server.port, 'postgres', `limited:${PASSWORD}`)
       const { begin } = await holding({
@@ -368,7 +368,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
   })
 
   it.for([{}, { idleTimeoutMs: 3_000 }])(
-    'is ended at the next member lookup if its client stops reading: %o',
+    'is terminated at the next lookup of the member list if its client has stopped reading results: %o',
     async (options) => {
       const { app, begin, expire } = await holding({ hearsay: server.url })
       const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app)
@@ -400,7 +400,7 @@ describe.concurrent('an idle fenced transaction on PostgreSQL', () => {
     },
   )
 
-  it('is reported in a warning by a waiting process whose role may not end it', async () => {
+  it('is reported in a warning by a waiting process whose database role has no permission to terminate it', async () => {
     const { begin, take, expire, warn } = await holding({
       hearsay: server.url,
       next: await newRole(),

@@ -40,8 +40,8 @@ async function listening(server: ReturnType<typeof createPlainServer>) {
 describe.each([
   ['::1', true],
   ['::2', false],
-])('a certificate for %s at ::1 is trusted: %s', (address, isTrusted) => {
-  it('by the Kubernetes client', async () => {
+])('a server at ::1 with a certificate for %s (should be trusted: %s)', (address, isTrusted) => {
+  it('is verified correctly by the Kubernetes client', async () => {
     const { pem, caFile, tokenFile } = certificateFor(address)
     const url = `https://${await listening(createServer(pem, (_, answer) => answer.writeHead(401).end()))}`
     await expect(
@@ -49,7 +49,7 @@ describe.each([
     ).rejects.toThrow(isTrusted ? "refuses the service account's token" : 'is not trusted')
   })
 
-  it('by the PostgreSQL client', async () => {
+  it('is verified correctly by the PostgreSQL client', async () => {
     const { pem, caFile } = certificateFor(address)
     // It agrees to TLS, and hangs up at the login.
     const server = createPlainServer((socket) =>
@@ -63,7 +63,7 @@ describe.each([
     await expect(firstClaim(postgres(url))).rejects.toThrow(isTrusted ? 'terminated' : 'DNS name')
   })
 
-  it('by the TLS transport', async () => {
+  it('is verified correctly by the TLS transport', async () => {
     const { keyFile, certFile, caFile } = certificateFor(address)
     const open = async (name: string) => {
       const transport = await openTlsTransport({

@@ -234,7 +234,7 @@ it("the Kubernetes coordinator deletes old claims, and keeps recent ones and oth
   expect(await server.admin('GET', LEASES)).toMatch(/"foreign".*recent claim/s)
 })
 
-it('pods form a cluster, get no grants while the API server hangs, and recover', async () => {
+it('pods form a cluster, are granted no claims or locks while the API server hangs, and recover afterwards', async () => {
   await addSlice('pods', [10, 11].map(addressOf))
   const options = { kubernetes: { ...server.access, leaseMs: 5_000 } }
   const start = (number: number, index: number) =>

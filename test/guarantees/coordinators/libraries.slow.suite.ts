@@ -51,7 +51,7 @@ function testOwnTransactions(newDatabase: () => Promise<string>) {
   })
 }
 
-describe('on PostgreSQL', () => {
+describe('fence() on PostgreSQL', () => {
   let url: string
   let poolerPort: number
   beforeAll(async () => {
@@ -87,7 +87,7 @@ describe('on PostgreSQL', () => {
     },
   )
 
-  it('keeps a transaction open that has fenced thousands of leases', async () => {
+  it('keeps a transaction open after it was fenced with thousands of leases', async () => {
     const url = await newDatabase()
     const { leases } = await connect(postgres(url, { leaseMs: 2_000 }))
     const requests = Array.from({ length: 2_000 }, (_, n) => ({ name: `${n}`, holder: 'one' }))

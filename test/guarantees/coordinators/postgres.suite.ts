@@ -47,7 +47,7 @@ async function age(app: string, durationMs: number) {
   }
 }
 
-describe.each(ways)('PostgreSQL %s', (way) => {
+describe.each(ways)('the PostgreSQL coordinator, connected %s,', (way) => {
   const url = (database?: string, login?: string) => urlAt(ports[way], database, login)
 
   // No stall outlasts these leases. postgres-servers.suite.ts lets short ones really expire.
@@ -106,7 +106,7 @@ describe.each(ways)('PostgreSQL %s', (way) => {
     expect(inspect([error, coordinator], { depth: 9, showHidden: true })).not.toContain('mistyped')
   })
 
-  it('keeps a new holder out while a fenced transaction is open, but not a renewal', async () => {
+  it('does not grant a lease to a new holder while a fenced transaction is open, but still lets the current holder renew it', async () => {
     const { leases, lease, acquire, client, expire } = await holding(url())
     await client.query('BEGIN')
     await fence(client, lease)
@@ -117,13 +117,16 @@ describe.each(ways)('PostgreSQL %s', (way) => {
     expect(await acquire('two')).toBeDefined()
   })
 
-  it.each(['READ COMMITTED', 'REPEATABLE READ'])('fences off an old holder: %s', async (level) => {
-    const { lease, acquire, client, expire } = await holding(url())
-    await client.query(`BEGIN ISOLATION LEVEL ${level}; SELECT 1`)
-    await expire()
-    await acquire('two')
-    await expect(fence(client, lease)).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
-  })
+  it.each(['READ COMMITTED', 'REPEATABLE READ'])(
+    'rejects the fenced transaction of a former lease holder: %s',
+    async (level) => {
+      const { lease, acquire, client, expire } = await holding(url())
+      await client.query(`BEGIN ISOLATION LEVEL ${level}; SELECT 1`)
+      await expire()
+      await acquire('two')
+      await expect(fence(client, lease)).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
+    },
+  )
 
   it('ends the fenced transaction of a frozen holder', async () => {
     const { lease, acquire, client, expire } = await holding(url())
@@ -321,7 +324,7 @@ it.each([
   [true, 'REVOKE SELECT ON pg_locks FROM PUBLIC'],
   [true, 'REVOKE EXECUTE ON FUNCTION pg_lock_status FROM PUBLIC'],
 ])(
-  'whether a member lookup scans the lease table while no transaction is fenced is %s after %s',
+  'looking up members while no transaction is fenced scans the lease table only if pg_locks cannot be read (scans: %s, setup: %s)',
   async (scans, setup) => {
     const database = await newDatabase()
     const url = urlAt(server.port, database)

@@ -39,7 +39,7 @@ async function start(url: string, app = 'shop') {
   }
 }
 
-describe("the PostgreSQL coordinator behind a pooler, with another client's settings on the session,", () => {
+describe("the PostgreSQL coordinator, behind a connection pooler that leaves another client's settings on the session,", () => {
   it.each(['SET search_path TO tenant', "SET search_path TO ''"])(
     'uses the existing tables after %s',
     async (setting) => {
@@ -82,7 +82,7 @@ describe("the PostgreSQL coordinator behind a pooler, with another client's sett
     ])
   })
 
-  it('ignores a second set of tables, unless processes are running on it', async () => {
+  it('ignores a second set of tables in another schema, unless running processes are using it', async () => {
     const { direct, pooled } = await newDatabase()
     await (await start(direct)).list()
     const stray = await start(`${direct}?hearsay_schema=tenant`)
@@ -165,7 +165,7 @@ it('claims stay valid while the tables are moved to another schema as the guide 
   expect(await moved.leases.claim(rival, never())).toBe(false)
 })
 
-it('the error names a full pooler as the likely cause, also in a process that starts meanwhile', async () => {
+it("the PostgreSQL coordinator's error names a full connection pooler as the likely cause, even in a process that starts while the pooler is full", async () => {
   const { pooled } = await newDatabase()
   const running = await start(pooled)
   const client = await openClient(pooled)

@@ -43,7 +43,7 @@ async function start() {
 
 const sum = (numbers: number[]) => numbers.reduce((all, each) => all + each, 0)
 
-it('limiter adapters answer as on Redis when idle, and keep their bounds when busy', async () => {
+it('limiter adapters give the same answers as on Redis when the processes are idle, and stay within their documented bounds when they are busy', async () => {
   const replicas = await start()
 
   for (const [adapter, calls] of Object.entries(CALLS)) {

@@ -8,7 +8,7 @@ const LARGEST = 16 * 2 ** 20
 const [last, ...others] = Object.entries(RELEASES).toReversed()
 
 it.each(variants(last, ...others))(
-  'a member of %s gets the largest messages, and confirms a subscription',
+  'a member that runs %s receives messages of the maximum size, and confirms a subscription',
   async (_, commit) => {
     const checkout = await buildRelease(commit)
     const network = await createNetwork()

@@ -12,7 +12,7 @@ it.each(scenarios)('no single fault breaks a claim or lock guarantee when $name'
   expect([counterexample, schedules > 50]).toEqual([undefined, true])
 })
 
-it('a caller that has reported its state to a recovery does not win a claim through a late vote from the old epoch', () => {
+it('a process that has reported its state during a recovery from lost acceptors cannot win a claim through a late vote from the previous epoch', () => {
   const scenario = scenarios.find(({ name }) => name.includes('of five'))
   const at = (step, fault) => [step, faults.findIndex(({ name }) => name === fault)]
   const schedule = [at(51, 'delay of 3 s'), at(75, 'stall of 3 s')]

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { createNetwork, startMember, temporaryFolder, until } from '../../support/index.ts'
 
 it.each(['intact', 'cut', 'reset'])(
-  'with %s links, the lock of a holder that exits moves after its last write, long before its lease ends',
+  "with %s links, the lock of a holder that exits passes to the next process after the holder's last write, and long before its lease expires",
   async (links) => {
     const network = await createNetwork()
     const hosts = network.publish(network.hosts(3))

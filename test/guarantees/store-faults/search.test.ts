@@ -31,7 +31,7 @@ it.for([
     /stops \(kill\) at: (differences|lack|missing)/,
   ],
 ] as const)(
-  'the fault search finds that 0.6 loses keys at a healthy member if another member %s',
+  'the fault search finds that release 0.6 loses keys at a healthy member if another member %s',
   async ([, fault, cause]) => {
     const trace = (await firstLoss(fault))?.trace.join('\n')
     expect(trace).toMatch(cause)
@@ -40,7 +40,7 @@ it.for([
 )
 
 it.for(Object.entries(EXCUSED))(
-  'the checker tolerates the fixed fault plan for the known limitation "%s", and reports that limitation',
+  'the checker accepts the predefined faults that trigger the known limitation "%s", and reports that limitation',
   async ([excuse, plan]) => {
     const { excuses, violations } = await runPlan(plan, pinnedBuilds)
     expect(violations).toEqual([])
@@ -55,7 +55,7 @@ it.for(Object.entries(GUARDED))(
   },
 )
 
-it('the checker finds that a new member on 0.7 restores a key that a full member deleted, and that the current release does not', async () => {
+it('the checker finds that a deleted key comes back through a new member with release 0.7, but not with the current release', async () => {
   const { violations } = await runPlan(STALE_COPY.release, pinnedBuilds)
   expect(violations.at(0)?.kind).toBe('returned')
   expect((await runPlan(STALE_COPY.today, pinnedBuilds)).violations).toEqual([])

@@ -27,14 +27,14 @@ it.each([
   [2_000, 300],
   [100_000, 12_000],
 ])(
-  'a run of %i seeds fails if %i of them hit a tolerated violation that usually occurs in only one seed in twenty',
+  'a test run over %i seeds fails if %i of them hit a tolerated violation that normally occurs in only one seed in twenty',
   (seeds, users) => {
     expect(tallyOf(seeds, users).excessive).toEqual(['claimInSplit'])
   },
 )
 
 it.each([1, 60, 300, 2_000])(
-  'the limits on tolerated violations, even if derived from only 200 seeds, do not fail a run of %i seeds by chance',
+  'the limits on tolerated violations do not fail a test run over %i seeds by chance, even if they were derived from only 200 seeds',
   (seeds) => {
     const draws = new Generator(seeds, 'ceilings')
     for (const share of [0.002, 0.02, 0.1, 0.4]) {
@@ -48,7 +48,7 @@ it.each([1, 60, 300, 2_000])(
   },
 )
 
-it('the limit on tolerated violations in one seed grows with its number of processes', () => {
+it('the number of tolerated violations that one seed may have grows with the number of processes that it simulates', () => {
   expect(excessesOfSeed([['claimInSplit', 600]], 3, usual)).toEqual([])
   expect(excessesOfSeed([['claimInSplit', 601]], 30, usual)).toEqual([])
   expect(excessesOfSeed([['claimInSplit', 601]], 3, usual)).toEqual([
@@ -57,7 +57,7 @@ it('the limit on tolerated violations in one seed grows with its number of proce
 })
 
 it.each(Object.entries(usualExcuses))(
-  'a run fails if any kind of tolerated violation occurs in all of 60 seeds: %s',
+  'a test run fails if all of its 60 seeds hit the same kind of tolerated violation: %s',
   (_, real) => {
     const names = Object.keys(EXCUSES)
     const counts = names.map((name) => [name, 1])
@@ -68,7 +68,7 @@ it.each(Object.entries(usualExcuses))(
   },
 )
 
-it('a run in which every process wins every claim fails for too many tolerated violations, even if the checker tolerates each one', async () => {
+it('a test run in which every process wins every claim fails for having too many tolerated violations, even if the checker tolerates each one', async () => {
   const { start } = Fleet.prototype
   vi.spyOn(Fleet.prototype, 'start').mockImplementation(function (...given) {
     const replica = start.apply(this, given)

@@ -71,7 +71,7 @@ function sabotage(cluster) {
   replace(cluster, 'streams', () => ({ start: async () => undefined, read }))
 }
 
-describe('random deployments', () => {
+describe('randomly generated deployment simulations', () => {
   // Each has found a fault. Its plan is kept, so that it outlasts changes in how plans are drawn.
   it.each(Object.entries(keptPlans))('keep every guarantee with seed %s', async (seed, kept) => {
     expect((await runSeed(Number(seed), kept)).violations).toEqual([])
@@ -105,7 +105,7 @@ describe('random deployments', () => {
     expect(violations).toEqual([expect.stringMatching(/^waits: a claim at p\d took 25\d\d ms/)])
   })
 
-  it('fail when a process counts as exited as soon as it says goodbye', async () => {
+  it('fail when a process is treated as exited as soon as it announces its leave', async () => {
     vi.spyOn(Exits.prototype, 'byeOnLink').mockImplementation(function (name, instanceId) {
       this.ended.emit(name, instanceId, true)
     })
@@ -128,7 +128,7 @@ describe('random deployments', () => {
     expect(violations).toEqual([expect.stringMatching(/^lockedWrites: p\d reads/)])
   })
 
-  it('fail when a newcomer takes a lock before it has the maps', async () => {
+  it('fail when a new process takes a lock before it has copied the replicated maps', async () => {
     vi.spyOn(InitialCopy.prototype, 'obstacle').mockReturnValue(undefined)
     const { violations } = await runSeed(17, keptPlans[17])
     expect(violations).toEqual([expect.stringMatching(/^lockedWrites: p3 reads undefined/)])
@@ -140,7 +140,7 @@ describe('random deployments', () => {
     expect(violations).toEqual([expect.stringMatching(/^recovery: p\d recovers although/)])
   })
 
-  it('fail when a recovery forgets a claim that the survivor knew', async () => {
+  it('fail when a recovery from lost acceptors forgets a claim that a surviving process knew about', async () => {
     const { conclude } = Proposer.prototype
     vi.spyOn(Proposer.prototype, 'conclude').mockImplementation(function (proposal) {
       const outcome = conclude.call(this, proposal)
@@ -159,7 +159,7 @@ describe('random deployments', () => {
     expect(violations).toContainEqual(expect.stringMatching(/^claimsOnce: job \d+ was won by/))
   })
 
-  it('fail when no singleton takes over', async () => {
+  it('fail when no other process takes over a singleton', async () => {
     const fleet = new Fleet(1, plan)
     const fail = vi.fn()
     checkers.failover({ fleet, fail })
@@ -262,7 +262,7 @@ describe('the seeds that CI runs detect a reintroduced bug in which', {
   })
 })
 
-describe('test plans made for the purpose detect a reintroduced rare bug in which', {
+describe('purpose-built test plans detect a reintroduced rare bug in which', {
   timeout: 600_000,
 }, () => {
   const oneByOne = (...names: string[]) => names.map((name) => ({ faults: [name] }))

@@ -47,7 +47,7 @@ it.each([
     () => changeRefills(({ amount }) => ({ amount: 4 * amount })),
   ],
 ])(
-  "the limiter's checker fails when the reserves of points that processes hold %s",
+  "the limiter's checker fails when the points that processes have reserved %s",
   async (_name, violation, sabotage) => {
     sabotage()
     expect((await runSeed(1, plan)).violations).toEqual([expect.stringMatching(violation)])

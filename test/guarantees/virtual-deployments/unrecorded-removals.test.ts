@@ -50,7 +50,7 @@ async function remove(how: 'stop first' | 'overlap' | 'overlap in an outage' | '
   return { fleet, start, old, voter, judge, setMark }
 }
 
-describe('the rule that tolerates two winners after a coordinator was removed without a record in its database', () => {
+describe("the checker's exception that tolerates two winners after a deploy removed the coordinator without recording that in its database", () => {
   it.each(['stop first', 'overlap in an outage'])(
     'applies to a new process if the kind of removal was "%s"',
     async (how) => {
@@ -91,7 +91,7 @@ describe('the rule that tolerates two winners after a coordinator was removed wi
     expect(judge(otherVoter, voter)).toEqual(NONE)
   })
 
-  it('stops applying to claims when the new process meets a peer without the coordinator, and to its leases one lease length later', async () => {
+  it('stops applying to claims once the new process meets a peer without the coordinator, and to leases one lease duration later', async () => {
     const { fleet, start, voter, judge } = await remove('stop first')
     const newcomer = await start(true, 3_000)
     expect(judge(newcomer, voter)).toEqual(NONE)

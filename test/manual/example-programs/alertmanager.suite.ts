@@ -101,7 +101,7 @@ const example = (...flags) =>
     { cwd: root },
   )
 
-it('the Alertmanager example mutes by a matcher in the form that it prints, and shows each change from amtool', async () => {
+it('the Alertmanager example accepts a --mute matcher in the same format that it prints, and shows each change made with amtool', async () => {
   const { amtool, get } = await startAlertmanager('127.0.0.1')
   await amtool('alert', 'add', 'Failed', 'job=backup')
   const watching = example()

@@ -68,7 +68,7 @@ it('the hash slot example puts every key into the same slot as Redis', async () 
   expect(keys.filter((key, index) => slotOf(key) !== slots[index])).toEqual([])
 })
 
-it('the hash slot example serves redis-cli, ioredis and node-redis, rejects unsupported commands, and hands over on SIGTERM', async () => {
+it('the hash slot example serves redis-cli, ioredis and node-redis, rejects unsupported commands, and hands its slots over on SIGTERM', async () => {
   await startRedis()
   await cli(REDIS, 'cluster', 'addslotsrange', '0', '16383')
   const [leaving] = await startNodes()

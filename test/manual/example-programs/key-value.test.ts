@@ -34,13 +34,13 @@ describe('the key/value example', () => {
     expect(await settled('other')).toEqual([''])
   })
 
-  it('agrees on one of two writes at the same moment', async () => {
+  it('ends up with the same value on every member after two simultaneous writes', async () => {
     const { stores, settled } = await members(3)
     for (const [index, store] of stores.entries()) store.write('add', 'key', String(index))
     expect(await settled('key')).toEqual(['2'])
   })
 
-  it('brings a write to more members than one broadcast reaches', async () => {
+  it('spreads a write to all members, even if one broadcast cannot reach them all', async () => {
     const { stores, settled } = await members(7)
     stores[0].write('add', 'key', 'value')
     expect(await settled('key')).toEqual(['value'])

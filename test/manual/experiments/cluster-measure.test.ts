@@ -11,7 +11,9 @@ const bootstrap = {
 } as const
 
 describe('measureCluster', () => {
-  it('reports the same bootstrap time whether or not the run stops there', { tags: 'slow' }, () => {
+  it('reports the same bootstrap time whether or not the simulation stops after the bootstrap', {
+    tags: 'slow',
+  }, () => {
     for (let seed = 1; seed <= 40; seed++) {
       const task = { ...bootstrap, seed, safetyMs: 20_000 }
       const stopped = measureCluster({ ...task, onlyBootstrap: true })

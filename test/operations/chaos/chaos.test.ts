@@ -139,7 +139,7 @@ describe('The checkers of the chaos suite', () => {
 describe('The cluster that is chosen for a chaos round', () => {
   const shapes = Array.from({ length: 200 }, (_, seed) => drawShape(seed))
 
-  it('has two, three and five members in turn, and every configuration occurs for some seed', () => {
+  it('cycles through two, three and five members, and has every configuration for some seed', () => {
     expect(shapes.slice(0, 3).map(({ size }) => size)).toEqual([2, 3, 5])
     expect(new Set(shapes)).toEqual(new Set([LARGE, ...smallShapes]))
   })
@@ -153,7 +153,7 @@ describe('The fault plan of a chaos round', () => {
     expect(plans.map((_, seed) => drawPlan(seed, names, faultNames))).toEqual(plans)
   })
 
-  it("includes every fault for some seed, and never two faults on one member's disk at once", () => {
+  it("includes every kind of fault for some seed, and never has two simultaneous faults on one member's disk", () => {
     expect(new Set(plans.flat().map(({ fault }) => fault))).toEqual(new Set(faultNames))
     const ofDisk = new Set(['wipe', 'rollback', 'copies', 'full', 'kill', 'move'])
     for (const plan of plans) {

@@ -78,7 +78,7 @@ it('`kv watch` shows a write that was made while its agent restarted, even if it
   expect(command.events).toMatchObject([{ type: 'reset' }, { type: 'put', last: true }])
 })
 
-it('`kv watch` that has received no event yet loses no write at an agent of the last release', async () => {
+it('`kv watch` misses no write when its agent runs the previous release, even if it has received no event yet', async () => {
   const agent = await startAgent([], { hearsay: await lastRelease() })
   const { command, proxy } = await follow(agent, ['kv', 'watch'])
   await proxy.interruptDuring(() => put(agent, 'a'))
@@ -90,7 +90,7 @@ it.each([
   ['events', (agent) => setMeta(agent, 'a'), { event: 'update' }],
   ['sub news', publish, { event: 'message', data: 1 }],
 ])(
-  '`%s` of the last release prints only real events, and not the resume position that opens the stream',
+  "the previous release's `%s` prints only real events, and not the resume position at the start of the stream",
   async (line, act, wanted) => {
     const agent = await startAgent()
     const { command } = await follow(

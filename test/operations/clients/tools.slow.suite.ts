@@ -11,7 +11,7 @@ import {
   temporaryFolder,
 } from '../../support/index.ts'
 
-it("HAProxy's check without a Host header tells a ready agent from an unready one", async () => {
+it("HAProxy's health check, which sends no Host header, distinguishes a ready agent from one that is not ready", async () => {
   const haproxy = await installDebian('haproxy')
   const agent = await startAgent(['--shutdown-delay', '60s'])
   const port = await freePort()

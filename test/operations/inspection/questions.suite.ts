@@ -141,7 +141,7 @@ it("the inspection commands find the processes through PostgreSQL, behind a fire
   }
 })
 
-it("the commands use an agent at the default address, and that agent protects the application's maps from wrong writes", async () => {
+it("the CLI commands use an agent at the default address, and that agent protects the application's maps from invalid writes", async () => {
   const network = await createNetwork()
   const [host, other] = network.publish(network.hosts(2))
   const member = await startMember({ host: other })
@@ -177,7 +177,7 @@ it("the commands use an agent at the default address, and that agent protects th
   expect(await hearsay('map', 'get', 'shop:flags', 'on')).toMatchObject({ code: 1 })
 })
 
-it('the commands do not use the agent of another application than the one that the environment variables name', async () => {
+it('the CLI commands ignore an agent that belongs to a different application than the one named in the environment variables', async () => {
   const network = await createNetwork()
   const [host] = network.hosts(1)
   const variablesOf = (label: string, port: number) => ({

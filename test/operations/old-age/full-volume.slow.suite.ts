@@ -31,7 +31,7 @@ async function expectKeysBefore(url: string, end: number): Promise<void> {
   expect((await backend.send({ path: keyOf(end - KEPT - 1) })).status).toBe(404)
 }
 
-it('an agent recovers a volume that 0.9 has filled with dead values, and keeps every key', async () => {
+it('an agent recovers a volume that release 0.9 has filled with obsolete values, and keeps every key', async () => {
   const volume = mountVolume(128)
   const flags = ['--name', 'only', '--data-dir', `${volume}/data`, '--kv-max-bytes', '64MiB']
   const hearsay = hearsayOf(await buildRelease(RELEASES['0.9']))

@@ -42,7 +42,7 @@ const allowed: Record<keyof Usage, (middle: number) => number> = {
 }
 
 it.each(IS_ALL ? allShapes : quickShapes)(
-  'the resources of agents level off with keys named $keys that are $end, and values of $valueBytes bytes',
+  'the resource usage of agents stops growing under continuous writes (key names: $keys, keys are $end, values of $valueBytes bytes)',
   async (shape) => {
     const release = process.env['RELEASE']
     const hearsay = measuredHearsay(release ? await buildRelease(RELEASES[release]) : root)

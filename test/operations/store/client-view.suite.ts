@@ -59,7 +59,7 @@ it.for([
   [3, 'on disk', readKey],
   [2, 'in memory', readAsInGo],
 ])(
-  '%i agents with stores %s keep all writes of round-robin clients through a rolling restart',
+  '%i agents that store keys %s lose no write during a rolling restart while clients use them round-robin',
   async ([size, where, read]) => {
     const addresses = Array.from({ length: size }, (_, index) => `127.0.0.1:${7_950 + index}`)
     const disks = addresses.map(() =>

@@ -63,11 +63,11 @@ describe('every entry point works', () => {
 })
 
 describe('a process', () => {
-  it.for(['external', 'inlined'])('is reloaded by Vite, with hearsay %s', async (how) => {
+  it.for(['external', 'inlined'])('can be reloaded by Vite when hearsay is %s', async (how) => {
     expect(await inProject('reload.js', how)).toBe('runs 1\nruns 2\nruns 3\nlisteners 1')
   })
 
-  it('runs no callback in the context of a request, even of the one that loaded hearsay', async () => {
+  it('runs no callback in the async context of a request, not even of the request that loaded hearsay', async () => {
     const [one, two] = [1, 2].map(() => start('context', 'context.js'))
     for (const each of [one, two]) {
       const contexts = { listener: [], handler: [], map: [], singleton: [], serf: [], gossip: [] }
@@ -79,7 +79,7 @@ describe('a process', () => {
     ['exits at once', 1],
     ['leaves first', 0],
   ] as const)(
-    'with close-with-grace that %s never loses limiter counts without a warning',
+    'whose close-with-grace handler %s either hands over its limiter counts or warns that they are lost',
     async ([how, warnings]) => {
       const [old, young] = [1, 2].map(() => start(how, 'shutdown.js', how))
       await Promise.all([old, young].map((each) => each.printed('ready')))

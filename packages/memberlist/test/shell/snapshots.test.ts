@@ -106,7 +106,7 @@ describe('the list of members', () => {
     expect(accusers()).toBe(a.member('f')?.suspicion?.from.length)
   })
 
-  it('has alive and suspected members sorted by name, and allMembers adds failed and left members', async () => {
+  it('contains the alive and suspected members sorted by name, while allMembers also contains those that failed or left', async () => {
     await using cluster = new VirtualCluster()
     const [c, a, b, d] = await cluster.startAll(['c', 'a', 'b', 'd'])
     await cluster.finish(b.leave())

@@ -48,7 +48,7 @@ describe('a new member', () => {
     expect(other.local.name).not.toBe(one.local.name)
   })
 
-  it('takes the next free port by default, and joins addresses at the default port', {
+  it('binds the next free port by default, and uses the default port for join addresses that have none', {
     tags: 'slow',
   }, async () => {
     const bind = { host: '127.0.0.1' }
@@ -63,7 +63,7 @@ describe('a new member', () => {
     expect(outcomes[0].resolved).toEqual({ host: '127.0.0.1', port: 7946 })
   })
 
-  it('advertises the address in the option advertise', async () => {
+  it('advertises the address that is given in the `advertise` option', async () => {
     await using list = await create({ advertise: { host: '192.0.2.7', port: 4_000 } })
     expect(list.local).toMatchObject({ host: '192.0.2.7', port: 4_000 })
     await using half = await create({ advertise: { host: '2001:DB8::7' } })
@@ -123,12 +123,15 @@ describe('a member that cannot start', () => {
   it.each([
     ['hook fails', () => Promise.reject(new Error('x')), 'ERR_DELEGATE'],
     ['is too large', () => new Uint8Array(513), 'ERR_TOO_LARGE'],
-  ] as const)('because its metadata %s opens no socket', async (_why, nodeMeta, code) => {
-    const open = vi.spyOn(UdpTcpTransport, 'open')
-    await failure(code, create({ delegate: { nodeMeta } }))
-    expect(open).not.toHaveBeenCalled()
-    open.mockRestore()
-  })
+  ] as const)(
+    'opens no socket if the reason is that its metadata %s',
+    async (_why, nodeMeta, code) => {
+      const open = vi.spyOn(UdpTcpTransport, 'open')
+      await failure(code, create({ delegate: { nodeMeta } }))
+      expect(open).not.toHaveBeenCalled()
+      open.mockRestore()
+    },
+  )
 
   it('releases its sockets and timers if the last step of startup fails', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })

@@ -76,7 +76,7 @@ describe('the limit on incoming streams', () => {
     expect(4_200 - gone().length).toBeLessThanOrEqual(256 * limits.streamsPerPlace)
   })
 
-  it("evicts idle streams of unknown hosts for a member's burst, but not the reverse", () => {
+  it("evicts streams from an unknown host, and none from a member's host, when both hosts open many streams", () => {
     const { enter, gone } = party(256)
     for (let count = 0; count < 1_000; count++) for (const host of ['flood', 'member']) enter(host)
     expect(new Set(gone().map(({ host }) => host))).toEqual(new Set(['flood']))
@@ -131,7 +131,7 @@ describe('the memory limit of streams', () => {
     expect(gone()).toEqual([flood[0]])
   })
 
-  it("makes a stream wait while its host's other streams progress, and evicts a stalled stream", () => {
+  it('makes a new stream wait while the other streams from its host make progress, and evicts one of them once it stalls', () => {
     const { limiter, clock, enter, gone } = party()
     const [stuck, busy] = [enter('a'), enter('a')]
     for (const each of [stuck, busy]) limiter.reserve(each, full / 2)

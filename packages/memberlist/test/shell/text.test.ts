@@ -24,7 +24,7 @@ describe('A string as a message or as metadata', () => {
     expect(warnings).toEqual([])
   })
 
-  it('reaches other members from the option meta and from updateMeta', async () => {
+  it('reaches other members when it is set with the `meta` option or with updateMeta()', async () => {
     const cluster = newCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { meta: 'é' })
     expect(hex(b.member('a').meta)).toBe('c3a9')
@@ -99,7 +99,10 @@ describe('A member that advertises an IPv6 address', () => {
     [{ port: 7000 }, ['::', '0.0.0.0']],
     [{ host: '0.0.0.0' }, ['0.0.0.0']],
     [{ host: '::' }, ['::', 'ERR_BIND']],
-  ])('with bind %j tries to bind %j on a machine without IPv6', async (bind, hosts) => {
-    expect(await hostsTried(bind)).toEqual(hosts)
-  })
+  ])(
+    'and has the `bind` option %j makes the bind attempts %j on a machine without IPv6',
+    async (bind, hosts) => {
+      expect(await hostsTried(bind)).toEqual(hosts)
+    },
+  )
 })

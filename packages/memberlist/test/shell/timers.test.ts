@@ -78,7 +78,7 @@ describe("a member's timers", () => {
     expect(bench.log).toEqual(['drain', 'probe'])
   })
 
-  it('report a pause before firing if they are later than the threshold', async () => {
+  it('report that the process was paused before they fire, if they are overdue by more than the threshold', async () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 100)
     bench.stall(3_100)
@@ -86,7 +86,7 @@ describe("a member's timers", () => {
     expect(bench.log).toEqual(['drain', 'stalled 3000', 'probe'])
   })
 
-  it('share one drain of the sockets when several are late, and fire in order', async () => {
+  it('wait for the sockets to be read only once when several are late, and then fire in order', async () => {
     const bench = new Bench()
     bench.timers.set(SYNC, 300)
     bench.timers.set(PROBE, 100)
@@ -99,7 +99,7 @@ describe("a member's timers", () => {
     expect(bench.log).toEqual(['drain', 'stalled 2900', 'probe', 'gossip', 'sync', 'gossip'])
   })
 
-  it('that are set by a late timer wait for their own delay', async () => {
+  it('wait for their full delay if they are set in the callback of a timer that fired late', async () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 100)
     bench.onFire = ({ kind }) => {

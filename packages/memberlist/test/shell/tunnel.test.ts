@@ -60,7 +60,7 @@ describe('an unreachable advertised address', () => {
     ['the seed', wrong('10.9.9.1'), options, ['a']],
     ['both', wrong('10.9.9.1'), wrong('10.9.9.2'), ['b']],
   ])(
-    'at %s causes a warning within 10 s that names the setting',
+    'causes a warning that names HEARSAY_ADVERTISE within 10 s, when it is advertised by %s',
     { tags: 'slow' },
     async (_, seed, joiner, expected) => {
       await using cluster = new VirtualCluster()
@@ -79,7 +79,7 @@ describe('an unreachable advertised address', () => {
   )
 })
 
-it('a tunnelled packet is dropped if it is cut off or too large', () => {
+it('a packet that is tunnelled through a stream is dropped if it is truncated or too large', () => {
   const sent = { packet: Uint8Array.of(1, 2, 3), sourceNode: Uint8Array.of(97), sourcePort: 7946 }
   const bytes = encodeTunnelled(sent)
   const read = (end, maxBytes) => decodeTunnelled({ type: 0, bytes, start: 1, end }, maxBytes)

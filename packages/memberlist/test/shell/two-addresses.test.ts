@@ -18,9 +18,9 @@ describe('a member that its peers know under an older address of the same machin
   const options = { crashWatch: false, probeIntervalMs: 60_000 }
 
   it.each([
-    ['do not reach', second, true],
-    ['reach too', first, false],
-  ])('keeps its name if the peers %s the old address', async (_, expected, isCutOff) => {
+    ['cannot reach', second, true],
+    ['can also reach', first, false],
+  ])('keeps its name if its peers %s the old address', async (_, expected, isCutOff) => {
     await using cluster = new VirtualCluster()
     const { network } = cluster
     const a = await cluster.start('a', options)
@@ -40,7 +40,7 @@ describe('a member that its peers know under an older address of the same machin
     expect(b.nameTakenBy).toBeUndefined()
   })
 
-  it('never advertises the old address if the option advertise is set', async () => {
+  it('never advertises the old address if the `advertise` option is set', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', options)
     const before = await cluster.start('b', { ...options, at: first })

@@ -40,7 +40,7 @@ async function pair() {
   return { one, other, next }
 }
 
-describe('a crash watch', () => {
+describe('a connection that watches a member for crashes', () => {
   it("reports a provisional failure, without a suspicion, when the peer's sockets close", async () => {
     const { one, other } = await pair()
     const event = new Promise((resolve) => one.list.on('fail', resolve).on('suspect', resolve))

@@ -76,7 +76,7 @@ describe('a bind error from the system', () => {
     ['EAFNOSUPPORT', 'fd00::1', 'ERR_BIND', 'This machine has no IPv6'],
     ['EINVAL', 'fe80::1', 'ERR_ADDRESS', 'UDP [fe80::1]:80 cannot be bound'],
     ['EMFILE', '10.0.0.1', 'ERR_BIND', 'UDP 10.0.0.1:80 cannot be bound: EMFILE'],
-  ])('%s on %s becomes %s', (code, host, expected, message) => {
+  ])('with the code %s on %s is reported as %s', (code, host, expected, message) => {
     const cause = Object.assign(new Error(code), { code })
     const error = bindError(cause, 'UDP', host, 80)
     expect(error).toMatchObject({

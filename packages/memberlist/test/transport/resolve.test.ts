@@ -124,30 +124,30 @@ describe('resolving a join address', () => {
     expect((await resolve('db', knowing({ db: many }))).endpoints).toHaveLength(4_096)
   })
 
-  describe('with a signal', () => {
+  describe('with an abort signal', () => {
     const stuck: Resolver = {
       addresses: () => new Promise(() => undefined),
       services: () => new Promise(() => undefined),
     }
 
-    it('that has already fired starts no lookup', async () => {
+    it('starts no lookup if the signal is already aborted', async () => {
       const resolver = knowing({ db: ['10.0.0.1'] })
       expect(await codeOf(resolve('db', resolver, AbortSignal.abort()))).toBe('ERR_ABORTED')
       expect(resolver.addresses).not.toHaveBeenCalled()
     })
 
-    it('stops waiting when it fires, even if the resolver ignores the signal', async () => {
+    it('stops waiting when the signal is aborted, even if the resolver ignores the signal', async () => {
       const controller = new AbortController()
       const resolving = codeOf(resolve('db', stuck, controller.signal))
       controller.abort()
       expect(await resolving).toBe('ERR_ABORTED')
     })
 
-    it('from AbortSignal.timeout fails with ERR_TIMEOUT', async () => {
+    it('fails with ERR_TIMEOUT when a signal from AbortSignal.timeout() expires', async () => {
       expect(await codeOf(resolve('db', stuck, AbortSignal.timeout(5)))).toBe('ERR_TIMEOUT')
     })
 
-    it('that never fires removes its abort listener', async () => {
+    it('removes its abort listener if the signal is never aborted', async () => {
       const { signal } = new AbortController()
       const removed = vi.spyOn(signal, 'removeEventListener')
       await resolve('db', knowing({ db: ['10.0.0.1'] }), signal)

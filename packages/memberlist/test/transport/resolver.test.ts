@@ -110,20 +110,20 @@ describe('the system resolver', () => {
     expect(server.asked).toEqual([])
   })
 
-  it('asks the system for a name with a dot that the name server does not know', async () => {
+  it("falls back to the operating system's lookup if the name server does not know a name that contains a dot", async () => {
     const { server, resolve } = await create({ hosts: {} }, () => Promise.resolve(['10.9.9.9']))
     expect((await resolve('db.cluster')).endpoints).toEqual([{ host: '10.9.9.9', port: 7946 }])
     expect(server.asked.sort()).toEqual(['udp 1 db.cluster', 'udp 28 db.cluster'])
   })
 
-  it('does not ask the system for a name that the name server knows', async () => {
+  it("does not use the operating system's lookup for a name that the name server knows", async () => {
     const { resolve } = await create({ hosts: { 'db.example': ['10.0.0.1'] } }, () =>
       Promise.resolve(['10.9.9.9']),
     )
     expect((await resolve('db.example')).endpoints).toEqual([{ host: '10.0.0.1', port: 7946 }])
   })
 
-  it('also asks the system long before a silent name server times out', {
+  it("tries the operating system's lookup long before the query to an unresponsive name server times out", {
     timeout: 10_000,
   }, async () => {
     const silent = createSocket('udp4').bind(0, '127.0.0.1')

@@ -42,7 +42,7 @@ describe('the TCP-only transport', () => {
 })
 
 describe.each(Object.entries(framings))('%s', (_name, framing) => {
-  it('reads packets however they are split, and replaces a wildcard sender', {
+  it("reads packets however they are split into chunks, and replaces a wildcard sender address with the connection's remote address", {
     tags: 'slow',
   }, () => {
     const packets = fc.array(fc.uint8Array({ maxLength: 200, size: 'max' }), {
@@ -111,7 +111,7 @@ it('a packet that is sent just before closing still arrives', async () => {
   expect(String((await recorder.received(1))[0].bytes)).toBe('bye')
 })
 
-it('a large message arrives by packet from the advertised address, however well it compresses', async () => {
+it("a large message that is sent as a packet arrives with the sender's advertised address, however well it compresses", async () => {
   const alice = await Memberlist.create({
     ...dskitSettings,
     transport: await open(),

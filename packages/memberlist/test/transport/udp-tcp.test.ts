@@ -82,7 +82,7 @@ describe('binding UDP and TCP', () => {
     ['a foreign address', '203.0.113.77', 0, 'ERR_BIND'],
     ['a port out of range', '127.0.0.1', 65_536, 'ERR_CONFIG'],
     ['half a port', '127.0.0.1', 0.5, 'ERR_CONFIG'],
-  ])('to %s is refused', async (_what, host, port, code) => {
+  ])('fails if it is given %s as its address', async (_what, host, port, code) => {
     expect(await codeOf(UdpTcpTransport.open({ host, port }))).toBe(code)
   })
 
@@ -90,7 +90,7 @@ describe('binding UDP and TCP', () => {
     ['maxStreams', 0],
     ['maxStreams', 1.5],
     ['streamTimeoutMs', -1],
-  ])('with %s = %d is refused', async (name, value) => {
+  ])('fails if the option %s is %d', async (name, value) => {
     const opening = UdpTcpTransport.open({ host: '127.0.0.1', port: 0, [name]: value })
     await expect(opening).rejects.toMatchObject({ code: 'ERR_CONFIG', data: { name, value } })
   })
@@ -154,7 +154,7 @@ describe('a transport bound to ::', () => {
 })
 
 describe('packets that the kernel refuses', () => {
-  it('are counted by error code, and make the next send to that host return false', async () => {
+  it('are counted by error code, and make the next send() to the same host return false', async () => {
     const transport = await open('127.0.0.1')
     // Broadcasting is not allowed to this socket: the kernel says EACCES, and nothing leaves.
     const send = () => transport.sendPacket(bytes('x'), '255.255.255.255', 9)
@@ -164,7 +164,7 @@ describe('packets that the kernel refuses', () => {
     await eventually(() => transport.counters.sendFailures.EACCES === 2)
   })
 
-  it('for a malformed address are counted too', async () => {
+  it('are also counted if the cause is a malformed address', async () => {
     const transport = await open('127.0.0.1')
     expect(transport.sendPacket(bytes('x'), 'no address', 9)).toBe(true)
     await eventually(() => transport.counters.sendFailures.EINVAL === 1)

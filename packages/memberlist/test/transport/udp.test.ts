@@ -61,14 +61,14 @@ function create(host = '127.0.0.1') {
 }
 
 describe('a UDP packet socket', () => {
-  it('uses a send callback for a host other than the latest sender', () => {
+  it('passes a callback to send() to detect errors, unless it is replying to the host that sent the latest packet', () => {
     const { socket, send } = create()
     send('10.0.0.1')
     send('10.0.0.2')
     expect(socket.sent.map(({ sent }) => sent !== undefined)).toEqual([true, true])
   })
 
-  it('uses a send callback for one in 64 replies', () => {
+  it('passes a callback to send() for only one in 64 replies', () => {
     const { socket, send } = create()
     socket.receive('10.0.0.1')
     for (let count = 0; count < 640; count++) send('10.0.0.1')
@@ -76,7 +76,7 @@ describe('a UDP packet socket', () => {
   })
 
   it.each(['ENETUNREACH', 'EHOSTUNREACH', 'EPERM', 'EINVAL'])(
-    'returns false for a host after %s, but keeps sending, and returns true after a success',
+    'returns false for sends to a host after the error %s, but keeps sending, and returns true again once a send succeeds',
     (code) => {
       const { socket, counters, send } = create()
       expect(send('10.0.0.1')).toBe(true)

@@ -9,7 +9,7 @@ const piece = fc.record({
   bytes: fc.uint8Array({ maxLength: 300, size: 'max' }),
 })
 
-it('each piece taken from a ByteWriter decodes correctly, whatever is written after it', {
+it('each array that ByteWriter.take() returns decodes correctly, whatever is written afterwards', {
   tags: 'slow',
 }, () => {
   fc.assert(
@@ -32,13 +32,13 @@ it('each piece taken from a ByteWriter decodes correctly, whatever is written af
   )
 })
 
-it("a ByteWriter's small piece does not keep the memory of an earlier large one alive", () => {
+it('a small array from ByteWriter.take() does not keep the memory of an earlier large array alive', () => {
   const writer = new ByteWriter(64)
   writer.raw(new Uint8Array(10_000)).byte(1).take()
   expect(writer.byte(2).take().buffer.byteLength).toBe(64)
 })
 
-it("a ByteWriter's small pieces share one buffer across a large piece, and stay intact", () => {
+it('small arrays from ByteWriter.take() share one buffer and stay intact, even if a large array is taken between them', () => {
   const writer = new ByteWriter(64)
   const before = writer.byte(1).take()
   const large = writer.byte(2).utf8('é'.repeat(5_000)).take()

@@ -6,7 +6,7 @@ import { type SampleName, samples } from './samples.ts'
 
 const fromHex = (hex: string) => new Uint8Array(Buffer.from(hex, 'hex'))
 
-describe('a compress message', () => {
+describe('a message of the type `compress`', () => {
   it("has the same bytes as Go's", () => {
     const message = compress(fromHex('f4030a61626306'))
     expect(Buffer.from(message).toString('hex')).toBe(

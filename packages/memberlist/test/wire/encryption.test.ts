@@ -21,8 +21,8 @@ function seal(version: number, text: Uint8Array): Uint8Array {
   return Buffer.concat([Uint8Array.of(version), key(5, 12), sealed, cipher.getAuthTag()])
 }
 
-describe('encryption', () => {
-  it('adds 29 bytes in version 1, and up to 45 in version 0', () => {
+describe('an encrypted message', () => {
+  it('is 29 bytes longer than its plaintext in version 1, and up to 45 bytes longer in version 0', () => {
     expect(encryptionOverhead(1)).toBe(29)
     expect(encryptionOverhead(0)).toBe(45)
     expect(encryptedLength(1, 100)).toBe(129)
@@ -64,7 +64,7 @@ describe('encryption', () => {
     }
   })
 
-  it('never uses a nonce twice', () => {
+  it('never has the same nonce as an earlier message', () => {
     const keyring = new Keyring([key(1)])
     const nonces = new Set<string>()
     for (let count = 0; count < 2_000; count++) {
@@ -90,7 +90,7 @@ describe('encryption', () => {
     )
   })
 
-  it('writes into a buffer without touching the surrounding bytes', () => {
+  it('is written into a buffer without touching the surrounding bytes', () => {
     const target = new Uint8Array(100).fill(0xee)
     const end = encryptInto(new Keyring([key(1)]), 0, key(7, 5), none, target, 10)
     expect(end).toBe(55)
@@ -100,7 +100,7 @@ describe('encryption', () => {
     expect(typeof opened === 'string' ? opened : hex(opened)).toBe(hex(key(7, 5)))
   })
 
-  it('throws if the keyring is empty', () => {
+  it('cannot be created if the keyring is empty', () => {
     expect(() => encrypt(new Keyring(), 1, none, none)).toThrow('empty keyring')
   })
 })

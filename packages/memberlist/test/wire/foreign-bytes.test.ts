@@ -58,7 +58,7 @@ describe('the stream reader', () => {
   })
 })
 
-describe('the packet opener', () => {
+describe('PacketOpener', () => {
   it.each([
     ['a key', keyed],
     ['a label', labelled],

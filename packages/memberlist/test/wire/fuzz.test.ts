@@ -7,7 +7,7 @@ const SEED = 20_261_122
 const ROUNDS = 4_000
 
 describe('a randomly corrupted packet or stream', () => {
-  it('is decoded or rejected with a reason, within bounds, and the same way in chunks as whole', {
+  it('is either decoded or rejected with a reason, stays within the size limits, and gives the same result whether it is read in chunks or in one piece', {
     tags: 'slow',
   }, () => {
     const fuzzer = new Fuzzer(SEED, fuzzSamples())

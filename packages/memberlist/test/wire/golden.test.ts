@@ -315,7 +315,7 @@ describe('the test vectors from Go memberlist v0.7.0', () => {
     }
   })
 
-  test("for refusals get Go's error text from us, or no reply where Go sends none", () => {
+  test('for refused streams make us reply with the same error text as Go, or send no reply where Go sends none', () => {
     const some = vectors.filter(({ message }) => message === 'refusal')
     expect(some.length).toBeGreaterThan(1)
     for (const { fields, hex } of some) {

@@ -127,7 +127,7 @@ describe('the LZW decoder', () => {
     )
   })
 
-  it('gives the same output however its input is split and its work is sliced', () => {
+  it('gives the same output however its input is split into chunks and its work into steps', () => {
     const cuts = fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1, maxLength: 20 })
     fc.assert(
       fc.property(input, cuts, fc.integer({ min: 1, max: 5_000 }), (bytes, sizes, outputBytes) => {

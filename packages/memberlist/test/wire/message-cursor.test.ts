@@ -29,7 +29,7 @@ describe('MessageCursor', () => {
     expect(walk(user())).toEqual(['8:'])
   })
 
-  it('yields each part of a compound, and rejects an empty part on its own', () => {
+  it('yields each part of a compound message, and rejects an empty part without affecting the others', () => {
     expect(walk(compound(user(1), new Uint8Array(0), user(2)))).toEqual(['8:01', 'empty', '8:02'])
     expect(walk(compound())).toEqual([])
   })

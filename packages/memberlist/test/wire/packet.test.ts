@@ -162,7 +162,7 @@ describe('a packet', () => {
     )
   })
 
-  it('cannot be finished after another builder has begun one', () => {
+  it('cannot be finished after another builder has started a new packet', () => {
     const first = new PacketBuilder(security())
     first.begin(100)
     first.add(user(1))
@@ -232,7 +232,7 @@ describe('the packet size limit', () => {
     }
   })
 
-  it('leaves room for the checksum, which Go does not', () => {
+  it('leaves room for the checksum, unlike in Go', () => {
     expect(messageBudget(security(), 1400)).toBe(1395)
     expect(messageBudget(security({ label }), 1400)).toBe(1389)
     const keyring = new Keyring([key(1)])
@@ -253,7 +253,7 @@ describe('the packet size limit', () => {
     expect(builder.finish(false)[1]).toBe(127)
   })
 
-  it('keeps a message that is too long for the length field out of compounds', () => {
+  it("keeps a message out of a compound message if it is too long for the compound's length field", () => {
     const builder = new PacketBuilder(security())
     builder.begin(200_000)
     expect(builder.add(new Uint8Array(65_536))).toBe(true)
@@ -268,7 +268,7 @@ describe('the packet size limit', () => {
     expect(open(security(), packet)).toEqual(['08', '00'.repeat(65_535), '00'.repeat(65_535)])
   })
 
-  it('starts afresh with each packet', () => {
+  it('applies to each packet separately', () => {
     const builder = new PacketBuilder(security())
     builder.begin(100)
     builder.add(user(1))

@@ -35,7 +35,7 @@ describe('a msgpack integer', () => {
 })
 
 describe("a msgpack reader's failure", () => {
-  it('keeps the first reason and offset, and makes every later read fail', () => {
+  it('keeps the reason and offset of the first error, and makes every later read fail', () => {
     const reader = reading(0x01, 0xc1, 0x02, 0x03)
     expect(reader.readUnsigned(0xff)).toBe(1)
     expect(reader.readUnsigned(0xff)).toBe(0)
@@ -119,11 +119,11 @@ describe('skipping a msgpack value', () => {
   })
 })
 
-describe('a struct key', () => {
+describe('a field name in a msgpack struct', () => {
   const fields = new Fields('Node', 'Nodes', 'SeqNo')
   const key = (name: string) => [0xa0 | name.length, ...Buffer.from(name)]
 
-  it('is found whichever field was expected next', () => {
+  it('is recognized even if the reader expected another field next', () => {
     for (const [index, name] of ['Node', 'Nodes', 'SeqNo'].entries()) {
       for (const expected of [0, 1, 2, 3, 4]) {
         expect(reading(...key(name)).readField(fields, expected)).toBe(index)

@@ -14,7 +14,7 @@ describe('the record of supported protocols at the end of the metadata', () => {
     expect(hex(joinMeta(bytes('61'), { map: false, links }))).toBe('61051222f2' + '04f5686c')
   })
 
-  it("contains the lease store's code, and its tag if there is room", () => {
+  it("says how the member uses its lease store, and includes the store's tag only if there is room", () => {
     const links = { port: 8946, lowest: 1, highest: 2, storeUse: 3, storeTag: 0xabcd }
     expect(hex(joinMeta(bytes('61'), { map: false, links }, 11))).toBe('61abcd3c1222f206f5686c')
     expect(hex(joinMeta(bytes('61'), { map: false, links }, 10))).toBe('61341222f204f5686c')
@@ -38,7 +38,7 @@ describe('the record of supported protocols at the end of the metadata', () => {
     expect(hex(joinMeta(bytes('6162'), undefined))).toBe('6162')
   })
 
-  it("is split off again correctly, whatever the application's metadata is", () => {
+  it("is separated from the application's metadata correctly, whatever that metadata contains", () => {
     const version = fc.integer({ min: 0, max: 15 })
     const links = fc.record({
       port: fc.integer({ min: 1, max: 65_535 }),

@@ -220,7 +220,7 @@ describe('a stream is rejected', () => {
     expect([failure, errReply, message]).toEqual([reason, reply, undefined])
   })
 
-  it('for the same reasons if it is a reply, but no error is sent back', () => {
+  it('for the same reasons when it is a reply as when it is a request, but without sending an error back', () => {
     const bytes = seal(ackMessage(), securityOf({ keyring: new Keyring([keyOf(200)]) }), 'reply')
     const { failure, errReply } = read(bytes, keyed, 'reply')
     expect([failure, errReply]).toEqual(['undecryptable', undefined])

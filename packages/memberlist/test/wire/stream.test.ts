@@ -123,7 +123,7 @@ describe('a stream', () => {
     },
   )
 
-  it('is encoded to the same bytes however the work is sliced', () => {
+  it('is encoded to the same bytes however the encoding is split into steps', () => {
     const message = pushPullMessage(60, samples.words(5_000))
     for (const compression of [false, true]) {
       const security = securityOf({ compression, label: bytesOf('x') })
@@ -181,7 +181,7 @@ describe('a large message, with compression on', () => {
     createCipheriv('aes-128-ctr', keyOf(1), keyOf(2)).update(new Uint8Array(length))
   const security = securityOf({ compression: true })
 
-  it('is sent uncompressed if its user state would grow', () => {
+  it('is sent uncompressed if compression would make its user state larger', () => {
     const message = pushPullMessage(200, noise(256 * 1024))
     expect(Buffer.compare(seal(message, security), message)).toBe(0)
   })
@@ -199,12 +199,12 @@ describe('a large message, with compression on', () => {
     expect(seal(userMessage(payload), security).length).toBeLessThan(share * payload.length)
   })
 
-  it('is compressed if only its beginning would grow', () => {
+  it('is compressed if only its beginning is incompressible', () => {
     const message = userMessage(Buffer.concat([noise(128 * 1024), new Uint8Array(384 * 1024)]))
     expect(seal(message, security).length).toBeLessThan(message.length / 2)
   })
 
-  it('is compressed if it would be too large otherwise, whatever the samples suggest', {
+  it('is compressed if it would otherwise exceed the size limit, even if the sampled parts are incompressible', {
     tags: 'slow',
   }, () => {
     const payload = new Uint8Array(limits.encryptedStreamBytes)

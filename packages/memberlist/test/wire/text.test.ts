@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { bytesFromText, textFromBytes } from '../../src/wire/text.ts'
 
-describe('the text of a name', () => {
+describe('a member name that is decoded to text', () => {
   it.each([
     ['a', [0x61]],
     ['é漢😀', [0xc3, 0xa9, 0xe6, 0xbc, 0xa2, 0xf0, 0x9f, 0x98, 0x80]],

@@ -11,7 +11,7 @@ function hostsOf(...members: readonly ReturnType<typeof member>[]): string[] {
   return stayed({ members } as unknown as Checked).map(({ host }) => host)
 }
 
-describe('the members that all others must know at the end of a run', () => {
+describe('the members that every other member must know at the end of a simulation', () => {
   it('include every running member, even one that has not found a peer yet', () => {
     const members = [member('a', 2, []), member('b', 2, ['a']), member('c', 1, ['a'])]
     expect(hostsOf(...members)).toEqual(['a', 'b', 'c'])

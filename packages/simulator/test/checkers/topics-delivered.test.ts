@@ -48,7 +48,7 @@ describe('a simulated topic', () => {
   })
 })
 
-describe('the topic checker passes a correct run, and fails when', () => {
+describe('the checker for topic delivery passes a correct simulation, but reports a violation when', () => {
   function expectRed(faults: readonly Step[], problem: RegExp, spoil: () => void): void {
     expect(run(faults).problem).toBeUndefined()
     spoil()

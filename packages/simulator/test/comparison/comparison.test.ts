@@ -65,7 +65,7 @@ describe('A sweep over settings', () => {
     expect(made[3]?.scenario.settings).toEqual({ gossipNodes: 3, indirectChecks: 1 })
   })
 
-  test('scales the probe timeout with the probe interval, and shows both in its flags', () => {
+  test('scales the probe timeout with the probe interval, and includes both in the command-line flags that it prints', () => {
     const [half] = sweepCandidates(crash, [{ setting: 'probeIntervalMs', values: [500] }])
     expect(half?.scenario.settings).toEqual({ probeIntervalMs: 500, probeTimeoutMs: 250 })
     expect(half?.flags).toBe('--set probeIntervalMs=500 --set probeTimeoutMs=250')
@@ -112,7 +112,7 @@ describe('A comparison of settings', () => {
     ])
   })
 
-  test('uses incomplete runs only if there are no complete ones', () => {
+  test('uses the results of incomplete simulation runs only if no run was completed', () => {
     const value = (...runs: RunSummary[]) =>
       outcomeOf({ label: 'x', scenario: crash }, runs).results[0]?.estimate.value
     expect(value(run({ viewChanges: 5 }), run({ viewChanges: 1 }, false))).toBe(5)

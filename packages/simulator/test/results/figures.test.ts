@@ -23,7 +23,7 @@ describe('valueText', () => {
   })
 })
 
-describe('The results of a run', () => {
+describe('The results of a simulation', () => {
   const figuresOf = (name: string, nodes: number) => {
     const scenario = namedScenarios
       .find((each) => each.name === name)
@@ -32,7 +32,7 @@ describe('The results of a run', () => {
     return summarize(simulate(scenario, 3), scenario)
   }
 
-  test('with a crash give the times of the first detection and of detection by all', {
+  test('include the times until the first member and all members detected a crash', {
     tags: 'slow',
   }, () => {
     const { figures, firstDetectionsMs } = figuresOf('crash', 8)
@@ -45,7 +45,7 @@ describe('The results of a run', () => {
     expect(figures.convergenceMs).toBeUndefined()
   })
 
-  test('with broadcasts give the times until half, 99 % and all members had them', {
+  test('include the times until a broadcast reached half, 99 % and all of the members', {
     tags: 'slow',
   }, () => {
     const { figures, spreadCurveMs } = figuresOf('spread', 8)

@@ -22,7 +22,7 @@ describe('A scenario file', () => {
     expect(scenario.rules).toEqual(ourRules)
   })
 
-  test('may name a set of rules, or switch single ones', () => {
+  test('may select a named set of protocol rules, or turn individual rules on or off', () => {
     expect(scenarioFrom({ ...least, rules: 'go' }, 'a').rules).toEqual(goRules)
     expect(scenarioFrom({ ...least, rules: { buddySystem: false } }, 'a').rules).toEqual({
       ...ourRules,
@@ -51,7 +51,7 @@ describe('A scenario file', () => {
     expect(scenarioFrom({ settings }, 'a')).toMatchObject({ name: 'crash', nodes: 100, settings })
   })
 
-  test('with a custom scenario accepts overrides too', () => {
+  test('accepts overrides even if it defines its own scenario', () => {
     const over = { nodes: 30, profile: 'wan', settings: { gossipNodes: 4 }, forMs: 9_000 } as const
     const file = { ...least, settings: { gossipNodes: 2, indirectChecks: 1 } }
     expect(scenarioFrom(file, 'a', over)).toMatchObject({
@@ -145,7 +145,7 @@ describe('A scenario file', () => {
       'steps[0].at is [9,1]; it must be [from, to] with from not above to, each in milliseconds.',
     ],
     ['an unknown checker', { ...least, checkers: ['luck'] }, 'checkers'],
-  ])('is refused with one sentence: %s', (_, value, sentence) => {
+  ])('is rejected with a one-sentence error: %s', (_, value, sentence) => {
     const refuse = () => scenarioFrom(value, 'a.json')
     expect(refuse).toThrow(ScenarioError)
     expect(refuse).toThrow(`a.json: ${sentence}`)

@@ -17,7 +17,7 @@ import {
 
 const upTo = (count: number) => Array.from({ length: count }, (_, index) => index + 1)
 
-describe('The distributions agree with the printed tables', () => {
+describe('The probability distributions agree with published tables', () => {
   test.each([
     [1, 0.975, 12.706],
     [2, 0.975, 4.3027],
@@ -26,9 +26,12 @@ describe('The distributions agree with the printed tables', () => {
     [10, 0.975, 2.2281],
     [30, 0.995, 2.75],
     [120, 0.975, 1.9799],
-  ])("Student's t with %d degrees of freedom at %d is %d", (freedom, p, expected) => {
-    expect(Math.abs(studentTQuantile(p, freedom) - expected)).toBeLessThan(6e-5 * expected)
-  })
+  ])(
+    "Student's t with %d degrees of freedom has, for the probability %d, the quantile %d",
+    (freedom, p, expected) => {
+      expect(Math.abs(studentTQuantile(p, freedom) - expected)).toBeLessThan(6e-5 * expected)
+    },
+  )
 
   test.each([
     [0.9, 1.281552],
@@ -44,11 +47,14 @@ describe('The distributions agree with the printed tables', () => {
     [5, 10, 0.5, 0.623047],
     [10, 10, 0.3, 1],
     [-1, 10, 0.3, 0],
-  ])('at most %d of %d, each with chance %d: %d', (hits, of, p, expected) => {
-    expect(binomial(hits, of, p)).toBeCloseTo(expected, 6)
-  })
+  ])(
+    'the probability of at most %d successes in %d trials, each with the chance %d, is %d',
+    (hits, of, p, expected) => {
+      expect(binomial(hits, of, p)).toBeCloseTo(expected, 6)
+    },
+  )
 
-  test('the binomial is the sum of its terms', () => {
+  test('the cumulative binomial distribution equals the sum of its terms', () => {
     const chance = fc.double({ min: 0.01, max: 0.99, noNaN: true })
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 60 }), chance, (of, p) => {
@@ -63,7 +69,7 @@ describe('The distributions agree with the printed tables', () => {
     )
   })
 
-  test('logGamma is the logarithm of the factorial, and t is symmetric', () => {
+  test("logGamma gives the logarithm of the factorial, and Student's t is symmetric", () => {
     expect(Math.exp(logGamma(11))).toBeCloseTo(3_628_800, 3)
     expect(Math.exp(logGamma(0.5)) ** 2).toBeCloseTo(Math.PI, 10)
     expect(studentT(-1.3, 7) + studentT(1.3, 7)).toBeCloseTo(1, 12)
@@ -90,19 +96,22 @@ describe('The estimate of a mean', () => {
   })
 })
 
-describe("A proportion has Wilson's interval, as in Newcombe's table of 1998", () => {
+describe('The Wilson confidence interval of a proportion', () => {
   test.each([
     [81, 263, 0.2553, 0.3662],
     [15, 148, 0.0624, 0.1605],
     [0, 20, 0, 0.1611],
     [1, 29, 0.0061, 0.1718],
-  ])('%d of %d: %d to %d', (hits, of, low, high) => {
-    const estimate = proportionEstimate(hits, of)
-    expect(estimate.low).toBeCloseTo(low, 4)
-    expect(estimate.high).toBeCloseTo(high, 4)
-  })
+  ])(
+    "for %d successes in %d trials is %d to %d, as in Newcombe's table of 1998",
+    (hits, of, low, high) => {
+      const estimate = proportionEstimate(hits, of)
+      expect(estimate.low).toBeCloseTo(low, 4)
+      expect(estimate.high).toBeCloseTo(high, 4)
+    },
+  )
 
-  test('no trials give the interval from 0 to 1', () => {
+  test('is 0 to 1 if there are no trials', () => {
     expect(proportionEstimate(0, 0)).toMatchObject({ low: 0, high: 1 })
   })
 })
@@ -127,7 +136,7 @@ describe('The estimate of a percentile', () => {
     [0, 1],
     [0.5, 2.5],
     [1, 4],
-  ])('gives the quantile %d of 1, 2, 3, 4 as %d', (share, expected) => {
+  ])('computes the %d quantile of the values 1, 2, 3, 4 as %d', (share, expected) => {
     expect(percentile([1, 2, 3, 4], share)).toBe(expected)
   })
 })

@@ -73,11 +73,14 @@ describe('a random delay', () => {
     [{ kind: 'pareto', minMs: 1, shape: 1.5 }, 1, 2 ** (1 / 1.5)],
   ]
 
-  it.each(cases)('of %j is at least %d and has the median %d', (delay, least, median) => {
-    const values = many((draws) => drawDelay(delay, draws))
-    expect(Math.min(...values)).toBeGreaterThanOrEqual(least)
-    expect(middle(values) / median).toBeCloseTo(1, 1)
-  })
+  it.each(cases)(
+    'with the distribution %j is at least %d and has the median %d',
+    (delay, least, median) => {
+      const values = many((draws) => drawDelay(delay, draws))
+      expect(Math.min(...values)).toBeGreaterThanOrEqual(least)
+      expect(middle(values) / median).toBeCloseTo(1, 1)
+    },
+  )
 
   it('with the standard exponential distribution has a mean of 1', () => {
     expect(mean(many(drawExponential))).toBeCloseTo(1, 1)

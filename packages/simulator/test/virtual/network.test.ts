@@ -37,7 +37,7 @@ describe('the virtual network', () => {
     expect(lost(network({ loss: 0.2 }))).toBeCloseTo(0.2, 1)
   })
 
-  it('loses packets in bursts, in proportion to the time spent in the bad state', () => {
+  it('loses packets in bursts, in proportion to the time that the loss model spends in its lossy state', () => {
     const burst = { meanGoodMs: 900, meanBadMs: 100, loss: 1 }
     const world = network({ burst })
     let count = 0
@@ -82,7 +82,7 @@ describe('the virtual network', () => {
     expect(fates).toEqual(['cut', 'cut', undefined, undefined, 'cut'])
   })
 
-  it('delays packets by the distribution, and longer if they are reordered or a member is slow', () => {
+  it('delays packets according to the configured distribution, and delays them further if they are reordered or a member is slow', () => {
     expect(network({ delayMs: [5, 5] }).delayMs(0, 1)).toBe(5)
     const held = network({ delayMs: [5, 5], reordering: 1, reorderingMs: 100 })
     expect(held.delayMs(0, 1)).toBeGreaterThan(5)

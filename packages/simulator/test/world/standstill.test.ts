@@ -39,7 +39,7 @@ describe('A member whose process is paused', () => {
 })
 
 describe('A member whose traffic is blocked', () => {
-  it('sends nothing and starts no new rounds while its timeouts keep firing, and then catches up', () => {
+  it('sends nothing and starts no probe, gossip or push/pull round, although its timeouts still fire, and resumes sending afterwards', () => {
     const { violations, timers, sent, after } = whileStuck('traffic')
     expect(violations).toEqual([])
     expect(sent).toEqual([])

@@ -81,20 +81,23 @@ const step = fc.record({
 it.each([
   ['cacheable', cacheable],
   ['bentocache', bentocache],
-])('%s answers like a single cache, on one member and on three', async (_host, open) => {
-  const { network, members } = await virtualCluster(3)
-  const alone = await network.join({ app: 'alone' })
-  const database = new Map()
-  const [reference, one, ...three] = [undefined, alone, ...members].map((each) =>
-    open(each, database),
-  )
-  for (const { replica, call, key, value } of fc.sample(step, runs(150))) {
-    await network.advance(20)
-    const at = (calls: typeof one) => calls[call % calls.length](key, value)
-    const expected = await at(reference)
-    expect([await at(one), await at(three[replica])]).toEqual([expected, expected])
-  }
-})
+])(
+  '%s gives the same results as a single local cache, in clusters of one and three members',
+  async (_host, open) => {
+    const { network, members } = await virtualCluster(3)
+    const alone = await network.join({ app: 'alone' })
+    const database = new Map()
+    const [reference, one, ...three] = [undefined, alone, ...members].map((each) =>
+      open(each, database),
+    )
+    for (const { replica, call, key, value } of fc.sample(step, runs(150))) {
+      await network.advance(20)
+      const at = (calls: typeof one) => calls[call % calls.length](key, value)
+      const expected = await at(reference)
+      expect([await at(one), await at(three[replica])]).toEqual([expected, expected])
+    }
+  },
+)
 
 it('cacheable deletes a key in the other processes if its value cannot be sent unchanged', async () => {
   const { network, members } = await virtualCluster(2)

@@ -48,7 +48,7 @@ describe('cacheable', () => {
   ]
 
   it.each(pairs)(
-    'keeps the later of the changes %s and %s in every process',
+    'ends up with the later value in every process when a key is changed to %s and then to %s, and the changes arrive out of order',
     { tags: 'slow' },
     async (first, second) => {
       const { all, overtake } = await start()
@@ -62,7 +62,7 @@ describe('cacheable', () => {
   )
 
   it.each(pairs)(
-    'never lets the change %s undo the later %s if one comes from a release without timestamps',
+    'never lets an earlier change to %s overwrite a later change to %s, even if one of them comes from a hearsay version that sends no timestamps',
     { tags: 'slow' },
     async (first, second) => {
       for (const old of [0, 1]) {
@@ -76,7 +76,7 @@ describe('cacheable', () => {
     },
   )
 
-  it('agrees on one of two concurrent writes', async () => {
+  it('ends up with the same value in every process after concurrent writes to one key', async () => {
     const { world, all, run } = await start(0)
     const caches = all.map(open)
     await world.advance(1_000)
@@ -96,7 +96,7 @@ describe('cacheable', () => {
     expect(await read(caches)).toEqual([undefined, undefined, undefined])
   })
 
-  it('deletes a key when a change arrives that is older than the timestamps it remembers', {
+  it("deletes a key if a change to it arrives so late that the key's timestamp has already been forgotten", {
     tags: 'slow',
   }, async () => {
     const { world, all, run } = await start()

@@ -52,7 +52,7 @@ it('a channel never throws, breaks a link or silently loses a message, whatever 
   )
 })
 
-it('a channel reassembles a message that releases up to 0.4 send in parts', async () => {
+it('a channel reassembles a message that was sent in parts, as hearsay 0.4 and earlier do', async () => {
   const { network, members } = await virtualCluster(2)
   const heard: unknown[] = []
   new Channel(members[1], 'rows').subscribe((message) => heard.push(message))

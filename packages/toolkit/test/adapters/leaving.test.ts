@@ -90,7 +90,7 @@ describe('the Socket.IO adapter', () => {
   it.each([
     ['a client', (servers, server) => servers.connect(server)],
     ['a listener for serverSideEmit', (_, server) => server.on('invalidate', () => undefined)],
-  ])('warns of broadcasts that a new server has missed only if it has %s', async (_, add) => {
+  ])('warns that a new server has missed broadcasts only if that server has %s', async (_, add) => {
     const warnings: string[] = []
     const logger = { info: () => undefined, warn: (text) => warnings.push(text) }
     const cluster = await joinCluster({ ...alone, logger })
@@ -113,7 +113,7 @@ describe('the Socket.IO adapter', () => {
   })
 })
 
-it('mqemitter reports a message after leave() as failed', async () => {
+it('mqemitter reports an error for a message that is emitted after leave()', async () => {
   const cluster = await joinCluster(alone)
   const emitter = hearsayEmitter()
   const emit = () => new Promise((resolve) => emitter.emit({ topic: 'light' }, resolve))

@@ -19,7 +19,7 @@ const operatorAt = (cluster) => ({
     internalsOf(cluster).limits.ask({ limiter, key, reset }, 1_000),
 })
 
-it('hearsay limit finds an express-rate-limit store by its name, even if its limit is computed', async () => {
+it('the `hearsay limit` command finds an express-rate-limit store by its name, even if its limit is computed by a function', async () => {
   const { members } = await virtualCluster(3)
   const { ask } = operatorAt(members[2])
   for (const [name, limit] of [
@@ -43,7 +43,7 @@ it('hearsay limit finds an express-rate-limit store by its name, even if its lim
   })
 })
 
-it('hearsay limit lifts a block of rate-limiter-flexible for one keyPrefix only', async () => {
+it('the `hearsay limit` command unblocks a rate-limiter-flexible key only under the given keyPrefix', async () => {
   const { members } = await virtualCluster(3)
   const { ask } = operatorAt(members[2])
   const limiters = ['logins', 'mails'].map(
@@ -74,7 +74,7 @@ it('hearsay limit lifts a block of rate-limiter-flexible for one keyPrefix only'
   expect(await consume()).toEqual([true, false])
 })
 
-it("hearsay limit names Fastify's limits by their registration and route", {
+it("the `hearsay limit` command identifies Fastify's rate limits by their store name and route", {
   tags: 'slow',
 }, async () => {
   const {
@@ -102,7 +102,7 @@ it("hearsay limit names Fastify's limits by their registration and route", {
   expect(await status('/login')).toBe(200)
 })
 
-it("hearsay limit finds a client of Nest's throttler by its address, on every route and after a deploy", {
+it("the `hearsay limit` command finds a client of Nest's throttler by its address, on every route and also after a deploy", {
   tags: 'slow',
 }, async () => {
   class Base {
@@ -144,7 +144,7 @@ it("hearsay limit finds a client of Nest's throttler by its address, on every ro
   ])
 })
 
-it('HearsayModule records the controllers of a real Nest application for hearsay limit', async () => {
+it('HearsayModule records the controllers of a real Nest application, so that the `hearsay limit` command can find them', async () => {
   class Orders {}
   class App {}
   const options = { app: 'shop', join: [], thread: false, logger: false }

@@ -48,7 +48,7 @@ describe('a scheduled NestJS job', () => {
     expect(await runsOf((onTick, add) => Promise.all([add(), onTick(), onTick()]))).toBe(1)
   })
 
-  it('runs in every process when it is called manually, long after a skipped tick', async () => {
+  it('runs in every process that calls it manually, even one that skipped a scheduled run long before', async () => {
     const skipped = new Date(Date.now() - 3_600_000)
     expect(await runsOf((onTick, add) => Promise.all([add(skipped), onTick()]))).toBe(2)
   })
@@ -95,13 +95,13 @@ describe('the name of a NestJS job', () => {
     expect(warnings).toEqual([])
   })
 
-  it('stays when an instrumentation wraps the method later', async () => {
+  it('does not change when instrumentation wraps the method later', async () => {
     const Reports = await declare('Reports')
     Reports.prototype.send = () => undefined
     expect(namesOf(new Reports())).toEqual(['Reports.send'])
   })
 
-  it('is reported as a clash if two jobs share it, and both keep it', async () => {
+  it('is reported as a conflict if two jobs share it, but neither job is renamed', async () => {
     const [One, Other] = [await declare('Reports'), await declare('Reports')]
     expect(namesOf(new One(), new Other())).toEqual(['Reports.send', 'Reports.send'])
     expect(warnings.join()).toContain('(Reports.send in Module0 and Reports.send in Module1)')

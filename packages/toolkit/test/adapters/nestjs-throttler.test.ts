@@ -24,7 +24,7 @@ async function start(size, throttlers = size) {
   return { ...started, hits }
 }
 
-it('the throttler warns about counts that it cannot hand over when it leaves', async () => {
+it('the NestJS throttler warns if its process leaves and cannot hand its hit counts over to another process', async () => {
   const { network, members, warnings, hits } = await start(2)
   await hits[0]()
   network.partition([members[0]])
@@ -40,7 +40,7 @@ it('a process with the throttler leaves without a warning if its peer has no thr
   expect(warnings).toEqual([])
 })
 
-it('the throttler retries an unanswered handover, and counts no hit twice', async () => {
+it('the NestJS throttler resends its hit counts if their handover gets no reply, without counting any hit twice', async () => {
   const { network, members, hits } = await start(2, 1)
   await hits[0]()
   const hitLater = await throttlerAt(members[1])
@@ -54,7 +54,7 @@ it('the throttler retries an unanswered handover, and counts no hit twice', asyn
   expect(await hitLater()).toEqual([2])
 })
 
-it('the throttler counts long hit logs in the memory budget, hands them over, and expires them', {
+it("the NestJS throttler's long lists of hits count towards the memory budget, are handed over to other processes, and expire", {
   tags: 'slow',
 }, async () => {
   const { network, members, hits } = await start(2)

@@ -28,7 +28,7 @@ async function start(count) {
   return { world, join, all }
 }
 
-it('the Next.js tag log delivers a stream of new tags individually, in bounded memory', {
+it('when many Next.js cache tags are revalidated, a running process receives each tag individually, and the shared tag log stays bounded', {
   tags: 'slow',
 }, async () => {
   const { all, join } = await start(2)
@@ -41,7 +41,7 @@ it('the Next.js tag log delivers a stream of new tags individually, in bounded m
   expect(Array.from(other.map, ([, { tag }]) => tag)).toContain(EVERYTHING)
 })
 
-it('a new Next.js process applies exactly the revalidated tags, including those from release 0.4', async () => {
+it('a new Next.js process revalidates exactly the tags that were revalidated before it started, including those recorded by hearsay 0.4', async () => {
   const { all, join } = await start(1)
   await all[0].revalidate(['price', 'stock', 'price'])
   await all[0].map.set('hash', { tag: 'old', at: 0, by: 'other' })
@@ -70,7 +70,7 @@ it.each([
   },
 )
 
-it('the Next.js tag log drops the records of exited processes, and then revalidates everything', {
+it('the shared log of revalidated Next.js tags drops the records of exited processes, and then revalidates all tags', {
   tags: 'slow',
 }, async () => {
   const { world, all, join } = await start(1)
@@ -84,7 +84,7 @@ it('the Next.js tag log drops the records of exited processes, and then revalida
   expect((await join()).applied).toContain(EVERYTHING)
 })
 
-it('a Next.js process revalidates everything when another process deletes its tag record', async () => {
+it('a Next.js process revalidates all tags when another process deletes its record from the shared tag log', async () => {
   const { world, all } = await start(2)
   const [one, other] = all
   await one.revalidate(['price'])

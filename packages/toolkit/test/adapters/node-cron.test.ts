@@ -58,7 +58,7 @@ it('each run of a node-cron job happens once, however many tasks schedule it', {
   expect(skipped.every((each) => each.endsWith('not-elected'))).toBe(true)
 })
 
-it('the node-cron coordinator records the outcomes of many overlapping runs with one listener on their task', async () => {
+it('the node-cron coordinator records the outcomes of many overlapping runs of a task, and adds only one listener to the task', async () => {
   const {
     members: [cluster],
   } = await virtualCluster(1)

@@ -14,7 +14,7 @@ function usePropagator(inject) {
 }
 
 describe('OpenTelemetry topic templates', () => {
-  it('name the spans of a topic, which keep its real name as an attribute', async () => {
+  it("are used as span names, and the spans keep the topic's real name in an attribute", async () => {
     await using network = createTestNetwork()
     const cluster = await network.join()
     const spans = []
@@ -54,9 +54,9 @@ describe('OpenTelemetry topic templates', () => {
   })
 })
 
-describe('tracing changes no behaviour', () => {
+describe('enabling tracing does not change behaviour', () => {
   it.each([false, true])(
-    'a lazy query runs for a handler, but not for a listener (traced: %s)',
+    'a lazy query (a thenable) is executed if a request handler returns it, but not if a topic listener does (traced: %s)',
     async (isTraced) => {
       await using network = createTestNetwork()
       const cluster = await network.join()
@@ -80,7 +80,7 @@ describe('tracing changes no behaviour', () => {
     ['a sampler', () => tracing(fail)],
     ['a processor', () => tracing(() => ({ setAttributes: () => ({ end: fail }) }))],
     ['a propagator', () => usePropagator(fail) ?? tracing()],
-  ])('calls work, and the process lives, if %s throws', async (_what, options) => {
+  ])('calls still work, and the process does not crash, if %s throws', async (_what, options) => {
     await using network = createTestNetwork()
     const cluster = await network.join()
     instrument(cluster, options())
@@ -88,7 +88,7 @@ describe('tracing changes no behaviour', () => {
     expect(await cluster.ask(cluster.self, 'h', 1)).toBe('answer')
   })
 
-  it('the largest message and request still arrive', { tags: 'slow' }, async () => {
+  it('a message and a request of the maximum size still arrive', { tags: 'slow' }, async () => {
     await using network = createTestNetwork()
     const [a, b] = [await network.join(), await network.join()]
     const sizes = []

@@ -113,27 +113,30 @@ it.each([
   ['express-rate-limit', express],
   ['@fastify/rate-limit', fastifyApp],
   ['rate-limiter-flexible', flexible],
-])('%s answers as with its memory store, on one member and on three', async (_host, open) => {
-  const { network, members } = await virtualCluster(3)
-  const alone = await network.join({ app: 'alone' })
-  vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] })
-  const [reference, one, ...three] = await Promise.all([undefined, alone, ...members].map(open))
-  let run = 0
-  await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 40, maxLength: 60 }), async (steps) => {
-      run++
-      for (const { replica, call, key, points, waits } of steps) {
-        const at = (calls: typeof one) => calls[call % calls.length](key + run, points)
-        const expected = await at(reference)
-        expect([await at(one), await at(three[replica])]).toEqual([expected, expected])
-        if (!waits) continue
-        vi.advanceTimersByTime(1_000)
-        await network.advance(1_000)
-      }
-    }),
-    runs(1),
-  )
-})
+])(
+  '%s gives the same responses as with its own memory store, in clusters of one and three members',
+  async (_host, open) => {
+    const { network, members } = await virtualCluster(3)
+    const alone = await network.join({ app: 'alone' })
+    vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] })
+    const [reference, one, ...three] = await Promise.all([undefined, alone, ...members].map(open))
+    let run = 0
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { minLength: 40, maxLength: 60 }), async (steps) => {
+        run++
+        for (const { replica, call, key, points, waits } of steps) {
+          const at = (calls: typeof one) => calls[call % calls.length](key + run, points)
+          const expected = await at(reference)
+          expect([await at(one), await at(three[replica])]).toEqual([expected, expected])
+          if (!waits) continue
+          vi.advanceTimersByTime(1_000)
+          await network.advance(1_000)
+        }
+      }),
+      runs(1),
+    )
+  },
+)
 
 it('a paused replica does not cause a first-time client to be refused or blocked', async () => {
   const { network, members } = await virtualCluster(6)

@@ -162,7 +162,7 @@ it('the limiter adapters accept a numeric key, and points as a string or bigint,
   expect((await limiter.get('key'))?.consumedPoints).toBe(6)
 })
 
-it('rate-limiter-flexible refuses a huge number of points, and the next request too', async () => {
+it('rate-limiter-flexible refuses a request that consumes a huge number of points, and also refuses the next request', async () => {
   const limiter = new RateLimiterHearsay({ keyPrefix: 'huge', points: 5, duration: 60 })
   for (const points of [1e16, 1]) {
     await expect(limiter.consume('key', points)).rejects.toMatchObject({ remainingPoints: 0 })

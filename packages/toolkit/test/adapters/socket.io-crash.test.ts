@@ -4,7 +4,7 @@ import { createAdapter } from '../../src/adapters/socket.io.ts'
 import { deploy } from '../leases/support.ts'
 
 it.each([2, 3])(
-  'fetchSockets among %i servers stops waiting for a crashed one within a second',
+  'in a cluster of %i Socket.IO servers, fetchSockets() stops waiting for a crashed server within a second',
   { tags: 'slow' },
   async (size) => {
     const { world, all } = await deploy(size)

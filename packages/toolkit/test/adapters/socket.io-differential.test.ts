@@ -116,7 +116,7 @@ it.each([false, true])(
   },
 )
 
-it('a client recovers at a new server after its own has shut down', async () => {
+it('a Socket.IO client recovers its session on a new server after its previous server has shut down', async () => {
   const old = await servers.add(clusters[0], recovering)
   const client = await servers.connect(old)
   const got: unknown[] = []

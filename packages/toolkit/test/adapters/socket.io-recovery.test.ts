@@ -50,7 +50,7 @@ it.each<[string, (recovery: Recovery, clock: { now: number }) => unknown]>([
   ['a broadcast that never arrived', (recovery) => recovery.record([], everyone, 'x', 3)],
   ['a broadcast of release 0.1', (recovery) => recovery.record([], everyone, 'y', undefined)],
   ['maxDisconnectionDuration', (_recovery, clock) => (clock.now += 120_001)],
-])('a client does not recover after %s', (_what, happen) => {
+])('a Socket.IO client cannot recover its session after %s', (_what, happen) => {
   const clock = { now: 1_000_000 }
   const recovery = new Recovery('a', 120_000, () => clock.now, newShare())
   const { offset } = recovery.record([], everyone, 'x', 1)
@@ -61,7 +61,7 @@ it.each<[string, (recovery: Recovery, clock: { now: number }) => unknown]>([
   expect(recovery.restore('pid', offset)).toBeUndefined()
 })
 
-it('a client that sent the last broadcast recovers on a newer server, unless it missed an earlier one', () => {
+it('a Socket.IO client that was excluded from the latest broadcasts recovers its session on a server that started later, unless it missed an earlier broadcast', () => {
   let now = 1_000_000
   const old = new Recovery('a', 120_000, () => now, newShare())
   const room = { rooms: new Set(['room']) }

@@ -118,7 +118,7 @@ describe('Socket.IO servers of one cluster', () => {
     client.close()
   })
 
-  it('are all reached when two of them run in one process', async () => {
+  it('all receive broadcasts even if two of them run in the same process', async () => {
     await begin(clusters[0])
     const [first, , , second] = servers
     await until(() => second.of('/').adapter.serverCount()).toBe(4)

@@ -170,7 +170,7 @@ describe('a cluster', () => {
     await expect(failure).rejects.toThrow('"fails" at two failed: long long')
   })
 
-  it('keeps a replacement handler when the earlier registration of the same function is stopped', async () => {
+  it('keeps a handler that was registered again when the earlier registration of the same function is stopped', async () => {
     const one = await join({ name: 'one' })
     const answer = (): string => 'here'
     const stop = one.handle('h', answer)
@@ -224,7 +224,7 @@ describe('a cluster', () => {
     expect(codes()).toEqual([])
   })
 
-  it('joins quickly beside a crashed member that is still listed but refuses connections', async () => {
+  it('is joined quickly even if a crashed member is still listed and refuses connections', async () => {
     await (await join({ name: 'one' })).map('m').set('k', 1)
     const crashed = await deployment.join()
     crashed.crash()
@@ -244,7 +244,7 @@ describe('a cluster', () => {
     expect(await one.ask({ owner: 'document' }, 'greet', 'hi')).toBe('HI one')
   })
 
-  it('loses its singleton while it is paused, and finds the signal aborted when it resumes', async () => {
+  it("moves a singleton away from a paused process, which finds the singleton's signal aborted when it resumes", async () => {
     const runs = []
     for (const process of [await deployment.join(), await deployment.join()]) {
       process.cluster.singleton('job', ({ signal }) => {
@@ -261,7 +261,7 @@ describe('a cluster', () => {
     expect(await deployment.during(firstLook)).toEqual([2, true])
   })
 
-  it('of twelve processes delivers all messages of two publishers while a third is killed and a fourth is paused', async () => {
+  it('of twelve processes delivers all messages from two publishers while a third process is killed and a fourth is paused', async () => {
     const all = await Promise.all(Array.from({ length: 12 }, () => deployment.join()))
     const [killed, one, two, paused] = all
     const heard = all.slice(1).map(({ cluster }) => {

@@ -25,7 +25,7 @@ const it = base.extend<{ machine: Machine }>({
   },
 })
 
-describe('processes of one checkout', () => {
+describe('processes that are started from the same project checkout', () => {
   it('find each other without any options, and exchange messages', async ({ machine }) => {
     const shop = machine.checkout('shop')
     const one = machine.start(shop)
@@ -130,7 +130,7 @@ const endings = {
 
 // These tests mostly wait for peers to notice an exit, so they run concurrently.
 describe.concurrent('a process that stops', () => {
-  it('owns no keys while its main thread is blocked, or after SIGTERM', async ({
+  it('is not assigned any keys while its main thread is blocked, or after it has received SIGTERM', async ({
     machine,
     skip,
   }) => {
@@ -180,7 +180,7 @@ describe.concurrent('a process that stops', () => {
     silent.close()
   })
 
-  it('keeps its port reserved against tests and other checkouts after a crash', async ({
+  it('keeps its port reserved after a crash, so that test runs and processes from other checkouts do not take it', async ({
     machine,
   }) => {
     const shop = machine.checkout('shop')
@@ -249,7 +249,7 @@ describe.concurrent('a process that stops', () => {
   )
 
   it.for(keys)(
-    'causes `leave` for every kind of exit, and `fail` with a gap only for a crash: %s',
+    'is reported with a `leave` event for every kind of orderly exit, and with `fail` and a message gap only for a crash: %s',
     // A goodbye has a time limit, which could be missed if eighteen processes ended at once.
     { concurrent: false },
     async ([, key], { machine }) => {

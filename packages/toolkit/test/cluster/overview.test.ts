@@ -84,7 +84,7 @@ describe('overview() of a singleton whose function throws', () => {
     return after
   }
 
-  it('counts the failed starts on every process, until one start keeps running', async () => {
+  it('reports the number of failed starts on every process, until the function starts and keeps running', async () => {
     let starts = 0
     const after = await running((_sleep, lease) => {
       if (++starts <= 4) throw new Error('The index is missing.')
@@ -119,7 +119,7 @@ describe('overview() of a singleton whose function throws', () => {
   })
 })
 
-it('overview() and health() ignore a visiting CLI command that disappears', async () => {
+it('overview() and health() ignore a CLI command that joined the cluster temporarily and then disappeared', async () => {
   const { network, members } = await virtualCluster(2)
   const [a] = members
   network.partition(members, [await network.join({ name: 'visitor-0badcafe', logger: false })])
@@ -136,7 +136,7 @@ it('overview() and health() ignore a visiting CLI command that disappears', asyn
   expect(await a.ask(a.self.name, 'hearsay:sees', null)).toMatchObject({ sees: [] })
 })
 
-it('map access lists the existing maps when an operator misspells a name', async () => {
+it("the operator's access to maps lists the existing maps when a map name is misspelt", async () => {
   const { members } = await virtualCluster(1)
   const [a] = members
   await Promise.all(['shop:flags', 'carts'].map((name) => a.map(name).set('on', true)))
@@ -167,7 +167,7 @@ it('overview() names a member that times out, and still lists the callers waitin
   expect(network.now - startedAt).toBeLessThan(600)
 })
 
-it('overview() shows where objects live and whether they are stuck, and `troubled` keeps only problems', async () => {
+it('overview() shows which process hosts each object and whether it is stuck, and with `troubled` shows only the problems', async () => {
   const {
     network,
     members: [a, b],
@@ -235,7 +235,7 @@ it('overview() rejects invalid options, malformed requests and a flood of reques
   await expect(a.cluster.overview()).rejects.toMatchObject({ code: 'ERR_CLOSED' })
 })
 
-describe('the history of job runs', () => {
+describe('the run history of scheduled jobs', () => {
   const at = (minute) => new Date(Date.UTC(2030, 0, 1, 0, minute)).toISOString()
   const runsOf = async (cluster) => (await cluster.overview()).jobs[0].runs
   const record = (cluster, minute, work = () => undefined, job = 'report') =>
@@ -320,7 +320,7 @@ describe('the history of job runs', () => {
     ])
   })
 
-  it('stays bounded with ever new job names, and lets a job run after the process has left', async () => {
+  it('stays bounded when new job names keep appearing, and does not prevent a job from running after its process has left the cluster', async () => {
     const {
       members: [a],
     } = await virtualCluster(1)
@@ -385,7 +385,7 @@ describe('a limiter', () => {
   })
 
   it.each([0, 1, 2])(
-    'resets a key from process %i, which also clears the refusals that peers have cached',
+    'can have a key reset from process %i, which also clears the refusals that other processes have cached',
     async (index) => {
       const { limiters } = await exhausted()
       await limiters[index].reset('ada')
@@ -393,7 +393,7 @@ describe('a limiter', () => {
     },
   )
 
-  it('is read and reset by an operator who does not know its rule', async () => {
+  it('can be read and reset by an operator who does not know its limit or window', async () => {
     const { network, limiters } = await exhausted()
     const { limits } = inspectorOf(await network.join())
     const ask = (limiter, reset) => limits.ask({ limiter, key: 'ada', reset }, 1_000)
@@ -404,7 +404,7 @@ describe('a limiter', () => {
   })
 })
 
-it('map access lets an operator list, set and delete keys, and truncates long lists', async () => {
+it('an operator can list, set and delete the keys of a map, and long lists are truncated', async () => {
   const {
     network,
     members: [a, b],
@@ -436,7 +436,7 @@ it('map access lets an operator list, set and delete keys, and truncates long li
   })
 })
 
-it("map access applies an operator's delete even if the key has not reached that process yet", async () => {
+it("an operator's deletion of a map key takes effect even if the process that handles it has not received the key yet", async () => {
   const {
     network,
     members: [a, b],
@@ -452,7 +452,7 @@ it("map access applies an operator's delete even if the key has not reached that
   expect([a, b].map((each) => each.map('flags').has('on'))).toEqual([false, false])
 })
 
-it('topic rates find the currently busy topic among a thousand with higher totals', async () => {
+it('topics.rates() ranks the currently busiest topic first, even if a thousand other topics have had more messages in total', async () => {
   const {
     network,
     members: [a, b],

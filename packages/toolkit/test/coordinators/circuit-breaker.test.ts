@@ -37,7 +37,7 @@ function failing(error?: Error) {
   return { engine, warn, call, flood }
 }
 
-it('the circuit breaker backs off from a refused login, even for renewals, but retries at least once a minute', async () => {
+it('after the database refuses a login, the circuit breaker delays all calls, including lease renewals, but retries at least once a minute', async () => {
   const { engine, flood, call } = failing(refused)
   expect(await flood(40_000, 3, true)).toEqual([refused])
   expect(engine.calls).toBeLessThanOrEqual(10)
@@ -74,7 +74,7 @@ it("the circuit breaker rejects an aborted call with the outage's error, without
 })
 
 it.each([harmless, new NoAnswerError()])(
-  'the circuit breaker does not pause after: %s',
+  'the circuit breaker does not delay the next call after this error: %s',
   async (error) => {
     const { engine, call } = failing(error)
     await call()
@@ -83,7 +83,7 @@ it.each([harmless, new NoAnswerError()])(
   },
 )
 
-it('the circuit breaker logs each lasting cause once, and resets its backoff when the cause changes', async () => {
+it('the circuit breaker logs a persistent error only once, and resets its backoff when the error changes', async () => {
   const { engine, flood, warn } = failing(away)
   await flood(500)
   expect(warn).not.toHaveBeenCalled()
@@ -95,7 +95,7 @@ it('the circuit breaker logs each lasting cause once, and resets its backoff whe
   )
 })
 
-it('the circuit breaker logs errors that differ only in numbers as one cause', async () => {
+it('the circuit breaker treats errors that differ only in their numbers as the same error, and logs it once', async () => {
   const { engine, call, warn } = failing()
   for (let number = 0; number < 30; number++) {
     engine.error = new HearsayError('ERR_COORDINATOR', `Connection ${number} was closed.`)

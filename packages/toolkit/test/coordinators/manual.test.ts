@@ -15,4 +15,6 @@ const checks = leaseStoreChecks(async () => {
   return { stores: [store, store], advance: async (ms) => (now += ms), close: () => undefined }
 })
 
-it.each(checks)('the example coordinator in the manual: $name', ({ run }) => run())
+it.each(checks)("the manual's example coordinator passes the conformance check: $name", ({ run }) =>
+  run(),
+)

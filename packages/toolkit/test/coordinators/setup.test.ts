@@ -180,7 +180,7 @@ it("the Kubernetes coordinator reads the API server's address from the pod's env
   expect(findAccess({ namespace: 'shop' }).url).toBe('https://[::1]:6443')
 })
 
-it("ServerClock narrows its bounds on the API server's time, even after that clock jumps", () => {
+it("ServerClock narrows its estimate of the Kubernetes API server's time, even after that server's clock jumps", () => {
   const clock = new ServerClock()
   let at = 0
   for (const offset of [1_000_123, 500_777]) {

@@ -19,7 +19,7 @@ async function start(options) {
 }
 
 it.each(['gossipVerifyIncoming', 'gossipVerifyOutgoing'])(
-  'a process with a key warns, and reports it to doctor, while %s is off',
+  'a process with a gossip key logs a warning, and tells `hearsay doctor` that it allows plaintext, while %s is off',
   async (name) => {
     const { infos, warnings, report } = await start({ key, settings: { [name]: false } })
     expect(warnings).toEqual([expect.stringContaining(`${name} is off`)])
@@ -31,19 +31,22 @@ it.each(['gossipVerifyIncoming', 'gossipVerifyOutgoing'])(
 it.each([
   ['encrypted', { key }],
   ['without a key', { settings: { gossipVerifyIncoming: false } }],
-])('a process that runs %s logs that at startup, without a warning', async (text, options) => {
-  const { infos, warnings, report } = await start(options)
-  expect(warnings).toEqual([])
-  expect(infos).toEqual([expect.stringContaining(`; ${text})`)])
-  expect(report.allowsPlaintext).toBe(false)
-})
+])(
+  'a process logs "%s" as its encryption status at startup, and does not warn',
+  async (text, options) => {
+    const { infos, warnings, report } = await start(options)
+    expect(warnings).toEqual([])
+    expect(infos).toEqual([expect.stringContaining(`; ${text})`)])
+    expect(report.allowsPlaintext).toBe(false)
+  },
+)
 
 it.each([
   [{ suspicionMultiplier: 6 }, 'gossipVerifyIncoming=false', 1],
   [{ suspicionMultiplier: 6 }, '', 0],
   [undefined, 'suspicionMultiplier=6', 0],
 ])(
-  'the option settings %j is not merged with HEARSAY_SET=%s, and causes %i warnings',
+  'the `settings` option %j is not merged with HEARSAY_SET=%s, and the process logs %i warnings',
   (settings, text, count) => {
     const logger = recorder()
     const read = clusterSettings({ app: 'shop', settings, logger }, { HEARSAY_SET: text })

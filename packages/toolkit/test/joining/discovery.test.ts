@@ -48,7 +48,7 @@ function searching(options, environment = {}) {
   return { search, host, started: search.start() }
 }
 
-describe('the discovery search', () => {
+describe('the search for peers', () => {
   it.each([
     [['a self', 'b refused'], []],
     [['b joined', 'c refused'], []],
@@ -60,7 +60,7 @@ describe('the discovery search', () => {
     [[], ['not-listed']],
     ['no list', ['discovery-failed']],
   ])(
-    'with the lookup result %j reports the health reasons %j, and warns once for each',
+    'given the lookup result %j, reports the health reasons %j and warns once about each',
     async (answer, codes) => {
       const { search, host } = searching({ join: () => answer })
       expect(search.isExhaustive).toBe(false)
@@ -82,7 +82,7 @@ describe('the discovery search', () => {
     expect(host.logger.warn).toHaveBeenCalledTimes(1)
   })
 
-  it('waits one second for suggested addresses, and does not warn if they stay silent', async () => {
+  it('waits one second for addresses that the `join` function passes to suggest(), and does not warn if they do not answer', async () => {
     const { search, host } = searching({
       join: ({ suggest }) => {
         suggest(['slow'])
@@ -98,14 +98,14 @@ describe('the discovery search', () => {
     expect([search.isExhaustive, host.logger.warn.mock.calls]).toEqual([true, []])
   })
 
-  it('does not count as complete while a member answers joins but is missing from the member list', async () => {
+  it('is not considered complete while a member answers join requests but is missing from the member list', async () => {
     const { search, host, started } = searching({ join: () => ['a self', 'b joined'] })
     await started
     host.members = () => [host.self()]
     expect(search).toMatchObject({ isExhaustive: false, hasFoundOthers: true })
   })
 
-  it('ignores a dead address as soon as the source stops listing it', async () => {
+  it('ignores a dead address as soon as the discovery source stops listing it', async () => {
     const join = vi.fn(() => ['a self']).mockReturnValueOnce(['a self', 'slow'])
     const { search, host } = searching({ join })
     await vi.advanceTimersByTimeAsync(1_000)
@@ -128,7 +128,7 @@ describe('the discovery search', () => {
     ['a registry', { withdraw: () => undefined }, true],
     ['a list', {}, false],
   ])(
-    'suggests HEARSAY_ADVERTISE for a silent address only if the source is a registry: %s',
+    'suggests setting HEARSAY_ADVERTISE for an unresponsive address only if the address came from a registry: %s',
     (_, more, isNamed) => {
       const source = { description: 'it', lookup: async () => [], ...more }
       const outcomes = [{ address: '10.0.0.2:7946', result: 'failed', problem: 'No answer.' }]
@@ -144,7 +144,7 @@ describe('the discovery search', () => {
   })
 })
 
-describe('a host whose process is on a fallback port', () => {
+describe('a process that listens on a fallback port instead of the default port', () => {
   /**
    * Joins the address while advancing the timers, because an address that refuses is pinged for a
    * while.
@@ -159,16 +159,19 @@ describe('a host whose process is on a fallback port', () => {
   it.each([
     ['10.0.0.2', 'joined'],
     ['10.0.0.2:7946', 'refused'],
-  ])('has, when listed as %s, the join result "%s"', async (address, result) => {
-    const network = new MemoryNetwork()
-    const start = async (host, port) =>
-      Memberlist.create({ name: host, transport: await network.transport({ host, port }) })
-    await using a = await start('10.0.0.1', 7946)
-    await using b = await start('10.0.0.2', 7948)
-    const { outcomes } = await joinAt(new AddressJoiner(a, globalClock, false), address)
-    await Promise.all([a.shutdown(), b.shutdown()])
-    expect(outcomes).toMatchObject([{ result }])
-  })
+  ])(
+    'can be joined only if its address has no explicit port: joining %s gives "%s"',
+    async (address, result) => {
+      const network = new MemoryNetwork()
+      const start = async (host, port) =>
+        Memberlist.create({ name: host, transport: await network.transport({ host, port }) })
+      await using a = await start('10.0.0.1', 7946)
+      await using b = await start('10.0.0.2', 7948)
+      const { outcomes } = await joinAt(new AddressJoiner(a, globalClock, false), address)
+      await Promise.all([a.shutdown(), b.shutdown()])
+      expect(outcomes).toMatchObject([{ result }])
+    },
+  )
 
   it('is found within 30 s by a process that already has a peer', {
     tags: 'slow',
@@ -226,7 +229,7 @@ describe('a join list with many unresponsive addresses', () => {
   })
 })
 
-describe('the settings', () => {
+describe('the discovery settings', () => {
   it.each([
     { RAILWAY_REPLICA_ID: '1', RAILWAY_PRIVATE_DOMAIN: 'peers' },
     { RENDER: 'true', RENDER_DISCOVERY_SERVICE: 'peers' },
@@ -288,7 +291,7 @@ describe('the settings', () => {
     expect(settings({ key }, environment).advertise).toEqual({ host: 'fdaa::2' })
   })
 
-  it('listen on the network with `insecure` alone, unless all peers are on this machine', () => {
+  it('make a process with `insecure` and no key listen on all addresses, unless all its peers are on this machine', () => {
     expect(settings({ insecure: true, join: ['10.0.0.5'] }).hosts).toEqual(['::', '0.0.0.0'])
     expect(settings({ insecure: true }).hosts).toEqual(['127.0.0.1'])
   })
@@ -297,7 +300,7 @@ describe('the settings', () => {
     ['HEARSAY_BOOTSTRAP_TIMEOUT_MS', 'bootstrapTimeoutMs'],
     ['HEARSAY_DRAIN_TIMEOUT_MS', 'drainTimeoutMs'],
     ['HEARSAY_ADVERTISE_LINK_PORT', 'advertiseLinkPort'],
-  ])('read and check %s', (variable, option) => {
+  ])('read the environment variable %s, and reject invalid values', (variable, option) => {
     expect(settings({}, { [variable]: '500' })[option]).toBe(500)
     expect(() => settings({}, { [variable]: '5s' })).toThrow(variable)
     expect(() => settings({ [option]: -1 })).toThrow(option)

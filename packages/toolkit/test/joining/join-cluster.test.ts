@@ -100,7 +100,7 @@ describe('joinCluster', () => {
     expect(await joinCluster({ logger })).toBe(one)
   })
 
-  it('does not wait for the state of a member that has links but does not use the toolkit', async () => {
+  it('does not wait for the state of a member that accepts links but does not use the toolkit', async () => {
     const one = await join({ ...here, name: 'one' })
     const other = await Memberlist.create({ name: 'other', label: 'test', bind: { host: HOST } })
     open.push(() => other.shutdown())

@@ -16,7 +16,7 @@ async function ready(deployment, index, join = [SEED], options = {}) {
   return process
 }
 
-describe('With only the first of two processes in `join`', () => {
+describe('In a cluster of two processes where `join` lists only the first (the seed)', () => {
   test.each([
     ['stop', [SEED], {}],
     ['crash', [SEED], {}],
@@ -26,7 +26,7 @@ describe('With only the first of two processes in `join`', () => {
     ['stop', [SEED], { settings: { reconnectIntervalMs: 0 } }],
     ['crash', [SEED], { settings: { reconnectIntervalMs: 0 } }],
   ])(
-    'maps and claims survive a %s of the seed, whose `join` is %j, with the options %j',
+    "maps and claims survive a %s of the seed (the seed's `join`: %j, options: %j)",
     { tags: 'slow' },
     async (end, join, options) => {
       await using deployment = new Deployment(1)
@@ -67,7 +67,7 @@ describe('With only the first of two processes in `join`', () => {
     },
   )
 
-  test('the last process hands over to a seed that has restarted on another port', async () => {
+  test('the last process to leave hands its state over to a seed that has restarted on another port', async () => {
     await using deployment = new Deployment(1)
     const seed = await ready(deployment, 0, [HOSTS[0]])
     const other = await ready(deployment, 1, [HOSTS[0]])
@@ -81,7 +81,7 @@ describe('With only the first of two processes in `join`', () => {
     expect(newSeed.cluster.map('m').get('k')).toBe('real')
   })
 
-  test('the seed hands over to a former member that is 250 ms away and knows no address', {
+  test('a leaving seed hands its state over to a restarted former member that has no join address, even with a round trip of 250 ms', {
     tags: 'slow',
   }, async () => {
     await using deployment = new Deployment(1, 125)
@@ -142,7 +142,7 @@ describe("When the last process leaves, and a new process runs at a former membe
     ['stranger', 'theirs'],
     ['second', 'ours'],
   ])(
-    'a lone process named %s ends up with the value "%s"',
+    'a new process named "%s" that has no peers ends up with the map value "%s"',
     { tags: 'slow' },
     async (name, value) => {
       await using deployment = new Deployment(1)

@@ -26,7 +26,7 @@ function settings(options: JoinClusterOptions = {}, environment: Record<string, 
 }
 
 describe('the app name', () => {
-  it('comes from the nearest package.json with a name, and the checkout is the folder with .git', () => {
+  it('comes from the nearest package.json that has a name, and the folder that contains .git identifies the checkout', () => {
     folder('repository/.git')
     const server = folder('repository/server', { 'package.json': '{ "name": "server" }' })
     const dist = folder('repository/server/dist', { 'package.json': '{ "type": "module" }' })
@@ -95,11 +95,14 @@ describe('without a gossip key', () => {
     ['an address to join', { join: ['127.0.0.1', '10.0.0.5'] }],
     ['a name to join', { join: ['shop.internal'] }],
     ['the address to bind to', { bind: { host: '0.0.0.0' } }],
-  ])('%s that is not loopback is rejected, unless `insecure` or a key is set', (_what, options) => {
-    expect(() => settings(options)).toThrow('there is no gossip key')
-    expect(settings({ ...options, insecure: true }).keys).toEqual([])
-    expect(settings({ ...options, key }).keys).toHaveLength(1)
-  })
+  ])(
+    '%s that is not a loopback address is rejected, unless `insecure` or a key is set',
+    (_what, options) => {
+      expect(() => settings(options)).toThrow('there is no gossip key')
+      expect(settings({ ...options, insecure: true }).keys).toEqual([])
+      expect(settings({ ...options, key }).keys).toHaveLength(1)
+    },
+  )
 
   it('the member binds to loopback, whereas with a key it binds to all addresses', () => {
     expect(settings().hosts).toEqual(['127.0.0.1'])
@@ -156,7 +159,7 @@ describe('environment variables', () => {
   )
 
   it.each([{ key: 'YWJj' }, { key: '' }, { key: [] }, { key: ['no base64!'] }])(
-    'and options with an invalid gossip key are rejected with ERR_KEY: %j',
+    'are rejected with ERR_KEY if they contain an invalid gossip key, and so are options: %j',
     (options) => {
       const code = expect.objectContaining({ code: 'ERR_KEY' }) as Error
       expect(() => settings(options)).toThrow(code)

@@ -16,7 +16,7 @@ describe('When DNS is out of date', () => {
     ['does not know the name', 'ENOTFOUND', 6_500],
     ['does not answer', 'ETIMEOUT', 10_500],
   ])(
-    "and %s, processes become ready from the coordinator's list alone",
+    "and %s, processes become ready using only the coordinator's list of processes",
     { tags: 'slow' },
     async (_, failure, readyMs) => {
       await using deployment = new Deployment(1)
@@ -41,7 +41,7 @@ describe('When DNS is out of date', () => {
   })
 })
 
-describe("A new process does not become ready from the coordinator's list alone", () => {
+describe("A new process does not rely only on the coordinator's list of processes to become ready", () => {
   test('while another process may be running without the coordinator', async () => {
     await using deployment = new Deployment(1)
     deployment.partition([await deployment.join()])
@@ -51,7 +51,7 @@ describe("A new process does not become ready from the coordinator's list alone"
   })
 
   test.each([5_000, 15_000])(
-    'while a DNS lookup that takes %i ms may lead to the only copy of the maps',
+    'while a pending DNS lookup that takes %i ms may still find the only process that has the replicated maps',
     { tags: 'slow' },
     async (delayMs) => {
       await using deployment = new Deployment(1)

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { anHour, codesOf, deploy } from '../leases/support.ts'
 
-describe('a process whose sidecar starts late', () => {
+describe('a process whose service mesh sidecar starts late', () => {
   async function start(options = {}) {
     const { world, all } = await deploy(2)
     await all[0].cluster.map('m').set('key', 1)
@@ -15,7 +15,7 @@ describe('a process whose sidecar starts late', () => {
     return { world, pod, refuse }
   }
 
-  it('stays in the status "joining" until it has the maps, and does not win a claim that is already taken', async () => {
+  it('stays in the status "joining" until it has copied the replicated maps, and does not win a claim that is already taken', async () => {
     const { world, pod, refuse } = await start()
     const claiming = pod.cluster.claim('nightly', { ...anHour, timeoutMs: 30_000 })
     await world.advance(10_000)
@@ -41,7 +41,7 @@ describe('a process whose sidecar starts late', () => {
   })
 })
 
-describe('the first process, when no process runs on another listed host,', () => {
+describe('the first process of a cluster, when another host in its join list runs no process yet,', () => {
   async function start() {
     const { world } = await deploy(0)
     const other = await world.join({ join: [] })
@@ -79,7 +79,7 @@ describe('publish() in a process that has just started', () => {
   }
 
   it.each([1, 2])(
-    'counts a blocked subscriber among %i peers as a receiver, and warns',
+    'counts a subscriber whose event loop is blocked as a receiver, and warns that the count may be too high (%i peers)',
     async (count) => {
       const { world, all, heard } = await start(count)
       all[0].block(12_000)

@@ -11,7 +11,7 @@ describe('processes whose event loops are all blocked at the same moment', () =>
     [3, 30_000],
     [7, 6_000],
   ])(
-    'give a claim one winner and a lock one holder, among %i processes blocked for %i ms',
+    'agree on one winner for a claim and one holder for a lock (%i processes, blocked for %i ms)',
     { tags: 'simulation' },
     async (count, busyMs) => {
       const { world, all } = await deploy(count)
@@ -35,7 +35,7 @@ describe('processes whose event loops are all blocked at the same moment', () =>
   )
 
   it.each([2, 3])(
-    'do not win a claim that the only unblocked process out of %i won while they were blocked',
+    'do not win a claim that the only unblocked process won in the meantime (%i processes)',
     { tags: 'simulation' },
     async (count) => {
       const { world, all } = await deploy(count)
@@ -53,7 +53,7 @@ describe('processes whose event loops are all blocked at the same moment', () =>
     },
   )
 
-  it('keep a singleton running through repeated blocks of 3 s, with a minimum of 2', {
+  it('keep a singleton running through repeated 3 s blocks, with `minimum: 2`', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
@@ -86,7 +86,7 @@ describe('a lease holder', () => {
     })
 
   it.each(places)(
-    'in a cluster of %i, as process %i, keeps its lock through repeated blocks of 2.5 s',
+    'keeps its lock while its event loop repeatedly blocks for 2.5 s (%i processes, holder %i)',
     { tags: 'simulation' },
     async (count, index) => {
       const { all } = await deploy(count)
@@ -94,13 +94,13 @@ describe('a lease holder', () => {
     },
   )
 
-  it('keeps its lock at a coordinator through repeated blocks of 2.5 s', async () => {
+  it('keeps a lock granted by a coordinator while its event loop repeatedly blocks for 2.5 s', async () => {
     const { world } = await deploy(0)
     const holder = await world.join({ coordinator: world.coordinator(6_000) })
     expect(await codeOf(busyLock(holder, 2_500))).toBe('held')
   })
 
-  it('keeps its lock through longer blocks if its leaseMs is longer than the other processes use', {
+  it('keeps its lock while its event loop blocks for longer, if it has set a longer leaseMs than the other processes', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -119,7 +119,7 @@ describe('a lease holder', () => {
     [3, 0, 1],
     [3, 1, 0],
   ])(
-    'in a cluster of %i keeps its lock while process %i is blocked, and its claim waits about 10 s at most',
+    'in a cluster of %i keeps its lock while the event loop of process %i is blocked, and waits at most about 10 s for a claim',
     { tags: 'simulation' },
     async (count, blocked, index) => {
       const { world, all } = await deploy(count)

@@ -14,7 +14,7 @@ function copy(from: ClaimLog, to: ClaimLog) {
   return count
 }
 
-it('claim logs merged in any order agree on the holder from the latest epoch and on the latest expiry', () => {
+it('claim logs that are merged in any order end up with the holder from the latest epoch and with the latest expiry time', () => {
   const log = fc.nat(2)
   const write = fc.record({ log, key: fc.nat(2), seconds: fc.integer({ min: 1, max: 9 }) })
   fc.assert(

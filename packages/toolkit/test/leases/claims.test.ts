@@ -6,7 +6,7 @@ import { MESSAGES } from '../../src/leases/peers/protocol.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import { anHour, codesOf, deploy, LINK_PORT, winners } from './support.ts'
 
-describe('the peers as a lease store', () => {
+describe('the lease store that the processes form without a coordinator', () => {
   let deployed: Awaited<ReturnType<typeof deploy>>
   const checks = leaseStoreChecks(async () => ({
     stores: deployed.all.map(({ node }) => node.use(Leasing).peers),
@@ -29,7 +29,7 @@ describe('a claim never has two winners', () => {
     [2, 10_000],
     [1, 45_000],
   ])(
-    'at a cold start with minimum %i while DNS lags by %i ms',
+    'when all processes start from scratch with `minimum: %i` and DNS lags by %i ms',
     { tags: 'simulation' },
     async (minimum, dnsLagMs) => {
       const { world } = await deploy(0)
@@ -117,7 +117,9 @@ describe('a claim never has two winners', () => {
     expect([await claim, next.cluster.stats().claims.lost]).toEqual([0, 1])
   })
 
-  it('during a long network split, if minimum is a majority', { tags: 'simulation' }, async () => {
+  it('during a long network split, if `minimum` is a majority of the processes', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     world.partition([all[0]])
     expect(await winners(all, 'report', { ttlMs: 40_000 })).toBe(1)
@@ -207,7 +209,7 @@ it('a claim that cannot be decided returns false after timeoutMs, and logs a war
   expect(all[0].warnings).toContainEqual(expect.stringMatching(/"job".*`minimum`/))
 })
 
-it('a leaving process loses a claim silently if another process claims the key, and warns if no other process does', async () => {
+it('a leaving process does not win a claim, and warns about that only if no other process claims the same key', async () => {
   const { world, all } = await deploy(3)
   const [worker, web, otherWorker] = all
   await world.during(worker.node.drain(100))
@@ -228,7 +230,7 @@ it('a process that exits with an undecided claim logs a warning', async () => {
   expect(all[0].warnings).toContainEqual(expect.stringContaining('exits with 1 undecided claim,'))
 })
 
-it('a claim that is undecided at the drain deadline returns false and warns before leave() resolves', async () => {
+it('a claim that is still undecided when drainTimeoutMs expires returns false, and a warning is logged before leave() resolves', async () => {
   const { world, all } = await deploy(3, { drainTimeoutMs: 100 })
   world.partition([all[2]])
   const results = []

@@ -63,7 +63,7 @@ it('adding a coordinator in a rolling deploy runs no job twice, and keeps the ex
   expect(await winners([next], 'after')).toBe(1)
 })
 
-it('no process wins while the coordinator is down, and a network split runs no job twice', {
+it('no process wins a claim while the coordinator is down, and no job runs twice during a network split', {
   tags: 'slow',
 }, async () => {
   const { world } = await deploy(0)
@@ -97,7 +97,7 @@ it('two idle processes with 100 singletons send the coordinator less than one qu
   expect(state.queries).toBeLessThan(30)
 })
 
-it('a lock release is retried after a short coordinator outage, and an idle process reports a long outage', async () => {
+it('a lock release is retried after a short coordinator outage, and even an idle process reports a long outage', async () => {
   const { world } = await deploy(0)
   const { coordinator, state } = engineIn(world)
   const one = await world.join({ coordinator })
@@ -109,7 +109,7 @@ it('a lock release is retried after a short coordinator outage, and an idle proc
   expect(codesOf(one)).toContain('coordinator-unavailable')
 })
 
-it("health() shows the warning of a coordinator's discovery", async () => {
+it("health() includes a warning that comes from the coordinator's peer discovery", async () => {
   const { world } = await deploy(1)
   const { coordinator } = engineIn(world)
   const connect: Coordinator['connect'] = async (context) => {

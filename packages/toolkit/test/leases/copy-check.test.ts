@@ -34,7 +34,7 @@ function nameOf(first: VirtualCoordinator) {
 }
 
 describe('a restored copy of the coordinator database', () => {
-  it('grants nothing while other processes use the original, and takes over when they have left', {
+  it('grants no claims or locks while other processes use the original database, and starts granting them once those processes have left', {
     tags: 'slow',
   }, async () => {
     const { world, original, copy } = await inUse()
@@ -61,7 +61,7 @@ describe('a restored copy of the coordinator database', () => {
     expect([runs.running.length, runs.overlaps]).toEqual([1, 0])
   })
 
-  it("and a second copy still give a claim only one winner after the original's processes have left", async () => {
+  it('does not give a claim a second winner when another copy is also in use and the processes that used the original have left', async () => {
     const { world, original, copy } = await inUse()
     const old = await world.join({ coordinator: original })
     const join = [old.machine.host]
@@ -81,7 +81,7 @@ describe('a restored copy of the coordinator database', () => {
     expect(await winners(all, 'report')).toBe(1)
   })
 
-  it('is detected when a running process is redirected to it, and no longer reported after the switch back', async () => {
+  it('is detected when a running process is redirected to it, and is no longer reported once that process uses the original again', async () => {
     const { world, original, copy } = await inUse()
     const name = nameOf(original)
     const both = [await world.join({ coordinator: original })]
@@ -142,7 +142,7 @@ describe('a restored copy of the coordinator database', () => {
 })
 
 describe('a coordinator database that all processes share', () => {
-  it('is not mistaken for a copy when a failover loses the test claim with which the processes check for copies', {
+  it('is not mistaken for a restored copy when a failover loses the test claim that the processes use to detect copies', {
     tags: 'slow',
   }, async () => {
     const { world, original, copy } = await inUse()

@@ -33,10 +33,10 @@ async function withNamesake({ world, all }, options = {}) {
   return { paused, holder, leases, goodbyes }
 }
 
-describe('a process that gossip wrongly reports as left, because an earlier process with the same name said goodbye,', () => {
+describe('a process that gossip wrongly reports as having left, because an earlier process with the same name announced its leave,', () => {
   const links = ['intact', 'cut before', 'reset after']
   it.each(links.flatMap((link) => [0, 1].map((waiter) => ({ link, waiter }))))(
-    'does not have its lock given to a waiter (links $link, waiter $waiter)',
+    'does not lose its lock to a waiting process (links: $link, waiting process: $waiter)',
     { tags: 'simulation' },
     async ({ link, waiter }) => {
       const { world, all } = await deploy(4)
@@ -55,7 +55,7 @@ describe('a process that gossip wrongly reports as left, because an earlier proc
     },
   )
 
-  it('keeps a single lock holder and a single claim winner in a cluster of two that it leads, even if its links are cut', {
+  it('does not cause a second lock holder or claim winner when it leads a cluster of two, even if its links are cut', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -84,7 +84,7 @@ describe('a process that gossip wrongly reports as left, because an earlier proc
     expect(overlaps).toBe(0)
   })
 
-  it('has time to refute the goodbye, even if its links have been down for a long time', {
+  it('has time to refute that report, even if its links have been down for a long time', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(2)
@@ -101,7 +101,7 @@ describe('a process that gossip wrongly reports as left, because an earlier proc
     expect(recoveriesOf(other)).toEqual([])
   })
 
-  it('counts towards minimum again afterwards', { tags: 'simulation' }, async () => {
+  it('counts towards `minimum` again afterwards', { tags: 'simulation' }, async () => {
     const options = { minimum: 2 }
     const { world, all } = await deploy(4, options)
     const { paused, holder, goodbyes } = await withNamesake({ world, all }, options)
@@ -136,14 +136,14 @@ describe.each(['stop', 'exit'])(
       [3, 0],
       [3, 1],
     ])(
-      'frees its lock through its gossiped goodbye (%i processes, holder %i)',
+      'frees its lock by announcing its leave over gossip (%i processes, holder %i)',
       { tags: 'simulation' },
       async (count, index) => {
         expect(await waitAfterEnd(count, index)).toBeLessThan(end === 'stop' ? 500 : 2_000)
       },
     )
 
-    it('frees its lock even if its first goodbye packet is lost', {
+    it('frees its lock even if the first packet that announces its leave is lost', {
       tags: 'simulation',
     }, async () => {
       const loseFirst = (all) => {
@@ -174,7 +174,7 @@ describe('a lease holder that exits', () => {
     ['the peers', deploy],
     ['a coordinator', deployWithCoordinator],
   ])(
-    'keeps its lock at %s until it has ended, even if the network resets its link earlier',
+    'keeps a lock granted by %s until the process has ended, even if the network resets its link before that',
     { tags: 'simulation' },
     async (_, start) => {
       const { world, all } = await start(3)

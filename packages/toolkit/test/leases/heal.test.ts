@@ -4,7 +4,7 @@ import { anHour, deploy, Runs, untilAborted } from './support.ts'
 
 describe('after a network split heals', () => {
   it.each([1, 2, 3, 4])(
-    'only the singleton run with the highest token continues (seed %i)',
+    'only the instance of a singleton with the highest fencing token keeps running (seed %i)',
     async (seed) => {
       const { world, all } = await deploy(2, {}, seed)
       const runs = new Runs()
@@ -59,7 +59,7 @@ describe('after a network split heals', () => {
   )
 
   it.each([-600_000, 600_000])(
-    'new tokens exceed those of both sides, even if one clock is off by %i ms',
+    'new fencing tokens are higher than those that either side issued, even if one clock is off by %i ms',
     async (wallOffsetMs) => {
       const { world, all } = await deploy(0)
       all.push(await world.join(), await world.join({}, { wallOffsetMs }))
@@ -75,7 +75,7 @@ describe('after a network split heals', () => {
   )
 
   it.each([1, 2, 3])(
-    'the larger side does not win again the claims that it won during the split (seed %i)',
+    'claims that the larger side won during the split cannot be won a second time (seed %i)',
     async (seed) => {
       const { world, all } = await deploy(5, {}, seed)
       world.network.change({ delayMs: [5, 5] })

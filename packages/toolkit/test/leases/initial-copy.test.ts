@@ -12,7 +12,7 @@ async function withInvoice(count: number) {
   return deployed
 }
 
-it('a new process waits for the maps of a blocked process before it takes a lock, but not before a claim', {
+it('a new process waits to copy the replicated maps from a blocked process before it takes a lock, but does not wait before it makes a claim', {
   tags: 'slow',
 }, async () => {
   const { world, coordinator, all } = await withInvoice(1)
@@ -25,7 +25,7 @@ it('a new process waits for the maps of a blocked process before it takes a lock
   expect([await read(newcomer), copyWarnings(newcomer)]).toEqual(['paid', []])
 })
 
-it('a new process that cannot copy the maps takes a lock after 10 s with one warning, and blocks no other waiter', async () => {
+it('a new process that cannot copy the replicated maps waits 10 s, warns once and then takes the lock, without blocking other processes', async () => {
   const { world, coordinator, all } = await withInvoice(1)
   const newcomer = world.start({ coordinator })
   filterLinks(newcomer)
@@ -39,14 +39,14 @@ it('a new process that cannot copy the maps takes a lock after 10 s with one war
   expect(copyWarnings(newcomer)).toHaveLength(1)
 })
 
-it('a new process that reaches no member takes a lock without waiting for maps', async () => {
+it('a new process that cannot reach any member takes a lock without waiting for the replicated maps', async () => {
   const { world, coordinator, all } = await withInvoice(1)
   world.partition(all)
   const newcomer = await world.join({ coordinator })
   expect(await read(newcomer, { timeoutMs: 100 })).toBeUndefined()
 })
 
-it('a new process does not wait for a blocked process once it has copied the maps from another', {
+it('a new process does not wait for a blocked process once it has copied the replicated maps from another process', {
   tags: 'slow',
 }, async () => {
   const { world, coordinator, all } = await withInvoice(2)
@@ -55,7 +55,7 @@ it('a new process does not wait for a blocked process once it has copied the map
   expect(await read(newcomer, { timeoutMs: 5_000 })).toBe('paid')
 })
 
-it('the first process takes a lock without waiting for the maps of a process that starts later', async () => {
+it('the first process takes a lock without waiting to copy the replicated maps from a process that starts later', async () => {
   const { world, coordinator, all } = await deployWithCoordinator(1)
   filterLinks(world.start({ coordinator }))
   await world.advance(1_000)

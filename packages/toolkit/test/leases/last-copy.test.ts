@@ -54,7 +54,7 @@ describe.each(['addresses', 'DNS'])(
   },
 )
 
-it('A new process whose connections are briefly refused gets the claims, even at the address of a process that just left', {
+it('A new process whose connections are briefly refused receives the existing claims, even if it has the address of a process that just left', {
   tags: 'simulation',
 }, async () => {
   const { world } = await deploy(0)
@@ -83,7 +83,7 @@ it('The last process logs no warning if its discovery has been closed and it lea
   expect(last.warnings).toEqual([])
 })
 
-describe('The wait of the last leaving process for an undiscovered new process', () => {
+describe('When the last process leaves, its wait for a new process to take over its state', () => {
   async function lastOf(world, options, hasClaim = true) {
     const [first, last] = await start(world, 2, options)
     if (hasClaim) expect(await winners([last], 'job')).toBe(1)

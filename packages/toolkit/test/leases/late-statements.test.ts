@@ -68,7 +68,7 @@ const cases = Object.keys(kinds).flatMap((kind) =>
 )
 
 it.each(cases)(
-  'a $kind starts soon and keeps its lease after a store request that was $fate (same token: $keepsToken)',
+  'a $kind starts promptly and keeps its lease even if an earlier request to the lease store was $fate (store keeps the token: $keepsToken)',
   { tags: 'slow' },
   async ({ kind, fate, keepsToken }) => {
     const { world } = await deploy(0)

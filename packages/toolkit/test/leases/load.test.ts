@@ -27,7 +27,7 @@ describe.each([
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('give a free lock to exactly one of their ifAvailable calls', async () => {
+  it('grant a free lock to exactly one process when all request it with ifAvailable', async () => {
     const { world, all } = await slow()
     const work = () => world.advance(2_000).then(() => 'ran')
     for (const name of ['a', 'b']) {

@@ -29,7 +29,7 @@ const message = fc.oneof(
 )
 const seeded = { seed: 1, numRuns: 300 }
 
-describe('a lock frame', () => {
+describe('a binary frame of lock messages', () => {
   it('decodes to the messages that were encoded', () => {
     const property = fc.property(fc.array(message, { maxLength: 6 }), (messages) => {
       expect(decodeLockFrame(encodeLockFrame(messages, ends), ends)).toEqual(messages)

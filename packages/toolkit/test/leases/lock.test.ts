@@ -4,7 +4,7 @@ import { anHour, deploy, untilAborted } from './support.ts'
 const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
 
 describe('a lock', () => {
-  it('has one holder at a time, is shared fairly, and has increasing tokens despite a wrong clock', {
+  it('has one holder at a time, is granted fairly, and has increasing fencing tokens even if a clock is wrong', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -103,7 +103,7 @@ describe('a lock', () => {
     expect(await all[1].cluster.lock('job', () => 1, { timeoutMs: 1_000 })).toBe(1)
   })
 
-  it('that is granted while its process leaves is held until its work ends', {
+  it('stays held until its callback ends, even if it was granted while its process was leaving', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -129,7 +129,7 @@ describe('a lock', () => {
     await taking
   })
 
-  it('is granted to the next caller while work that has lost its lease is still running', {
+  it('is granted to the next caller even if the callback of a holder that lost its lease is still running', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)

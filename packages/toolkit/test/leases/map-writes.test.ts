@@ -88,7 +88,7 @@ describe.each([false, true])(
   (hasCoordinator) => {
     const large = 'x'.repeat(200_000)
 
-    it('delays the first lock release after a map write by about 100 ms, and later releases hardly at all', async () => {
+    it("delays another process's first lock release after a map write by about 100 ms, and barely delays later releases", async () => {
       const { network, all, first, warnings, timed } = await setUp({ hasCoordinator })
       all[4].block(8_000)
       const write = () => void first.map('m').set('k', 1)
@@ -120,7 +120,7 @@ describe.each([false, true])(
     )
 
     it.each(['crash', 'block'])(
-      "fetches a lock holder's map writes from other processes after a %s of the writer",
+      "fetches the previous lock holder's map writes from other processes after a %s of that holder",
       async (how) => {
         const { network, all, first, next, warnings, timed } = await setUp({ hasCoordinator })
         all[4].block(3_000)
@@ -132,7 +132,7 @@ describe.each([false, true])(
       },
     )
 
-    it('makes a lock release wait for it if it runs an earlier release, or is the only other process', async () => {
+    it("delays another process's unlock until it has the map writes, if it runs an older hearsay version or is the only peer", async () => {
       const { network, all, first, timed } = await setUp({ hasCoordinator })
       const write = () => void first.map('m').set('k', 1)
       all[4].node.state.set('write-notices', undefined)
@@ -172,7 +172,7 @@ describe('releasing a lock', () => {
     expect((await timed(() => undefined)) - plainMs).toBeLessThan(5)
   })
 
-  it('waits 2 s for an unreachable member only once and warns, but waits again after it has reconnected', async () => {
+  it('waits 2 s for an unreachable member and warns, and does not wait for that member again until it has reconnected', async () => {
     const { network, first, next, warnings, timed, cut } = await setUp()
     const write = (value) => () => void first.map('m').set('k', value)
     cut()

@@ -38,7 +38,7 @@ describe('when claims fill their share of the memory budget', () => {
   })
 
   it.each(['before', 'after'])(
-    'a process with a smaller heap that joins %s the flood copies only the claims that fit',
+    'a process with a smaller heap copies only the claims that fit, when it joins %s the claims are made',
     async (when) => {
       const { world, all } = await deploy(2)
       const early = when === 'before' ? await world.join({}, small) : undefined
@@ -52,7 +52,7 @@ describe('when claims fill their share of the memory budget', () => {
   )
 })
 
-it('a leader accepts no more leases and waiters than fit into its memory share', async () => {
+it('the leader accepts only as many leases and waiting callers as fit into its share of the memory budget', async () => {
   const { world } = await deploy(0)
   const all = [await world.join({}, small), await world.join(), await world.join()]
   const controller = new AbortController()

@@ -18,7 +18,7 @@ function firewall({ machine }) {
 }
 
 describe('among nine processes', () => {
-  it('losing the two oldest processes costs no lock and needs no recovery', {
+  it('no lock is lost, and no recovery is needed, when the two oldest processes are lost', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(9)
@@ -35,7 +35,7 @@ describe('among nine processes', () => {
     expect(warnings.filter((text) => !unreachable.test(text))).toEqual([])
   })
 
-  it('claims survive the loss of all five acceptors because their winners keep them, with one warning', {
+  it('claims survive the loss of all five acceptors, because the processes that won them keep a copy, and one warning is logged', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(9)
@@ -73,7 +73,7 @@ it('acceptors are chosen from different hosts where possible', { tags: 'simulati
   expect(current.acceptors.map(nameOf)).toEqual(['member-1', 'member-4', 'member-5'])
 })
 
-describe('with a minimum, a process that restarts on the other side of a network split', () => {
+describe('with `minimum` set, a process that restarts on the other side of a network split', () => {
   async function split() {
     const { world, all } = await deploy(3, { minimum: 2 })
     world.partition([all[0], all[1]])
@@ -112,7 +112,7 @@ describe('with a minimum, a process that restarts on the other side of a network
   })
 })
 
-it('with a minimum, new processes that never met the old ones get a lock only after the old holder has stopped', {
+it('with `minimum` set, new processes that never met the old ones get a lock only after the old holder has stopped', {
   tags: 'simulation',
 }, async () => {
   const { world, all } = await deploy(2, { minimum: 2 })
@@ -132,7 +132,7 @@ it('with a minimum, new processes that never met the old ones get a lock only af
   expect(await stranger.cluster.lock('ledger', () => first.signal.aborted)).toBe(true)
 })
 
-describe('new processes that know no earlier epoch warn of lost claims, and wait one lease before granting locks,', () => {
+describe('new processes that know nothing of the previous acceptors warn that claims may be lost, and wait for one lease duration before they grant locks,', () => {
   const options = { minimum: 3 }
 
   async function expectRecovery(world, newcomers) {
@@ -186,7 +186,7 @@ describe('new processes that know no earlier epoch warn of lost claims, and wait
     await expectRecovery(world, [...newcomers, world.start(options)])
   })
 
-  it('if the proposer of the new epoch joined only after the last old acceptor had failed', {
+  it('if the process that proposes the new acceptors joined only after the last old acceptor had failed', {
     tags: 'simulation',
   }, async () => {
     const { world, last, newcomers } = await besideUnknown()
@@ -240,7 +240,7 @@ describe('a process whose links are all blocked', () => {
     }
 
     it.each([0, 1])(
-      'does not stop claims after process %i is replaced',
+      'does not prevent the other processes from deciding claims after process %i is replaced',
       { tags: 'simulation' },
       async (index) => {
         const { world, all } = await walled()
@@ -256,7 +256,7 @@ describe('a process whose links are all blocked', () => {
     )
 
     it.each([1, 2])(
-      'does not stop claims after %i of the other processes were blocked',
+      'does not prevent the other processes from deciding claims after the event loops of %i of them were blocked',
       { tags: 'simulation' },
       async (count) => {
         const { world, all } = await walled()
@@ -266,7 +266,7 @@ describe('a process whose links are all blocked', () => {
     )
   })
 
-  it('is waited for by a recovery if it may have the last copy of a claim, even with a minimum', {
+  it('delays the recovery from lost acceptors if it may have the last copy of a claim, even with `minimum` set', {
     tags: 'simulation',
   }, async () => {
     const { world } = await deploy(0)
@@ -288,7 +288,7 @@ describe('a process whose links are all blocked', () => {
     expect(await winners(newcomers, 'report')).toBe(0)
   })
 
-  it('is waited for by a recovery if it won a claim whose acceptors are all lost', {
+  it('delays the recovery from lost acceptors if it won a claim and all acceptors of that claim are lost', {
     tags: 'simulation',
   }, async () => {
     const { world } = await deploy(0)
@@ -305,7 +305,7 @@ describe('a process whose links are all blocked', () => {
     expect(await winners(others, 'next report')).toBe(1)
   })
 
-  it('is waited for by new processes, because it may be deciding claims on its own', {
+  it('makes new processes wait, because it may be deciding claims on its own', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(1)
@@ -337,7 +337,7 @@ describe('after all acceptors have left', () => {
     expect(recoveriesOf(walled)).toHaveLength(1)
   })
 
-  it('a new process warns of lost claims if it hears of their leaving only from a process that the acceptors could not reach', {
+  it('a new process warns that claims may be lost if it learns of their departure only from a process that they could not reach', {
     tags: 'simulation',
   }, async () => {
     const { world, walled } = await besideWalled()
@@ -365,7 +365,7 @@ describe('after all acceptors have left', () => {
   })
 })
 
-it('after a recovery, a process whose clock is behind still gets a higher token than it had before', {
+it('after a recovery from lost acceptors, a process whose clock is behind still gets a higher fencing token than it had before', {
   tags: 'simulation',
 }, async () => {
   const { world, all } = await deploy(3)
@@ -393,7 +393,7 @@ it('a failed process counts as lost no sooner than 5 s after its last message, e
   expect(world.now - since).toBeGreaterThanOrEqual(5_000)
 })
 
-it('the survivor of two processes is healthy again before a one-minute alert would fire', async () => {
+it('when one of two processes is lost, the other is healthy again before an alert with a one-minute threshold would fire', async () => {
   const { world, all } = await deploy(2)
   all[0].crash()
   await world.advance(15_000)
@@ -425,7 +425,7 @@ it('every process of an idle cluster, including the acceptors, sends under 2 kB 
   expect(Math.max(...sent)).toBeLessThan(2_000)
 })
 
-it('a deploy that stops each process before restarting it under the same name needs no recovery', {
+it('a deploy that stops each process and then restarts it under the same name does not trigger a recovery from lost acceptors', {
   tags: 'simulation',
 }, async () => {
   const { world, all } = await deploy(3, { minimum: 3 })

@@ -89,7 +89,7 @@ describe('a new process whose connections to the running processes are refused f
 })
 
 it.each([0, 7_000])(
-  'with `minimum`, new processes get a lock only after its unreachable holder is aborted (DNS lag %i ms)',
+  'with `minimum` set, new processes get a lock only after its unreachable holder has been aborted (DNS lags by %i ms)',
   { tags: 'slow' },
   async (dnsLagMs) => {
     const options = { minimum: 2, leaseMs: 20_000 }
@@ -106,8 +106,8 @@ it.each([0, 7_000])(
   },
 )
 
-describe('the first process, when a listed address refuses connections,', () => {
-  it('is ready at once, and owns keys', async () => {
+describe('the first process of a cluster, when an address in its join list refuses connections,', () => {
+  it('is ready at once, and is assigned keys', async () => {
     const { first, elapsedMs } = await startFirst()
     expect(elapsedMs()).toBeLessThan(500)
     expect(first.cluster.health()).toMatchObject({ ready: true, status: 'healthy' })
@@ -129,7 +129,7 @@ describe('the first process, when a listed address refuses connections,', () => 
     expect(elapsedMs()).toBeLessThan(7_000)
   })
 
-  it('starts the timeout of a lock only once it can decide', async () => {
+  it("starts counting a lock's timeout only once it is able to grant locks", async () => {
     const { first, elapsedMs } = await startFirst()
     void first.cluster.lock('x', () => new Promise(() => undefined))
     const late = first.cluster.lock('x', () => true, { timeoutMs: 2_000 })

@@ -14,7 +14,7 @@ async function running(count: number, minimum = 1, work?: (lease: Lease) => unkn
 }
 
 describe('a singleton', () => {
-  it('moves only once in a rolling deploy, without delay and with a higher token', {
+  it('moves to another process only once during a rolling deploy, without delay and with a higher fencing token', {
     tags: 'slow',
   }, async () => {
     const { world, all, runs } = await running(3)
@@ -52,7 +52,7 @@ describe('a singleton', () => {
     expect([runs.running, runs.overlaps]).toEqual([[all[1].name], 0])
   })
 
-  it('keeps running in its holder when a new process cannot reach that holder', {
+  it('keeps running in its current process when a new process cannot reach that process', {
     tags: 'slow',
   }, async () => {
     const { world, all, runs } = await running(2, 2)
@@ -65,7 +65,7 @@ describe('a singleton', () => {
     expect(newcomer.cluster.health().ready).toBe(true)
   })
 
-  it('runs on both sides of a network split without a minimum, and only once after the split heals', {
+  it('runs on both sides of a network split if `minimum` is not set, and in only one process after the split heals', {
     tags: 'slow',
   }, async () => {
     const { world, all, runs } = await running(3)
@@ -77,7 +77,7 @@ describe('a singleton', () => {
     expect(runs.running).toHaveLength(1)
   })
 
-  it('has an aborted signal as soon as it is read after a block that outlasted the lease', async () => {
+  it('sees its signal as aborted immediately after its event loop was blocked for longer than the lease', async () => {
     const { world, all, runs } = await running(1)
     all[0].block(7_000)
     await world.advance(6_900)
@@ -87,7 +87,7 @@ describe('a singleton', () => {
     expect(all[0].warnings).toEqual([expect.stringMatching(/"outbox" is aborted.*not be renewed/)])
   })
 
-  it('waits until the drain deadline for a stopped run that does not end, and then warns and moves', {
+  it('whose function does not return after stop() moves to another process, with a warning, once drainTimeoutMs has passed', {
     tags: 'slow',
   }, async () => {
     const { world, all, runs, stop } = await running(2, 1, () => new Promise(() => undefined))
@@ -125,7 +125,7 @@ describe('a singleton', () => {
     expect(pauses).toEqual([1, 2, 4, 8, 16, 30, 30])
   })
 
-  it('is not restarted after its function returns, until another process takes over', {
+  it('is not restarted in the same process after its function returns, but starts in another process when that one leaves', {
     tags: 'slow',
   }, async () => {
     const { world, all, runs } = await running(2, 1, () => undefined)
@@ -135,7 +135,7 @@ describe('a singleton', () => {
     expect(runs.started.map(({ name }) => name)).toEqual(['member-1', 'member-2'])
   })
 
-  it("is replaced by a second registration, which the first registration's stop function does not end", async () => {
+  it("is replaced when it is registered again, and the first registration's stop function does not stop the replacement", async () => {
     const events: string[] = []
     const { world, all, stop } = await running(1, 1, async (lease) => {
       await untilAborted(lease)

@@ -55,7 +55,7 @@ describe('a lock holder with a lease of one minute', () => {
   const options = { leaseMs: 60_000 }
 
   it.each([0, 1])(
-    'in process %i of two never overlaps with the next holder, even with blocks of 25 s',
+    'never overlaps with the next holder, even if its event loop blocks for 25 s at a time (process %i of two)',
     { tags: 'simulation' },
     async (index) => {
       const { world, all } = await deploy(2, options)
@@ -82,7 +82,7 @@ describe('a lock holder with a lease of one minute', () => {
     [3, 1],
     [3, 2],
   ])(
-    'keeps its lease while all %i processes repeatedly block for 8 s, with a minimum of %i',
+    'keeps its lease while the event loops of all %i processes repeatedly block for 8 s, with `minimum: %i`',
     { tags: 'simulation' },
     async (count, minimum) => {
       const { world, all } = await deploy(0)
@@ -106,7 +106,7 @@ describe.each([
   [3, 2],
 ])('in a cluster of %i, process %i', (count, index) => {
   it.each([2_400, 2_900, 4_000, 5_500, 8_000])(
-    'delays the other processes by under 10 s and costs them no lease, when it repeatedly blocks for %i ms',
+    'delays the other processes by less than 10 s, and makes none of them lose a lease, when its event loop repeatedly blocks for %i ms',
     { tags: 'simulation' },
     async (stepMs) => {
       const { world, all } = await deploy(count)
@@ -126,7 +126,7 @@ describe.each([
     },
   )
 
-  it('gets and keeps a lock while it repeatedly blocks for 2.4 s', {
+  it('gets and keeps a lock while its event loop repeatedly blocks for 2.4 s', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(count)
@@ -138,7 +138,7 @@ describe.each([
   })
 })
 
-it("a follower's stall that ended long ago does not delay the replacement of a busy leader", {
+it('a busy leader is replaced without extra delay even if a follower was stalled long ago', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)
@@ -156,7 +156,7 @@ describe.each([
   { leaseMs: 6_000, stepMs: 2_400 },
   { leaseMs: 8_000, stepMs: 3_200 },
   { leaseMs: 15_000, stepMs: 6_000 },
-])('a lock holder that repeatedly blocks for $stepMs ms', ({ leaseMs, stepMs }) => {
+])('a lock holder whose event loop repeatedly blocks for $stepMs ms', ({ leaseMs, stepMs }) => {
   const options = { leaseMs, drainTimeoutMs: Math.max(25_000, 10_000 + 6 * stepMs) }
   const cases = ['a', 'z'].flatMap((prefix) =>
     [2, 3, 5].flatMap((count) => [true, false].map((surges) => ({ prefix, count, surges }))),
@@ -191,7 +191,7 @@ describe.each(['stop', 'exit'])('after the %s and restart of the only other proc
     { leaseMs: 20_000, stepMs: 8_000, index: 0 },
     { leaseMs: 20_000, stepMs: 8_000, index: 1 },
   ])(
-    'an acceptor that blocks repeatedly keeps its lease: %o',
+    'an acceptor keeps its own lock although its event loop blocks repeatedly: %o',
     { tags: 'simulation' },
     async ({ leaseMs, stepMs, index }) => {
       const { world, all } = await deploy(2, { leaseMs })
@@ -220,7 +220,7 @@ describe.each(['stop', 'exit', 'crash'])(
       { leaseMs: 20_000, stepMs: 8_000, index: 0, afterMs: 19_200 },
       { leaseMs: 20_000, stepMs: 8_000, index: 1, afterMs: 44_000 },
     ])(
-      'does not cost the repeatedly blocking process its lease: %o',
+      "does not make the other process lose its lease, although that process's event loop blocks repeatedly: %o",
       { tags: 'simulation' },
       async ({ leaseMs, stepMs, index, afterMs }) => {
         const { world, all } = await deploy(2, { leaseMs })
@@ -253,7 +253,7 @@ it('a lock holder whose event loop repeatedly blocks for 12 s does not make the 
   })
 })
 
-describe('lock work whose lease expired before it could start', () => {
+describe('a lock callback whose lease expired before the callback could start', () => {
   async function blockBeforeTurn(options, blocks = 1) {
     const { world, all } = await deploy(3)
     const { node, cluster, warnings } = all[2]
@@ -282,9 +282,9 @@ describe('lock work whose lease expired before it could start', () => {
 describe.each([
   { count: 3, stepMs: 2_400, acceptors: 'stay' },
   { count: 2, stepMs: 1_500, acceptors: 'change' },
-])('while a deploy removes the coordinator and the acceptors $acceptors', ({ count, stepMs }) => {
+])('during a deploy that removes the coordinator (acceptors: $acceptors)', ({ count, stepMs }) => {
   it.each([0, 600, 1_200, 1_800])(
-    `a holder keeps its lease through repeated blocks of ${stepMs} ms (deploy delayed by %i ms)`,
+    `a lock holder keeps its lease while its event loop repeatedly blocks for ${stepMs} ms (deploy delayed by %i ms)`,
     { tags: 'simulation' },
     async (delayMs) => {
       const { world, all } = await deployWithCoordinator(count)

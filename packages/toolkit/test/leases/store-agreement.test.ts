@@ -27,7 +27,7 @@ describe('a process with a coordinator that cannot reach the other members', () 
   })
 
   it.each([1, 2])(
-    'is not delayed by a killed process that the coordinator still lists, out of %i',
+    'is not delayed by a killed process that the coordinator still lists (%i processes listed)',
     async (count) => {
       const { world } = await deploy(0)
       const coordinator = world.coordinator()
@@ -53,13 +53,13 @@ describe('a process with a coordinator that cannot reach the other members', () 
     expect(world.now - startedAt).toBeLessThan(1_000)
   })
 
-  it('still wins no claim while fewer processes than minimum are present', async () => {
+  it('still wins no claim while fewer than `minimum` processes are present', async () => {
     const { task } = await cutOffTask({ minimum: 2 })
     expect(await task.cluster.claim('report', { ...anHour, timeoutMs: 5_000 })).toBe(false)
     expect(task.warnings).toContainEqual(expect.stringMatching(/"report".*Only 1 of the 2/))
   })
 
-  it('wins claims without discovery if it has `join: []`, but does not record that the coordinator now decides alone', async () => {
+  it('wins claims without peer discovery if it has `join: []`, but does not mark the coordinator as the only lease store', async () => {
     const { world } = await deploy(0)
     const coordinator = world.coordinator()
     const connect: typeof coordinator.connect = async (context) => {
@@ -72,7 +72,7 @@ describe('a process with a coordinator that cannot reach the other members', () 
     expect(recordOf(coordinator)?.isEstablished).toBe(false)
   })
 
-  it('waits for the peers whenever a deploy adds the coordinator, also after a rollback', {
+  it('waits for the other members before it decides a claim whenever a deploy is adding the coordinator, including after a rollback', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(1)
@@ -99,7 +99,7 @@ describe('a process with a coordinator that cannot reach the other members', () 
     }
   })
 
-  it('decides claims as soon as another process has recorded that the coordinator now decides alone', async () => {
+  it('decides claims as soon as another process has marked the coordinator as the only lease store', async () => {
     const { world, all } = await deploy(1)
     all[0].powerOff()
     const coordinator = world.coordinator()
@@ -184,7 +184,7 @@ describe('processes with different coordinator stores', () => {
     },
   )
 
-  it('report no conflict when the difference only comes from a recreated record in the same store', async () => {
+  it('report no conflict if they really share one store whose identifying record was deleted and recreated', async () => {
     const { world, one } = await twoStores()
     const web = await world.join({ coordinator: one })
     one.records.clear()

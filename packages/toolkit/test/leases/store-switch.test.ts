@@ -42,7 +42,7 @@ function makeOlder({ node }: VirtualProcess) {
 
 const impatient = { bootstrapTimeoutMs: 5_000 }
 
-describe('in a cluster that uses a coordinator, a process that joins without it', () => {
+describe('in a cluster that uses a coordinator, a new process that has no coordinator configured', () => {
   /** The holder blocks when the newcomer has heard of it, but it has not heard of the newcomer. */
   async function joinBeside(world: Deployment, holder: VirtualProcess, blockMs: number) {
     const newcomer = world.start()
@@ -57,7 +57,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     { holder: 'is blocked', blockMs: 2_000, answerDelayMs: 0 },
     { holder: 'awaits its grant', blockMs: 0, answerDelayMs: 2_500 },
   ])(
-    'does not get a lock at the same time as a holder that $holder',
+    'never holds a lock at the same time as an existing holder that $holder',
     { tags: 'simulation' },
     async ({ blockMs, answerDelayMs }) => {
       const { world, coordinator, all } = await deployWithCoordinator(3)
@@ -86,7 +86,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     }
   }
 
-  it('does not get a lock at the same time as a holder that only seems to have crashed', {
+  it('never holds a lock at the same time as an existing holder that only seems to have crashed', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -109,7 +109,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
   const hearOldGoodbye = ({ node }: VirtualProcess, name: string) =>
     node.membership.receive({ type: 'absent', name, how: 'left' })
 
-  it("keeps waiting for a lock holder although it hears the goodbye of an earlier process with the holder's name", {
+  it("keeps waiting for a lock holder even if it receives the leave announcement of an earlier process with the holder's name", {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -120,7 +120,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     expect(newcomer.node.use(Leasing).backend.gate.obstacle).toContain(all[2].name)
   })
 
-  it('is told to wait for a holder if only an earlier process with that name said goodbye, but not for a holder that really left', {
+  it("is told to wait for a process whose name appears in an earlier process's leave announcement, but not for a process that really left", {
     tags: 'simulation',
   }, async () => {
     const { all } = await deployWithCoordinator(3)
@@ -134,7 +134,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     expect(announcedWait(all[0])).toBeGreaterThan(10_000)
   })
 
-  it('does not share a lock with a suspected holder that it never met, and tells later processes to wait too', {
+  it('never holds a lock at the same time as a suspected holder that it never met, and tells later processes to wait too', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -154,7 +154,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
   })
 
   it.each([0, 60_000])(
-    'does not share a lock, with a minimum, with a holder that was split off %i ms earlier',
+    'never holds a lock at the same time as a holder that a network split cut off %i ms earlier, if `minimum` is set',
     { tags: 'simulation' },
     async (beforeMs) => {
       const { world } = await deploy(0)
@@ -170,7 +170,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     },
   )
 
-  it('does not share a lock with a split-off holder, even after every process that saw the split was replaced', {
+  it('never holds a lock at the same time as a holder behind a network split, even after every process that saw the split was replaced', {
     tags: 'simulation',
   }, async () => {
     const { world } = await deploy(0)
@@ -195,7 +195,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     [false, 'stop'],
     [false, 'exit'],
   ])(
-    'makes a departing process record its arrival at the coordinator, or warn if it cannot (database up: %s, ended by %s)',
+    "is recorded in the coordinator's database by a process that leaves, which warns if it cannot do so (database up: %s, ended by %s)",
     { tags: 'simulation' },
     async (isUp, end) => {
       const { world, coordinator, all } = await deployWithCoordinator(1)
@@ -211,7 +211,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     { release: 'this release', prepare: () => undefined, outcome: 'alone' },
     { release: 'an older release', prepare: makeOlder, outcome: 'ERR_TIMEOUT' },
   ])(
-    'does not share a lock with a holder of $release whose links stay cut',
+    'never holds a lock at the same time as a holder that runs $release and whose links stay cut',
     { tags: 'simulation' },
     async (given) => {
       const { world, all } = await deployWithCoordinator(3)
@@ -226,7 +226,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     },
   )
 
-  it('does not share a lock even if it has no link to any process with the coordinator', {
+  it('never holds a lock at the same time as another process, even if it has no link to any process that uses the coordinator', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(1)
@@ -237,7 +237,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     expect(await takeOver(newcomers[0], lease, 90_000)).toBe('alone')
   })
 
-  it('is recorded at the coordinator even if it is still joining when the last other process leaves', async () => {
+  it("is recorded in the coordinator's database even if it is still joining when the last other process leaves", async () => {
     const { world, all } = await deployWithCoordinator(1)
     const { agreement } = all[0].node.use(Leasing).backend.coordinator
     const newcomer = world.start()
@@ -248,7 +248,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     expect(agreement.record.isEstablished).toBe(false)
   })
 
-  it('keeps its lock when the coordinator is added again, even if it never had a link to the former processes', {
+  it('keeps its lock when a process with the coordinator joins later, even if it never had a link to the earlier processes', {
     tags: 'simulation',
   }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(1)
@@ -262,7 +262,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     expect(await takeOver(returning, lease, 20_000)).toBe('ERR_TIMEOUT')
   })
 
-  it('costs the other processes no lease if it has no link to them', {
+  it('does not make the other processes lose their leases if it has no link to them', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -281,7 +281,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
       stall: (holder, world) => world.after(500, () => holder.pause(200_000)),
     },
   ])(
-    'waits for the full length of a long lease whose holder $holder',
+    'waits until a long lease has fully expired if its holder $holder',
     { tags: 'simulation' },
     async ({ stall }) => {
       const { world, coordinator } = await deployWithCoordinator(2)
@@ -307,7 +307,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     expect(await takeOver(newcomer, lease, 60_000)).toBe('alone')
   })
 
-  it('gives a holder of an older release time to register its lease with the peers', {
+  it('gives a holder that runs an older hearsay version time to register its lease with the peers', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -323,7 +323,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
     expect(await newcomer.cluster.lock('y', () => 'ran', { timeoutMs: 100 })).toBe('ran')
   })
 
-  it('does not cost a holder its lease when a third process that polls for the lock briefly reserves it at the peers', {
+  it('does not make a holder lose its lease when a third process briefly reserves the same lock with the peers while polling for it', {
     tags: 'simulation',
   }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(3)
@@ -373,7 +373,7 @@ describe('in a cluster that uses a coordinator, a process that joins without it'
   })
 
   it.each([4_000, 4_500, 5_000, 5_500, 6_000, 6_500])(
-    'does not cost a holder its lease when it joins %i ms after the switch to the coordinator ended',
+    'does not make a holder lose its lease when it joins %i ms after the cluster finished switching to the coordinator',
     { tags: 'simulation' },
     async (afterMs) => {
       const { world, all } = await deploy(1)
@@ -423,12 +423,12 @@ it('a process that was paused during the switch to a coordinator does not win it
   expect(await sleeper.cluster.lock('y', () => 'ran')).toBe('ran')
 })
 
-describe('in a cluster without a coordinator, a process that joins with one', () => {
+describe('in a cluster without a coordinator, a new process that has a coordinator configured', () => {
   it.each([
     { end: 'powerOff', warnings: 1 },
     { end: 'stop', warnings: 0 },
   ])(
-    'decides claims without waiting for a recovery, and logs $warnings warnings after $end of the old process',
+    'decides claims without waiting for a recovery from lost acceptors, and logs $warnings warnings, after the old process ends by $end',
     { tags: 'simulation' },
     async ({ end, warnings }) => {
       const { world, all } = await deploy(1)
@@ -445,7 +445,7 @@ describe('in a cluster without a coordinator, a process that joins with one', ()
   )
 
   it.each([0, 2])(
-    'waits for a longer lease behind a network split to expire (%i processes replaced)',
+    'waits until the long lease of a holder behind a network split has expired (%i processes replaced)',
     { tags: 'simulation' },
     async (replaced) => {
       const { world } = await deploy(0)
@@ -465,7 +465,7 @@ describe('in a cluster without a coordinator, a process that joins with one', ()
     },
   )
 
-  it('finishes the switch to the coordinator even though it stores a lease for a process of version 0.2', async () => {
+  it('finishes switching to the coordinator even though it still stores a lease for a process that runs hearsay 0.2', async () => {
     const { world, all } = await deploy(1)
     const { node } = await world.join({ coordinator: world.coordinator() })
     const { driver, backend } = node.use(Leasing)
@@ -494,7 +494,7 @@ describe('in a cluster without a coordinator, a process that joins with one', ()
     { release: 'this release', prepare: () => undefined },
     { release: 'an older release', prepare: makeOlder },
   ])(
-    'wins no claim or lock while it has no link to the running processes of $release',
+    'wins no claim or lock while it has no link to the existing processes, which run $release',
     { tags: 'simulation' },
     async ({ prepare }) => {
       const { world, all } = await deploy(2)

@@ -27,9 +27,9 @@ const steps = Object.keys(STATES).flatMap((from) =>
   }),
 )
 
-describe('the state machine that switches leases between the peers and a coordinator, in every state and for all inputs,', () => {
+describe('the state machine that moves leases between the peers and a coordinator', () => {
   it.each(['hasVoter', 'hasUncopiedClaims', 'othersSwitch'])(
-    'asks the peers at once if %s is true',
+    'consults the peers immediately, in every state, if the input %s is true',
     (fact) => {
       expect(steps.filter((each) => each[fact] && !(each.askedBefore && each.asksPeers))).toEqual(
         [],
@@ -41,7 +41,7 @@ describe('the state machine that switches leases between the peers and a coordin
     expect(steps.filter(({ to, isRegistered }) => to === 'registered' && !isRegistered)).toEqual([])
   })
 
-  it('enters `draining` when the last process without the coordinator is gone', () => {
+  it('enters the state `draining` when the last process without the coordinator is gone', () => {
     const after = steps.filter(({ from, hasVoter }) => from.startsWith('register') && !hasVoter)
     expect(new Set(after.map(({ to }) => to))).toEqual(new Set(['draining']))
   })
@@ -58,7 +58,7 @@ describe('the state machine that switches leases between the peers and a coordin
   })
 })
 
-it('the store switch ends one lease after the crash of the last process without the coordinator is confirmed', () => {
+it('the switch to the coordinator finishes one lease duration after the last process without the coordinator is confirmed to have crashed', () => {
   const machine = new SwitchMachine(DRAIN_MS)
   const at = (now, facts = {}) => [machine.step(now, facts), machine.state]
   expect(at(0, { hasVoter: true, isRegistered: true })).toEqual([false, 'registered'])
@@ -71,7 +71,7 @@ it('the store switch ends one lease after the crash of the last process without 
   expect(machine.askedPeersAt).toBe(12_500)
 })
 
-it('a process without the coordinator keeps waiting for a blocked member while its failure is provisional', () => {
+it("a process without the coordinator keeps waiting for a blocked member until that member's failure is confirmed", () => {
   const members = new UnregisteredMembers()
   members.note(0, 'older', { condition: 'blocked', leaseMs: 15_000, newcomerMs: 0 })
   members.fail(20_000, 'older')

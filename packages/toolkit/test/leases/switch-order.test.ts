@@ -32,14 +32,14 @@ const hold = ({ cluster }, work) =>
     cluster.lock('x', (lease) => [got(lease), work(lease)][1]).catch(() => undefined)
   })
 
-describe('a contended lock while only some processes have the coordinator', () => {
+describe('a contended lock, in a cluster where only some processes use the coordinator,', () => {
   it.each([
     { calls: 'aXbYaXb', delayMs: 0 },
     { calls: 'XYXYab', delayMs: 0 },
     { calls: 'aXXXbYYa', delayMs: 0 },
     { calls: 'XYaXXb', delayMs: 150 },
   ])(
-    'is granted in the order of the calls $calls, with a coordinator $delayMs ms away',
+    'is granted in the order in which it was requested ($calls), with a delay of $delayMs ms to the coordinator',
     async ({ calls, delayMs }) => {
       const { world, coordinator, ...processes } = await halfway()
       coordinator.disturb(() => ({ delayMs, answerDelayMs: delayMs }))
@@ -68,7 +68,7 @@ describe('a contended lock while only some processes have the coordinator', () =
     expect(Math.min(...counts)).toBeGreaterThanOrEqual(20)
   })
 
-  it('is also granted to a process of version 0.5, which only polls', async () => {
+  it('is also granted to a process that runs hearsay 0.5, which only polls for it', async () => {
     const { world, coordinator, X, Y } = await halfway()
     const older = await world.join({ coordinator })
     vi.spyOn(older.node.use(Leasing).backend, 'sharesQueue', 'get').mockReturnValue(false)
@@ -89,7 +89,7 @@ describe('a contended lock while only some processes have the coordinator', () =
     { trouble: 'refuses', begin: (coordinator) => coordinator.cut() },
     { trouble: 'hangs', begin: (coordinator) => coordinator.disturb(() => ({ delayMs: 60_000 })) },
   ])(
-    'keeps circulating among the processes without the coordinator while the coordinator $trouble',
+    'keeps being granted to the processes without the coordinator while the coordinator $trouble',
     async ({ begin }) => {
       const { world, coordinator, a, b, X } = await halfway()
       const turns = contend(a, b, X)
@@ -118,7 +118,7 @@ describe('a contended lock while only some processes have the coordinator', () =
     expect(turns.length).toBeGreaterThan(90)
   })
 
-  it('is not granted to a process whose earlier work is still running after losing its lease', async () => {
+  it('is not granted to a process that lost its lease and is still running its earlier callback', async () => {
     const { world, X } = await halfway()
     const lease = await world.during(hold(X, forever))
     const next = X.cluster.lock('x', () => 'ran', { timeoutMs: 30_000 }).catch(({ code }) => code)
@@ -138,7 +138,7 @@ describe('a contended lock while only some processes have the coordinator', () =
     expect((await next) - crashedAt).toBeGreaterThan(5_400)
   })
 
-  it('stays with a holder that is late to register it with the peers, however many processes wait', async () => {
+  it('stays with a holder that is slow to register its lease with the peers, however many processes are waiting', async () => {
     const { world, all } = await deployWithCoordinator(8)
     const [holder, ...others] = all
     const lease = await world.during(hold(holder, untilAborted))

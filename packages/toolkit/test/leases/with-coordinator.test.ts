@@ -5,13 +5,13 @@ import { anHour, deploy, deployWithCoordinator, forever, Runs, untilAborted } fr
 
 const median = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1]
 
-describe('the lease length with a coordinator', () => {
+describe('a lease that is granted by a coordinator', () => {
   it.each([
     { leaseMs: undefined, ownMs: undefined, lastsMs: 8_000 },
     { leaseMs: 30_000, ownMs: undefined, lastsMs: 30_000 },
     { leaseMs: 30_000, ownMs: 12_000, lastsMs: 12_000 },
   ])(
-    'for leaseMs $leaseMs and a coordinator setting of $ownMs is $lastsMs ms',
+    "has the right duration when the cluster's leaseMs is $leaseMs and the coordinator's is $ownMs: $lastsMs ms",
     { tags: 'simulation' },
     async (given) => {
       const { world, all } = await deployWithCoordinator(2, { leaseMs: given.leaseMs }, given.ownMs)
@@ -24,7 +24,9 @@ describe('the lease length with a coordinator', () => {
     },
   )
 
-  it('lets a holder repeatedly block for 40 % of it', { tags: 'simulation' }, async () => {
+  it('is kept by a holder whose event loop repeatedly blocks for 40 % of the lease duration', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(2, { leaseMs: 30_000 })
     const work = async () => {
       await world.advance(4_000)
@@ -42,7 +44,7 @@ describe('the lease length with a coordinator', () => {
     { leaseMs: 20_000, ownMs: undefined, outageMs: 10_000, breaksConnection: false },
     { leaseMs: undefined, ownMs: 20_000, outageMs: 10_000, breaksConnection: true },
   ])(
-    'from leaseMs $leaseMs or a coordinator setting of $ownMs survives an outage of $outageMs ms at any moment',
+    "survives a coordinator outage whenever it begins (cluster's leaseMs: $leaseMs, coordinator's: $ownMs, outage: $outageMs ms)",
     { tags: 'simulation' },
     async (given) => {
       const { leaseMs, ownMs, breaksConnection } = given
@@ -60,12 +62,12 @@ describe('the lease length with a coordinator', () => {
   )
 })
 
-describe('a grant from the coordinator that is already old when it is read', () => {
+describe('a lease grant from the coordinator that a blocked process reads late', () => {
   it.each([
     { first: 'the grant', delaysMs: { acquire: 10, claim: 20, renew: 30 } },
     { first: 'the renewal', delaysMs: { renew: 10, acquire: 20, claim: 30 } },
   ])(
-    'costs a repeatedly blocking process no lease, if $first is answered first',
+    'does not make the process lose any lease while it keeps blocking, if $first is answered first',
     async ({ delaysMs }) => {
       const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs: 8_000 })
       const [process] = all
@@ -90,7 +92,7 @@ describe('a grant from the coordinator that is already old when it is read', () 
     },
   )
 
-  it('does not multiply the renewals in flight, so connections stay free for claims', async () => {
+  it('does not cause extra concurrent renewals, so that database connections stay free for claims', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs: 6_000 })
     const [{ cluster }] = all
     coordinator.disturb(({ kind }) => ({ answerDelayMs: kind === 'acquire' ? 1_600 : 300 }))
@@ -102,9 +104,9 @@ describe('a grant from the coordinator that is already old when it is read', () 
   })
 })
 
-describe('a lock at a coordinator', () => {
+describe('a lock that is granted by a coordinator', () => {
   it.each(['aaaab', 'ababab', 'aabbaabb', 'abcabccba', 'aabcaacb'])(
-    'is granted in the order of the calls, made by the processes %s',
+    'is granted in the order in which the processes %s requested it',
     { tags: 'simulation' },
     async (callers) => {
       const { world, all } = await deployWithCoordinator(3)
@@ -131,7 +133,7 @@ describe('a lock at a coordinator', () => {
     expect(await world.during(all[1].cluster.lock('x', () => turns))).toBe(300)
   })
 
-  it('is not delayed by a process whose work still runs after losing its lease', async () => {
+  it('is not delayed by a process that lost its lease and is still running its callback', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     void all[0].cluster.lock('x', forever)
     await world.advance(100)
@@ -169,7 +171,7 @@ describe('when a lease holder with a coordinator exits', () => {
     expect(world.now - before).toBeLessThan(100)
   })
 
-  it('and no other process runs, the next process gets its lock at once', async () => {
+  it('the next process to start gets its lock at once, even if no other process was running', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(1)
     void all[0].cluster.lock('x', forever)
     await world.advance(100)
@@ -216,7 +218,7 @@ describe('when a lease holder with a coordinator exits', () => {
     expect(await ran).toBeGreaterThan(endedAt + 1_000)
   })
 
-  it('through leave() with its work still running, its lease is left to expire', async () => {
+  it('its lease is left to expire if it called leave() while its lock callback was still running', async () => {
     const { world, all } = await deployWithCoordinator(2, { drainTimeoutMs: 1_000 })
     void all[0].cluster.lock('x', forever)
     await world.advance(100)
@@ -292,7 +294,7 @@ it.each([
   },
   { fault: 'ignores', since: 'now', statement: { delayMs: Infinity }, agoMs: 0, mostMs: 1_500 },
 ])(
-  'a singleton does not wait for a successor whose requests the coordinator $fault (outage since: $since)',
+  "a singleton's move is not held up by a candidate process whose requests the coordinator $fault (outage since: $since)",
   { tags: 'simulation' },
   async (given) => {
     const { world, coordinator, all } = await deployWithCoordinator(3)

@@ -39,19 +39,22 @@ async function serve() {
   return { world, clock, warnings, request, stop }
 }
 
-describe('an HTTP handler whose client has disconnected', () => {
+describe('during a shutdown, an HTTP handler whose client has disconnected', () => {
   it.each([
     [2_000, [5, 18]],
     [10_000, [5, 10]],
     [20_000, [0, 0]],
-  ])('%i ms before the signal delays the hooks and the exit by %j s', async (agoMs, seconds) => {
-    const { world, request, stop } = await serve()
-    request().cancel()
-    await world.advance(agoMs)
-    expect(await stop()).toEqual(seconds)
-  })
+  ])(
+    'and did so %i ms before the signal delays the shutdown hooks and the exit by %j s respectively',
+    async (agoMs, seconds) => {
+      const { world, request, stop } = await serve()
+      request().cancel()
+      await world.advance(agoMs)
+      expect(await stop()).toEqual(seconds)
+    },
+  )
 
-  it('after the signal gets 5 s from the disconnect to finish, and is named in a warning during the final wait', async () => {
+  it('gets 5 s to finish if the client disconnected after the signal, and is named in a warning before the process exits', async () => {
     const { clock, warnings, request, stop } = await serve()
     clock.after(7_000, request().cancel)
     let logged: string[] = []
@@ -63,13 +66,16 @@ describe('an HTTP handler whose client has disconnected', () => {
   it.each([
     [3_000, [3, 3]],
     [9_000, [5, 9]],
-  ])('and that ends after %i ms delays the hooks and the exit by %j s', async (endMs, seconds) => {
-    const { clock, request, stop } = await serve()
-    const { response, cancel } = request()
-    cancel()
-    clock.after(endMs, () => response.end())
-    expect(await stop()).toEqual(seconds)
-  })
+  ])(
+    'and that finishes after %i ms delays the shutdown hooks and the exit by %j s respectively',
+    async (endMs, seconds) => {
+      const { clock, request, stop } = await serve()
+      const { response, cancel } = request()
+      cancel()
+      clock.after(endMs, () => response.end())
+      expect(await stop()).toEqual(seconds)
+    },
+  )
 
   it.each([
     ['adds nothing to a delay of 5 s', [{}, 5_000], [5, 20]],
@@ -86,7 +92,7 @@ it.each([
   ['an event', '420["buy"]', 5],
   ['a heartbeat', '3', 0],
 ])(
-  'a Socket.IO long poll that follows %s (%s) delays the shutdown by %i s',
+  'a pending Socket.IO long poll, after its client has sent %s (%s), delays the shutdown by %i s',
   async (_, body, seconds) => {
     const { warnings, request, stop } = await serve()
     request(POLL)
@@ -98,12 +104,15 @@ it.each([
 it.each([
   ['a file watcher', 2, { isWatcher: true }],
   ['Ctrl-C', 20, {}],
-])('%s cuts off a running request after %i s, with one warning', async (_, seconds, sender) => {
-  const { warnings, request, stop } = await serve()
-  request()
-  expect(await stop(sender, 0, true)).toEqual([seconds, seconds])
-  expect(warnings).toEqual([expect.stringContaining('still running: "GET /search".')])
-})
+])(
+  'a shutdown triggered by %s cuts off a running request after %i s, and warns once',
+  async (_, seconds, sender) => {
+    const { warnings, request, stop } = await serve()
+    request()
+    expect(await stop(sender, 0, true)).toEqual([seconds, seconds])
+    expect(warnings).toEqual([expect.stringContaining('still running: "GET /search".')])
+  },
+)
 
 it.each([
   ['SIGINT', { pm_id: '0' }, 0],
@@ -114,7 +123,7 @@ it.each([
   ['SIGTERM', { pm_id: '0' }, 5],
   ['SIGINT', {}, 5],
 ])(
-  'after %s with the PM2 variables %j, a configured delay of 5 s lasts %i s',
+  'on %s with the PM2 variables %j and `delayMs: 5000`, shutdown waits %i s',
   async (signal, env, seconds) => {
     const { warnings, stop } = await serve()
     expect(await stop(senderOf(signal, env), 5_000)).toEqual([seconds, seconds])

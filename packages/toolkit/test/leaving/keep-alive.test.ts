@@ -18,7 +18,7 @@ function open(isAlone = false) {
   return { keepAlive, isKept: () => timers.some((timer) => timer.hasRef()) }
 }
 
-it('a process that is asked to end waits for its work, and not for its subscriptions', async () => {
+it('a process that is asked to stop stays alive for its running work, but not for its subscriptions', async () => {
   const { keepAlive, isKept } = open()
   keepAlive.hold()
   expect(isKept()).toBe(true)
@@ -33,7 +33,7 @@ it('a process that is asked to end waits for its work, and not for its subscript
   expect(isKept()).toBe(false)
 })
 
-it('subscriptions keep a process without discovery alive only after a peer has appeared', () => {
+it('in a process without peer discovery, subscriptions keep the event loop alive only after a peer has appeared', () => {
   const { keepAlive, isKept } = open(true)
   keepAlive.hold()
   expect(isKept()).toBe(false)

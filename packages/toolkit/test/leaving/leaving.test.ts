@@ -34,7 +34,7 @@ describe('a leaving process', () => {
     expect(await wait({ endMs, finishes, patienceMs })).toEqual(expected)
   })
 
-  it('finishes draining in the gap between two consecutive locks', async () => {
+  it('finishes draining between the release of one lock and the acquisition of the next', async () => {
     const { world, all } = await deploy(1)
     const [{ cluster, node }] = all
     let isLooping = true
@@ -50,7 +50,7 @@ describe('a leaving process', () => {
     await world.during(looping)
   })
 
-  it('reports lost state once, although both SIGTERM and leave() run a handover', async () => {
+  it('warns only once about state that it could not hand over, although both SIGTERM and leave() attempt the handover', async () => {
     const { world, all } = await deploy(2)
     const limiter = all[0].cluster.limiter('logins', { limit: 1, windowMs: 3_600_000 })
     await Promise.all(Array.from({ length: 20 }, (_, user) => limiter.take(`${user}`)))
@@ -60,8 +60,8 @@ describe('a leaving process', () => {
   })
 })
 
-describe('the successors of a leaving process', () => {
-  it('are the staying processes in order of age, followed by processes that are still joining', {
+describe('the processes to which a leaving process hands over its state', () => {
+  it('are those that stay, in order of age, followed by those that are still joining', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -79,7 +79,7 @@ describe('the successors of a leaving process', () => {
     expect(view.successors()).toEqual([youngest.name])
   })
 
-  it('do not exist when all processes leave at once, which is quick and causes no warning', {
+  it('are not waited for when all processes leave at once, so leaving is quick and causes no warning', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -112,7 +112,7 @@ describe('a process that calls leave()', () => {
     return { world, process: all[0], calls }
   }
 
-  it("stops owning keys once the time for draining is over, and finishes leaving even if its features' hooks hang or throw", async () => {
+  it("is no longer assigned keys once the time for draining is over, and finishes leaving even if its features' hooks hang or throw", async () => {
     const { world, process, calls } = await withFeature({
       drain: () => new Promise(() => undefined),
       handOver: () => Promise.reject(new Error('Broken.')),

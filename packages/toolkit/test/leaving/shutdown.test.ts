@@ -14,7 +14,7 @@ function signal({ cluster, node }, plan = {}, isHurried = false) {
   return node.use(Shutdown).run('planned')
 }
 
-it('a shutdown runs each phase once and the handover twice, even if its hooks call leave()', async () => {
+it('a shutdown runs each phase once and hands over its state twice, even if its hooks call leave()', async () => {
   const { world, all } = await deploy(2, options)
   const [{ cluster, node }] = all
   const calls = []
@@ -28,7 +28,7 @@ it('a shutdown runs each phase once and the handover twice, even if its hooks ca
   )
 })
 
-it('leave() disconnects clients only after a lock that was taken since the signal has finished', async () => {
+it('leave() waits for a lock that was acquired after the shutdown signal to be released before it disconnects clients', async () => {
   const { world, all } = await deploy(2, options)
   const [{ cluster, node }] = all
   const steps = []
@@ -53,7 +53,7 @@ describe('an SSE response that may be relaying an endless stream', () => {
     return { world, shutdown, socket, warnings }
   }
 
-  it('is named in a warning when it is cut off so that a framework can close', async () => {
+  it('is named in a warning when the shutdown cuts it off to let the web framework close', async () => {
     const { world, shutdown, socket, warnings } = await withReader()
     shutdown.keepCuttingSubscriptions()
     await world.advance(19_000)
@@ -63,7 +63,7 @@ describe('an SSE response that may be relaying an endless stream', () => {
     expect(warnings).toEqual([expect.stringContaining('still running: "GET /events"')])
   })
 
-  it('does not hold up Ctrl-C', async () => {
+  it('does not delay a shutdown by Ctrl-C', async () => {
     const { shutdown } = await withReader()
     expect(shutdown.isServing).toBe(true)
     shutdown.signalled(true, false)
@@ -71,7 +71,7 @@ describe('an SSE response that may be relaying an endless stream', () => {
   })
 })
 
-describe('during the shutdown delay, objects', () => {
+describe("during the shutdown's delayMs, distributed objects", () => {
   async function withCounters(count) {
     const { world, all } = await deploy(count, options)
     const saved = new Map()
@@ -104,7 +104,7 @@ describe('during the shutdown delay, objects', () => {
     expect(all[0].node.phase).toBe('ready')
   })
 
-  it('keep their lease for a call that needs drainTimeoutMs after the delay', {
+  it('keep their lease while a call runs through the delay and on into drainTimeoutMs', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(2, { drainTimeoutMs: 5_000 })
@@ -182,7 +182,7 @@ describe('the warning about losing the last copy of shared state', () => {
   })
 })
 
-it("a process that has left does not warn about a gap on an adapter's topic", async () => {
+it("a process that has left does not warn about missed messages on an adapter's topic", async () => {
   const { world, all } = await deploy(1)
   const [{ cluster, node, warnings }] = all
   const topic = node.use(Topics).get('hearsay:adapter')

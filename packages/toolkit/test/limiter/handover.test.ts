@@ -20,7 +20,7 @@ const blocked = async (cluster: Cluster, count = 200) =>
   (await each(count, (user) => at(cluster).get(user))).filter((one) => one?.remainingPoints === 0)
     .length
 
-it('rate limit blocks survive scaling and a rolling deploy, and deleted blocks stay deleted', async () => {
+it('keys that a rate limiter has blocked stay blocked through scaling and a rolling deploy, and unblocked keys stay unblocked', async () => {
   const { network, members } = await virtualCluster(2)
   const [a, b] = members
   await block(a)
@@ -73,7 +73,7 @@ it('every rate limit count stays exact while processes join and leave under traf
 })
 
 it.each([500, 30_000])(
-  'rate limit blocks and deletions reach a key owner that was cut off for %i ms',
+  'blocking or deleting a rate limit key takes effect in the process that owns the key, even if it was cut off for %i ms',
   async (outageMs) => {
     const { network, members } = await virtualCluster(2)
     const [a, b] = members
@@ -101,7 +101,7 @@ it('a leaving process warns if it cannot hand over its rate limit counts, but th
   ])
 })
 
-it('when a process joins, the existing processes send no handover announcements to each other', async () => {
+it('when a process joins, the existing processes do not announce handovers of rate limit counts to each other', async () => {
   await using world = new Deployment(1)
   const all = []
   while (all.length < 4) all.push(await world.join())
@@ -121,7 +121,7 @@ it('when a process joins, the existing processes send no handover announcements 
   }
 })
 
-it("limiter.take() answers within 100 ms even while its process is closing the link to the key's blocked owner", async () => {
+it('limiter.take() answers within 100 ms even while its process is closing the link to the stalled process that owns the key', async () => {
   await using world = new Deployment(1)
   const [caller, owner] = [await world.join(), await world.join()]
   const limiter = caller.cluster.limiter('logins', { limit: 5, windowMs: 60_000 })

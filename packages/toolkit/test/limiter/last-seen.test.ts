@@ -42,7 +42,7 @@ async function start(host, size = 3, machine = {}, options = {}) {
   return { world, all, join, passed, tryAt, useUp }
 }
 
-it('a process sets aside at most its own share of a rate limit for unanswered take() calls, even across several requests', async () => {
+it('a process reserves no more than its own share of a rate limit for take() calls that are awaiting an answer, even across several batches', async () => {
   const { all } = await start(hosts['cluster.limiter'], 1)
   const { clock, memory } = all[0].node
   const seen = new LastSeen(clock, memory.shares.limiters)
@@ -54,164 +54,170 @@ it('a process sets aside at most its own share of a rate limit for unanswered ta
   expect(seen.hold([take, take], 3).takes).toHaveLength(1)
 })
 
-describe.each(Object.entries(hosts))('a rate limit through %s', (name, host) => {
-  /** Longer than a take waits. */
-  const stallMs = name.includes('nest') ? 700 : 120
+describe.each(Object.entries(hosts))(
+  "a rate limit that is enforced through %s, where one process owns each key's count,",
+  (name, host) => {
+    /** Longer than a take waits. */
+    const stallMs = name.includes('nest') ? 700 : 120
 
-  it('allows less than twice the limit, however often the processes stall', async () => {
-    const { world, all, passed, tryAt } = await start(host)
-    for (const round of range(15)) {
-      const stalled = all[round % 3]
-      stalled.block(stallMs)
-      for (const other of all) if (other !== stalled) void tryAt([other])
-      await world.advance(stallMs + 30)
-      await tryAt([all[(round + 1) % 3]])
-    }
-    expect(Math.min(...passed)).toBeGreaterThanOrEqual(NEVER_EARLY.includes(name) ? LIMIT : 1)
-    expect(Math.max(...passed)).toBeLessThan(2 * LIMIT)
-  })
+    it('allows less than twice the limit, however often the processes stall', async () => {
+      const { world, all, passed, tryAt } = await start(host)
+      for (const round of range(15)) {
+        const stalled = all[round % 3]
+        stalled.block(stallMs)
+        for (const other of all) if (other !== stalled) void tryAt([other])
+        await world.advance(stallMs + 30)
+        await tryAt([all[(round + 1) % 3]])
+      }
+      expect(Math.min(...passed)).toBeGreaterThanOrEqual(NEVER_EARLY.includes(name) ? LIMIT : 1)
+      expect(Math.max(...passed)).toBeLessThan(2 * LIMIT)
+    })
 
-  it('allows one limit in total when several processes count a burst without the owner', async () => {
-    const { world, all, passed, tryAt } = await start(host, 7)
-    all[0].block(stallMs)
-    all[1].block(stallMs)
-    await tryAt(all.slice(2), LIMIT)
-    await world.advance(stallMs)
-    await tryAt(all)
-    expect(new Set(passed)).toEqual(new Set([LIMIT]))
-  })
-
-  it('refuses a client that has used up its limit in another process, while the owner is stalled', async () => {
-    const { world, all, tryAt, useUp } = await start(host)
-    await useUp(all[0])
-    for (const process of all) {
-      for (const other of all) if (other !== process) other.block(stallMs)
-      expect(await tryAt([process])).toBe(0)
+    it("allows exactly the limit in total when a burst reaches several processes while the key's owner is stalled", async () => {
+      const { world, all, passed, tryAt } = await start(host, 7)
+      all[0].block(stallMs)
+      all[1].block(stallMs)
+      await tryAt(all.slice(2), LIMIT)
       await world.advance(stallMs)
-    }
-  })
+      await tryAt(all)
+      expect(new Set(passed)).toEqual(new Set([LIMIT]))
+    })
 
-  it('refuses a client that used up its limit before this process joined, while the owner is stalled', async () => {
-    const { world, all, join, tryAt, useUp } = await start(host)
-    await useUp(all[0])
-    const newcomer = await join()
-    await world.advance(100)
-    for (const other of all) other.block(stallMs)
-    expect(await tryAt([newcomer])).toBe(0)
-  })
+    it("refuses a client that has used up its limit in another process, while the key's owner is stalled", async () => {
+      const { world, all, tryAt, useUp } = await start(host)
+      await useUp(all[0])
+      for (const process of all) {
+        for (const other of all) if (other !== process) other.block(stallMs)
+        expect(await tryAt([process])).toBe(0)
+        await world.advance(stallMs)
+      }
+    })
 
-  it('keeps refusing a client through two crashes, a deploy and another crash', async () => {
-    const { world, all, join, tryAt, useUp } = await start(host)
-    await useUp(all[0])
-    all[0].crash()
-    await world.advance(1_000)
-    all[1].powerOff()
-    await world.advance(30_000)
-    const fresh = [await join(), await join()]
-    await world.during(all[2].stop())
-    fresh[0].crash()
-    for (const _ of range(4)) {
-      expect(await tryAt([fresh[1]])).toBe(0)
-      await world.advance(150)
-    }
-  })
+    it("refuses a client that used up its limit before this process joined, while the key's owner is stalled", async () => {
+      const { world, all, join, tryAt, useUp } = await start(host)
+      await useUp(all[0])
+      const newcomer = await join()
+      await world.advance(100)
+      for (const other of all) other.block(stallMs)
+      expect(await tryAt([newcomer])).toBe(0)
+    })
 
-  it('keeps refusing a client while the owner is considered failed, and after it returns', async () => {
-    const { world, all, tryAt, useUp } = await start(host)
-    await useUp(all[0])
-    const heal = world.partition([all[0]], all.slice(1))
-    await world.advance(20_000)
-    expect(all[1].cluster.members).toHaveLength(2)
-    expect(await tryAt(all)).toBe(0)
-    heal()
-    await world.advance(20_000)
-    expect(await tryAt(all)).toBe(0)
-  })
+    it('keeps refusing a client through two crashes, a deploy and another crash', async () => {
+      const { world, all, join, tryAt, useUp } = await start(host)
+      await useUp(all[0])
+      all[0].crash()
+      await world.advance(1_000)
+      all[1].powerOff()
+      await world.advance(30_000)
+      const fresh = [await join(), await join()]
+      await world.during(all[2].stop())
+      fresh[0].crash()
+      for (const _ of range(4)) {
+        expect(await tryAt([fresh[1]])).toBe(0)
+        await world.advance(150)
+      }
+    })
 
-  it('keeps refusing a client when a new process crashes with the keys that it has taken over', async () => {
-    const { world, all, join, tryAt, useUp } = await start(host, 1)
-    await useUp(all[0])
-    const newcomer = await join()
-    await world.advance(2_000)
-    newcomer.crash()
-    await world.advance(10_000)
-    expect(await tryAt(all)).toBe(0)
-  })
+    it("keeps refusing a client while the key's owner is considered failed, and after the owner returns", async () => {
+      const { world, all, tryAt, useUp } = await start(host)
+      await useUp(all[0])
+      const heal = world.partition([all[0]], all.slice(1))
+      await world.advance(20_000)
+      expect(all[1].cluster.members).toHaveLength(2)
+      expect(await tryAt(all)).toBe(0)
+      heal()
+      await world.advance(20_000)
+      expect(await tryAt(all)).toBe(0)
+    })
 
-  it('continues from the last seen count after the owner crashes', async () => {
-    const { world, all, tryAt } = await start(host)
-    await tryAt([all[1]], 3)
-    all[0].crash()
-    await world.advance(10_000)
-    expect(await tryAt([all[2]], LIMIT)).toBe(2 * keys.length)
-  })
+    it("keeps refusing a client when a new process takes over the client's key and then crashes", async () => {
+      const { world, all, join, tryAt, useUp } = await start(host, 1)
+      await useUp(all[0])
+      const newcomer = await join()
+      await world.advance(2_000)
+      newcomer.crash()
+      await world.advance(10_000)
+      expect(await tryAt(all)).toBe(0)
+    })
 
-  it('does not restore a count that was reset, when the owner stalls or crashes', async () => {
-    const { world, all, tryAt, useUp } = await start(host)
-    await useUp(all[1])
-    await tryAt(all)
-    await world.during(Promise.all(keys.map((key) => all[2].limits.reset(key))))
-    await world.advance(100)
-    all[0].block(stallMs)
-    expect(await tryAt([all[1]])).toBe(keys.length)
-    await world.advance(stallMs)
-    all[0].crash()
-    await world.advance(10_000)
-    expect(await tryAt([all[2]], LIMIT)).toBe((LIMIT - 1) * keys.length)
-  })
+    it("continues from the last count that other processes saw after the key's owner crashes", async () => {
+      const { world, all, tryAt } = await start(host)
+      await tryAt([all[1]], 3)
+      all[0].crash()
+      await world.advance(10_000)
+      expect(await tryAt([all[2]], LIMIT)).toBe(2 * keys.length)
+    })
 
-  it('admits a client again after a reset, even if the owner crashes right afterwards', async () => {
-    const { world, all, tryAt, useUp } = await start(host)
-    await useUp(all[1])
-    await world.during(Promise.all(keys.map((key) => all[2].limits.reset(key))))
-    all[0].crash()
-    await world.advance(10_000)
-    expect(await tryAt([all[1]], LIMIT)).toBe(LIMIT * keys.length)
-  })
+    it("does not restore a count that was reset when the key's owner stalls or crashes", async () => {
+      const { world, all, tryAt, useUp } = await start(host)
+      await useUp(all[1])
+      await tryAt(all)
+      await world.during(Promise.all(keys.map((key) => all[2].limits.reset(key))))
+      await world.advance(100)
+      all[0].block(stallMs)
+      expect(await tryAt([all[1]])).toBe(keys.length)
+      await world.advance(stallMs)
+      all[0].crash()
+      await world.advance(10_000)
+      expect(await tryAt([all[2]], LIMIT)).toBe((LIMIT - 1) * keys.length)
+    })
 
-  it('counts no request twice when a blocked owner loses its keys and then reads the request', async () => {
-    const { world, all, passed, tryAt } = await start(host)
-    all[0].block(15_000)
-    await tryAt([all[1]])
-    await world.advance(25_000)
-    await tryAt([all[2]], LIMIT)
-    expect(new Set(passed)).toEqual(new Set([LIMIT]))
-  })
-})
+    it("admits a client again after a reset, even if the key's owner crashes right afterwards", async () => {
+      const { world, all, tryAt, useUp } = await start(host)
+      await useUp(all[1])
+      await world.during(Promise.all(keys.map((key) => all[2].limits.reset(key))))
+      all[0].crash()
+      await world.advance(10_000)
+      expect(await tryAt([all[1]], LIMIT)).toBe(LIMIT * keys.length)
+    })
 
-describe.each(NEVER_EARLY)('%s, after the owner stalled late in a window,', (name) => {
-  const inNextWindow = async () => {
-    const started = await start((cluster) => hosts[name](cluster, LIMIT, 10_000))
-    const { world, all, tryAt } = started
-    await tryAt([all[0]])
-    await world.advance(8_000)
-    all[0].block(120)
-    await tryAt([all[1]], 3)
-    await world.advance(3_000)
-    return started
-  }
+    it('does not count a request twice when a stalled owner reads it only after its keys have moved to another process', async () => {
+      const { world, all, passed, tryAt } = await start(host)
+      all[0].block(15_000)
+      await tryAt([all[1]])
+      await world.advance(25_000)
+      await tryAt([all[2]], LIMIT)
+      expect(new Set(passed)).toEqual(new Set([LIMIT]))
+    })
+  },
+)
 
-  it.each([
-    ['counted requests locally', 1],
-    ['only heard of those requests', 2],
-  ])(
-    'allows the full limit of the next window during another stall, in a process that %s',
-    async (_, index) => {
-      const { all, tryAt } = await inNextWindow()
+describe.each(NEVER_EARLY)(
+  'with %s, after the process that owns a key stalled near the end of a rate limit window,',
+  (name) => {
+    const inNextWindow = async () => {
+      const started = await start((cluster) => hosts[name](cluster, LIMIT, 10_000))
+      const { world, all, tryAt } = started
+      await tryAt([all[0]])
+      await world.advance(8_000)
       all[0].block(120)
-      expect(await tryAt([all[index]], LIMIT + 1)).toBe(LIMIT * keys.length)
-    },
-  )
+      await tryAt([all[1]], 3)
+      await world.advance(3_000)
+      return started
+    }
 
-  it('allows the full limit of the next window after a deploy', async () => {
-    const { world, all, tryAt } = await inNextWindow()
-    await world.during(all[0].stop())
-    expect(await tryAt([all[2]], LIMIT + 1)).toBe(LIMIT * keys.length)
-  })
-})
+    it.each([
+      ['counted requests locally', 1],
+      ['only heard of those requests', 2],
+    ])(
+      'the next window allows the full limit during another stall, in a process that %s',
+      async (_, index) => {
+        const { all, tryAt } = await inNextWindow()
+        all[0].block(120)
+        expect(await tryAt([all[index]], LIMIT + 1)).toBe(LIMIT * keys.length)
+      },
+    )
+
+    it('the next window allows the full limit after a deploy', async () => {
+      const { world, all, tryAt } = await inNextWindow()
+      await world.during(all[0].stop())
+      expect(await tryAt([all[2]], LIMIT + 1)).toBe(LIMIT * keys.length)
+    })
+  },
+)
 
 it.each(['set', 'extend'])(
-  'correcting the estimated end of a rate limit window keeps an end that a later %s has set',
+  'correcting the estimated end of a rate limit window does not overwrite the end that a later %s operation has set',
   async (operation) => {
     const { all } = await start(hosts['cluster.limiter'], 1)
     const { clock, memory } = all[0].node
@@ -224,7 +230,7 @@ it.each(['set', 'extend'])(
   },
 )
 
-it("a process later sends a rate limit key's owner the count of the take() calls that never reached that owner", async () => {
+it('take() calls that never reached the process that owns the rate limit key are reported to that process later', async () => {
   const { world, all, passed, tryAt } = await start(hosts['express-rate-limit'], 2)
   const { links } = all[1].node
   const { request, canReach } = links
@@ -240,7 +246,7 @@ it("a process later sends a rate limit key's owner the count of the take() calls
   expect(new Set(passed)).toEqual(new Set([LIMIT]))
 })
 
-it("refunded requests never count against a client, however often the key's owner stalls", async () => {
+it("refunded requests never count against a client's rate limit, however often the process that owns the key stalls", async () => {
   const open = (cluster) => new ExpressStore('refunds', { cluster })
   const { world, all } = await start(open)
   const each = (call) => world.during(Promise.all(keys.map(call)))
@@ -255,11 +261,11 @@ it("refunded requests never count against a client, however often the key's owne
   }
 })
 
-describe('rate limits with a small heap', () => {
+describe('rate limiters in a process with a small heap', () => {
   const machine = { heapBytes: 8 * 2 ** 20 }
   const flexible = (cluster) => new RateLimiterHearsay({ cluster, points: LIMIT, duration: 900 })
 
-  it('evict no counts because of deleted keys, and do not report those as keys', async () => {
+  it('do not evict counts to make room for deleted keys, and do not report deleted keys as keys', async () => {
     const { world, all } = await start(flexible, 1, machine)
     const [{ limits, cluster, warnings }] = all
     for (const key of keys) await world.during(limits.penalty(key, LIMIT))
@@ -273,7 +279,7 @@ describe('rate limits with a small heap', () => {
     expect([warnings, cluster.health().reasons]).toEqual([[], []])
   })
 
-  it('keep the last seen counts during a flood of new keys', async () => {
+  it("keep their cached copies of other processes' counts during a flood of new keys", async () => {
     const { world, all, tryAt } = await start(hosts['express-rate-limit'], 2, machine)
     await tryAt([all[1]], 3)
     await world.during(Promise.all(range(3_000).map((user) => all[1].limits.passes(user))))
@@ -296,9 +302,9 @@ describe('rate limits with a small heap', () => {
   })
 })
 
-describe.each(Object.entries(hosts))('a rate limit through %s', (name, host) => {
+describe.each(Object.entries(hosts))('a rate limit that is enforced through %s', (name, host) => {
   it.each(['block', 'pause'])(
-    'keeps refusing a client after a %s during which the owner restarted under the same name',
+    "keeps refusing a client after a %s during which the key's owner restarted under the same name",
     async (stall) => {
       const { world, all, join, tryAt, useUp } = await start(host, 2)
       await useUp(all[1])
@@ -326,7 +332,7 @@ describe.each(Object.entries(hosts))('a rate limit through %s', (name, host) => 
   })
 })
 
-it("a cached rate limit count prefers the count from when this process owned the key to peers' unanswered calls, and the owner's answer to both", async () => {
+it("a cached rate limit count is taken from the key's owner if it has answered, otherwise from when this process owned the key, and only then from peers' unanswered calls", async () => {
   const { all } = await start(hosts['cluster.limiter'], 1)
   const { clock, memory } = all[0].node
   const seen = new LastSeen(clock, memory.shares.limiters)
@@ -350,7 +356,7 @@ it('a rate limit reset is not undone by a count that a leaving process has yet t
   expect(await tryAt([all[0]])).toBe(keys.length)
 })
 
-it("while the version of the key's owner is unknown, a limiter refuses only the keys that have used up their limits", async () => {
+it("while a process does not know which hearsay version a key's owner runs, its limiter refuses only the keys that have used up their limits", async () => {
   const { world, all, useUp } = await start(hosts['cluster.limiter'], 2)
   await useUp(all[1])
   all[1].node.use(Limiters).counts.entries.sweep(Number.POSITIVE_INFINITY, keys.length)
@@ -362,7 +368,7 @@ it("while the version of the key's owner is unknown, a limiter refuses only the 
   expect(await world.during(Promise.all(tries))).toEqual(expected)
 })
 
-it('with fewer processes than `minimum` and a peer on an earlier release, a process keeps all its rate limit counts locally', async () => {
+it('a process keeps all its rate limit counts locally if fewer than `minimum` processes are present and a peer runs an older hearsay version', async () => {
   const { all, useUp } = await start(hosts['cluster.limiter'], 2, {}, { minimum: 3 })
   const { peers, counts } = all[0].node.use(Limiters)
   peers.isEarlierRelease = (name) => name === all[1].name
@@ -370,7 +376,7 @@ it('with fewer processes than `minimum` and a peer on an earlier release, a proc
   expect([counts.size, peers.progress.unsettled]).toEqual([keys.length, []])
 })
 
-describe('a rate limit block that was set while the owner was stalled', () => {
+describe('a rate limit key that was blocked while the process that owns it was stalled', () => {
   const flexible = (cluster) => new RateLimiterHearsay({ cluster, points: LIMIT, duration: 900 })
   const begin = async (afterMs) => {
     const { world, all } = await start(flexible)
@@ -387,7 +393,7 @@ describe('a rate limit block that was set while the owner was stalled', () => {
   const cases = [1, 2].flatMap((index) => [0, 500].map((afterMs) => [index, afterMs]))
 
   it.each(cases)(
-    'is cleared by a later reset in process %i (after %i ms)',
+    'is unblocked by a later reset in process %i (after %i ms)',
     async (index, afterMs) => {
       const { world, all, each, countsInStall } = await begin(afterMs)
       all[0].block(120)
@@ -400,7 +406,7 @@ describe('a rate limit block that was set while the owner was stalled', () => {
   )
 
   it.each(cases)(
-    'is not cleared by an earlier reset in process %i (after %i ms)',
+    'is not unblocked by an earlier reset in process %i (after %i ms)',
     async (index, afterMs) => {
       const { world, all, each, countsInStall } = await begin(afterMs)
       all[0].block(150)
@@ -415,7 +421,7 @@ describe('a rate limit block that was set while the owner was stalled', () => {
 })
 
 it.each(NEVER_EARLY)(
-  "%s allows the last request within the limit even if the owner's answer to it is lost",
+  '%s allows the last request within the limit even if the answer from the process that owns the key is lost',
   async (name) => {
     const { world, all, tryAt } = await start(hosts[name], 2)
     await tryAt([all[1]], LIMIT - 1)
@@ -433,7 +439,7 @@ it.each(NEVER_EARLY)(
 
 // rate-limiter-flexible blocks such a key, which its owner then refuses by itself.
 describe.each(['express-rate-limit', '@fastify/rate-limit'])(
-  '%s, when a client uses up its limit while the owner is stalled,',
+  'with %s, when a client uses up its limit while the process that owns its key is stalled,',
   (name) => {
     const usedUp = async () => {
       const started = await start(hosts[name])
@@ -452,18 +458,18 @@ describe.each(['express-rate-limit', '@fastify/rate-limit'])(
       return started
     }
 
-    it('keeps refusing the client while the owner works through its backlog', async () => {
+    it('the client is still refused while that process works through its backlog', async () => {
       const { all, tryAt } = await usedUp()
       expect(await tryAt([all[1]], 2)).toBe(0)
     })
 
-    it("trusts the owner's answers again afterwards", async () => {
+    it('the answers of that process are trusted again afterwards', async () => {
       const { all, tryAt } = await usedUp()
       await tryAt([all[1]])
       expect(await tryAt([all[1]])).toBeGreaterThan(0)
     })
 
-    it('allows the full limit after a reset', async () => {
+    it('the client gets the full limit after a reset', async () => {
       const { world, all, tryAt } = await usedUp()
       await world.advance(100)
       await world.during(Promise.all(keys.map((key) => all[0].limits.reset(key))))

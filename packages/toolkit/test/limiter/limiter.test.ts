@@ -79,7 +79,7 @@ describe('a limiter', () => {
     )
   })
 
-  it('allows each process its share of the limit while the owner does not answer', async () => {
+  it('lets each process allow its share of the limit while the process that owns the key does not answer', async () => {
     const processes = new Processes({ limit: 9, windowMs: 1_000 })
     processes.answers = false
     const allowed = [0, 0, 0, 0]
@@ -91,7 +91,7 @@ describe('a limiter', () => {
     expect(await processes.take(1, 'first time', 5)).toMatchObject({ allowed: true })
   })
 
-  it('refuses a key from its cache, without asking the owner, until the window ends', async () => {
+  it('refuses an exhausted key from its local cache until the window ends, without asking the process that owns the key', async () => {
     const processes = new Processes({ limit: 5, windowMs: 1_000 })
     const take = async (cost: number): Promise<readonly [boolean | undefined, number]> => {
       const before = processes.asked
@@ -114,7 +114,7 @@ describe('a limiter', () => {
     ])
   })
 
-  it('rechecks a refused key with the owner once a second, only while it may have missed a reset', async () => {
+  it("asks a refused key's owner about the key again once a second, but only while it may have missed a reset", async () => {
     const processes = new Processes({ limit: 1, windowMs: 60_000 })
     await processes.take(0, 'ann')
     const allowed = new Set()
@@ -216,7 +216,7 @@ describe('the codec for a batch of limiter.take() calls', () => {
     )
   })
 
-  it('preserves the calls and their order, and the results too', () => {
+  it('preserves the calls, their order and their results', () => {
     fc.assert(
       fc.property(fc.array(take), (takes) => {
         expect(decodeCount(wire.takes, encode(wire.numberedTakes, takes, 'view'))).toEqual({
@@ -238,7 +238,7 @@ describe('the codec for a batch of limiter.take() calls', () => {
 })
 
 describe('a rate limit window', () => {
-  it('keeps the length that its first take() gave it, until a `set` starts a new window', () => {
+  it('keeps the length that its first take() gave it, until a `set` operation starts a new window', () => {
     let now = -100
     const clock = { now: () => now, wallNow: () => now }
     const counts = new Counts(clock, nodeParts(clock).memory.shares.limiters)
@@ -277,7 +277,7 @@ describe('the limiters of several processes', () => {
     expect(sum('keys')).toBe(0)
   })
 
-  it('count at the owner, and fall back to counting locally after 50 ms without an answer', async () => {
+  it('count each key in the process that owns it, and fall back to counting locally after 50 ms without an answer', async () => {
     const { network, members } = await virtualCluster(2)
     const other = members.find((each) => !each.owns('l\nx'))
     const limiter = other.limiter('l', { limit: 4, windowMs: 60_000 })

@@ -34,7 +34,7 @@ describe.each([
   ['restore', 'owner'],
   ['notice', 'third'],
 ])(
-  'an outdated "%s" message that reaches the %s process after a rate limit reset',
+  'an outdated "%s" message that arrives after a rate limit was reset (receiving process: %s)',
   (handler, receiver) => {
     it.each([
       { waitMs: 650, wallOffsetMs: 0 },
@@ -59,7 +59,7 @@ describe.each([
 )
 
 it.each([-60_000, 0, 60_000])(
-  "a count from after a reset survives the owner's crash, with a clock that is %i ms ahead",
+  "requests that were counted after a rate limit reset stay counted when the key's owner crashes, with a clock that is %i ms ahead",
   async (wallOffsetMs) => {
     const { world, owner, third, reset, passingAt, useUp } = await start(wallOffsetMs)
     await reset()

@@ -67,7 +67,7 @@ async function start(host = hosts.limiter, latencyMs = 2) {
 }
 
 describe.each(Object.entries(hosts))('with `exact: false`, %s', (_name, host) => {
-  it('answers most requests without asking the owner, and allows no more than the limit', async () => {
+  it('answers most requests without asking the process that owns the key, and allows no more than the limit', async () => {
     const { atOnce, everywhere } = await start(host)
     expect(await atOnce('key', 120)).toBeGreaterThan(0.85)
     expect(await everywhere('key')).toBe(LIMIT - 120)
@@ -144,7 +144,7 @@ it('reserved rate limit points are not spent after the limit was lowered, or aft
   }
 })
 
-it("while a key's owner does not answer, a process counts only the request, and not the extra points that it asked to reserve", async () => {
+it("while a key's owner does not answer, a process counts only the cost of the request, and not the extra points that it tried to reserve", async () => {
   const { network, members, passes, run } = await start()
   for (const other of members.slice(1)) network.pause(other, 1_000)
   const keys = Array.from({ length: 9 }, (_, index) => `key ${index}`)
@@ -175,7 +175,7 @@ describe("with `exact: false`, NestJS's throttler", () => {
     return async (key) => !(await storage.increment(key, ttlMs, limit, blockMs, 'api')).isBlocked
   }
 
-  it('answers most requests without asking the owner, and leaves at most a quarter of the limit unused', async () => {
+  it('answers most requests without asking the process that owns the key, and leaves at most a quarter of the limit unused', async () => {
     const { atOnce, passes, run } = await start(throttler(ttlMs))
     expect(await atOnce('key', 600)).toBeGreaterThan(0.85)
     const passed = 600 + (await run(passes[0], 'key'))
@@ -183,7 +183,7 @@ describe("with `exact: false`, NestJS's throttler", () => {
     expect(passed).toBeLessThanOrEqual(limit)
   })
 
-  it('allows no more than the limit in any period as long as the ttl', async () => {
+  it('allows no more than the limit in any period of the length `ttl`', async () => {
     const { network, passes, everywhere } = await start(throttler(0))
     const times = []
     const pass = async (at) => {

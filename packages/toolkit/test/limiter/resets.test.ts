@@ -48,26 +48,32 @@ const CLOCKS = [
 ]
 
 describe.each(CLOCKS)(
-  'rate limits with wall clocks that are %i, %i and %i hours ahead',
+  'rate limiters in three processes whose wall clocks are %i, %i and %i hours ahead',
   (...hours) => {
-    describe.each(['resumes', 'crashes'])('when the owner stalls and %s', (end) => {
-      it.each(ORDERS)('apply %s and then %s in that order', async (first, second, count) => {
-        const { world, all, each } = await start(flexible, hours)
-        const [owner, b, c] = all
-        owner.block(900)
-        await each(async (key) => {
-          // The owner will read this link first.
-          await c.limits.get(key)
-          await calls[first](b.limits, key)
-          await calls[second](c.limits, key)
-        })
-        if (end === 'crashes') owner.crash()
-        await world.advance(10_000)
-        expect(await each(countAt(c))).toEqual([count])
-      })
-    })
+    describe.each(['resumes', 'crashes'])(
+      'when the process that owns the key stalls and then %s',
+      (end) => {
+        it.each(ORDERS)(
+          'apply the calls "%s" and "%s" in the order in which they were made',
+          async (first, second, count) => {
+            const { world, all, each } = await start(flexible, hours)
+            const [owner, b, c] = all
+            owner.block(900)
+            await each(async (key) => {
+              // The owner will read this link first.
+              await c.limits.get(key)
+              await calls[first](b.limits, key)
+              await calls[second](c.limits, key)
+            })
+            if (end === 'crashes') owner.crash()
+            await world.advance(10_000)
+            expect(await each(countAt(c))).toEqual([count])
+          },
+        )
+      },
+    )
 
-    it('keep the requests that were counted locally after a reset, if the owner then crashes', async () => {
+    it('keep the requests that were counted locally after a reset, if the process that owns the key then crashes', async () => {
       const { world, all, each } = await start(flexible, hours)
       await each((key) => all[0].limits.delete(key))
       all[0].block(900)
@@ -78,7 +84,7 @@ describe.each(CLOCKS)(
     })
 
     it.each(ORDERS)(
-      'retry a call whose logical timestamp is too low, so that %s and then %s apply in order',
+      'retry a call whose logical timestamp is too low, so that the calls "%s" and "%s" are applied in the order in which they were made',
       async (first, second, count) => {
         // Without notices, a process hears the others' numbers only from answers.
         const { all, each } = await start(flexible, hours, ({ node }) => {
@@ -93,7 +99,7 @@ describe.each(CLOCKS)(
 )
 
 describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible'])(
-  'a rate limit through %s',
+  'a rate limit that is enforced through %s',
   (name) => {
     const passing = async (process, key) => {
       let passed = 0
@@ -102,7 +108,7 @@ describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible']
       return passed
     }
 
-    it('counts only the requests made after a reset, when all of them wait for a stalled owner', async () => {
+    it("counts only the requests made after a reset, when the reset and all requests are queued at the key's stalled owner", async () => {
       const { world, all, each } = await start(hosts[name])
       const [owner, b, c] = all
       owner.block(1_800)
@@ -133,7 +139,7 @@ describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible']
   },
 )
 
-it('a rate limit reset is applied only once, even if the process that made it crashes together with the owner', async () => {
+it("a rate limit reset is applied only once, even if both the process that requested it and the key's owner crash", async () => {
   const { world, all, each } = await start(flexible, [0, 0, 0, 0])
   const [owner, b, c, d] = all
   owner.block(2_000)
@@ -156,7 +162,7 @@ it('a process that missed a rate limit reset admits the client as soon as `peek`
   expect(await each(take)).toEqual([true])
 })
 
-it('a process keeps refusing a key whose count the owner has evicted, even after rechecking with the owner', async () => {
+it("a process keeps refusing a rate limit key even after it learns that the key's owner has evicted the count", async () => {
   const open = (cluster) => cluster.limiter('logins', { limit: 1, windowMs: HOUR_MS })
   const { world, all, each } = await start(open)
   const take = async (key) => (await all[2].limits.take(key)).allowed
@@ -175,7 +181,7 @@ it.each([
   ['block', 'before', ['five requests'], LIMIT + 1],
   ['five requests', 'after', [], LIMIT],
 ])(
-  "a rate limit count set by %s %s the owner's crash is kept when a cut-off process returns that only knows an earlier reset followed by %j",
+  "a rate limit count that was set (by %s, %s the key's owner crashed) is not overwritten when a disconnected process returns with an older reset (calls after that reset: %j)",
   async (call, when, inStall, count) => {
     const { world, all } = await start(flexible, [0, 0, 0, 0])
     const [owner, b, c, away] = all
@@ -201,7 +207,7 @@ it.each([
   },
 )
 
-it("requests counted while a key's owner was cut off survive its return, even though it had reset the key before", async () => {
+it("requests that were counted while a key's owner was cut off stay counted when it returns, even though it had reset the key earlier", async () => {
   const { world, all, each } = await start(flexible, [0, 0, 0, 0])
   const [away, b, c] = all
   await each((key) => b.limits.delete(key))
@@ -214,7 +220,7 @@ it("requests counted while a key's owner was cut off survive its return, even th
   expect(await each(countAt(c))).toEqual([LIMIT])
 })
 
-it('a rate limit block wins over an earlier reset, even if the machine that sets the block was suspended during the reset', async () => {
+it('blocking a rate limit key overrides an earlier reset, even if the machine that blocks it was suspended during the reset', async () => {
   const { world, all, each } = await start(flexible)
   const [owner, b, c] = all
   await each(countAt(b))

@@ -35,9 +35,9 @@ async function surge(deployment, count, options = {}) {
   return { old, next }
 }
 
-describe('In a surge deploy', () => {
+describe('In a deploy that starts a new process before it stops the old ones', () => {
   test.each([1, 2])(
-    '%i old processes that stop at once stay until the new one has the map',
+    '%i old processes that are stopped at once keep running until the new process has copied the replicated map',
     async (count) => {
       await using deployment = new Deployment(count)
       const { old, next } = await surge(deployment, count)
@@ -63,7 +63,7 @@ describe('In a surge deploy', () => {
     expect(aboutMaps(old[0])).toEqual([expect.stringContaining('Raise drainTimeoutMs')])
   })
 
-  test('a process warns when its successor dies', async () => {
+  test('a leaving process warns when the process that should take over its maps dies', async () => {
     await using deployment = new Deployment(1)
     const { old, next } = await surge(deployment, 1)
     next.powerOff()
@@ -95,7 +95,7 @@ describe('A write to a map', () => {
   })
 
   test.each([0, 60_000])(
-    'without acks warns once, %i ms after its process was cut off',
+    'without `acks` warns once that no other process confirmed it, when it is made %i ms after its process was cut off',
     async (waitMs) => {
       await using deployment = new Deployment(1)
       const [a] = [await deployment.join(), await deployment.join()]
@@ -106,7 +106,7 @@ describe('A write to a map', () => {
     },
   )
 
-  test('in a lone process warns only about ttlMs: 0, and rejects invalid options', async () => {
+  test('in a process without peers does not warn that it is unconfirmed, but warns about `ttlMs: 0` and rejects invalid options', async () => {
     await using deployment = new Deployment(1)
     const a = await deployment.join()
     for (const value of [1, 2]) await mapOf(a).set('k', value, { ttlMs: 0 })

@@ -33,14 +33,14 @@ const channels = {
 }
 
 describe.each(Object.entries(channels))(
-  'a map write arrives before the next %s',
+  "a map write reaches another process before the writer's next %s",
   (_name, connect) => {
     it.each([
       ['that was confirmed', {}, 0],
       ['that does not wait', { acks: 0 }, 0],
       ['of 64 KiB', {}, 65_536],
     ])(
-      'for a write %s, even if the reader is busy',
+      'even if the reader is busy, for a write %s',
       { tags: 'slow' },
       async (_kind, options, length) => {
         const { world, writer, reader, map } = await setUp()
@@ -68,7 +68,7 @@ describe.each(Object.entries(channels))(
   },
 )
 
-it("a burst of map writes larger than a slow peer's queue arrives before the next message", {
+it("a burst of map writes that overflows a slow peer's queue still arrives before the writer's next message", {
   tags: 'slow',
 }, async () => {
   const { world, writer, reader, map } = await setUp()
@@ -81,7 +81,7 @@ it("a burst of map writes larger than a slow peer's queue arrives before the nex
   expect(await world.during(size)).toBe(25_000)
 })
 
-it("a writer forwards another process's overwrite of its key before its next request", async () => {
+it('if another process overwrites a map key that this process wrote, this process forwards the new value before it sends its next request', async () => {
   const { world, writer, other, reader, map } = await setUp()
   const value = new Promise((resolve) => {
     const send = channels.request(writer.cluster, reader.cluster, () =>

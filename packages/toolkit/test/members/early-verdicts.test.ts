@@ -31,7 +31,7 @@ function eventsOf(all: readonly VirtualProcess[]) {
 
 describe('when a process crashes', () => {
   it.each([2, 3, 5])(
-    'in a cluster of %i, membership, ownership and presence react at once',
+    'in a cluster of %i, the member list, key ownership and presence are updated at once',
     async (size) => {
       const { world, all } = await deploy(size)
       const [victim, ...others] = all
@@ -85,7 +85,7 @@ describe('a false failure report', () => {
     [3, 0],
     [5, 0],
   ])(
-    'in a cluster of %i makes nothing run twice if the tunnel of process %i is down for 4.9 s',
+    'in a cluster of %i causes no job or singleton to run twice when the network tunnel to process %i is down for 4.9 s',
     async (size, index) => {
       const { world, all } = await deploy(size)
       const runs = new Runs()
@@ -114,7 +114,7 @@ describe('a false failure report', () => {
     },
   )
 
-  it('does not become final through time that passes while the observing process is paused', async () => {
+  it('is not confirmed merely because time passes while the observing process is paused', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
     const restart = stopTunnel(all[0])
@@ -137,7 +137,7 @@ describe('a false failure report', () => {
     expect([runs.started.length, runs.running.length]).toEqual([1, 1])
   })
 
-  it('neither confirms a map write nor releases a lock before the peer has the writes', async () => {
+  it('does not let a map write be confirmed, or a lock be released, before the reported peer has received the writes', async () => {
     const { world, all } = await deploy(2)
     const [one, other] = all.map(({ cluster }) => cluster)
     const restart = stopTunnel(all[1])
@@ -166,7 +166,7 @@ describe('a false failure report', () => {
   })
 })
 
-describe('a provisional failure report about a process whose link is still open', () => {
+describe('an unconfirmed failure report about a process whose link is still open', () => {
   /**
    * Stops the gossip proxy of `accused`, and resolves when `witness` has received a provisional
    * failure for it.

@@ -63,7 +63,7 @@ class Wires {
   }
 }
 
-describe('the member state of a process', () => {
+describe('the state that each process shares with its peers', () => {
   it('reaches both current peers and peers that join later', async () => {
     const wires = new Wires()
     const a = wires.add('a')
@@ -113,7 +113,7 @@ describe('the member state of a process', () => {
     expect(wires.told.slice(-3)).toEqual(['b restarted', 'b x 3>undefined', 'b y undefined>1'])
   })
 
-  it('publishes only the last of several changes in one turn', async () => {
+  it('is published only once, with the last value, if it changes several times in one event loop turn', async () => {
     const wires = new Wires()
     wires.add('a')
     const b = wires.add('b')
@@ -160,7 +160,7 @@ describe('the member state of a process', () => {
     expect([wires.asked, vi.getTimerCount()]).toEqual([3, 0])
   })
 
-  it('arrives complete even if it changes between pages', async () => {
+  it('arrives complete even if it changes while it is being fetched page by page', async () => {
     const wires = new Wires()
     const a = wires.add('a')
     const ids = Array.from({ length: 2_500 }, (_, index) => `x${index}`)

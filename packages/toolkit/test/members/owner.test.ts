@@ -4,7 +4,7 @@ import { ownerOf, ownersOf } from '../../src/node/members/rendezvous.ts'
 const keys = Array.from({ length: 2_000 }, (_, index) => `document-${index}`)
 const members = Array.from({ length: 10 }, (_, index) => `web-${index}:7946`)
 
-describe('the owner of a key', () => {
+describe('the member that is chosen to own a key', () => {
   it('does not depend on the order of the members', () => {
     const reversed = [...members].reverse()
     expect(keys.map((key) => ownerOf(key, reversed))).toEqual(
@@ -21,7 +21,7 @@ describe('the owner of a key', () => {
     }
   })
 
-  it('is spread evenly over the members', () => {
+  it('varies so that keys are spread evenly over the members', () => {
     const counts = members.map(
       (member) => keys.filter((key) => ownerOf(key, members) === member).length,
     )
@@ -33,7 +33,7 @@ describe('the owner of a key', () => {
     expect(ownerOf('a', [])).toBeUndefined()
   })
 
-  it('is first in a ranking whose later members move up when one leaves', () => {
+  it('is the first in a per-key ranking of the members, whose order stays the same when a member leaves', () => {
     for (const key of keys.slice(0, 200)) {
       const three = ownersOf(key, members, 3)
       expect(three[0]).toBe(ownerOf(key, members))

@@ -20,7 +20,7 @@ beforeEach(async () => {
 const track = (key: string, meta: string) => other.presence('room').track(key, meta)
 
 describe('a presence key that another process tracks', () => {
-  it('joins at once, in one event with other keys of that turn, and leaves after the grace period', async () => {
+  it('is reported as joined at once, in one event with the other keys tracked in the same event loop turn, and as left after the grace period', async () => {
     const untrack = track('ann', 'home')
     track('bob', 'office')
     await network.advance(10)
@@ -66,7 +66,7 @@ describe('a presence key that another process tracks', () => {
   })
 })
 
-describe.each([false, true])('presence metadata, with onDemand %s,', (onDemand) => {
+describe.each([false, true])('presence metadata, with `onDemand: %s`,', (onDemand) => {
   async function open() {
     const [writer, reader] = [other, await network.join()].map((cluster) =>
       cluster.presence('users', { onDemand }),
@@ -95,7 +95,7 @@ describe.each([false, true])('presence metadata, with onDemand %s,', (onDemand) 
     expect(later.list().map(({ metas }) => metas)).toEqual([['away'], ['busy']])
   })
 
-  it("includes a second tab, and keeps the last tab's value during the grace period", {
+  it('has one value for each track() call on a key, and keeps the last value during the grace period', {
     tags: 'slow',
   }, async () => {
     const { writer, reader, events, first } = await open()
@@ -124,7 +124,7 @@ describe.each([false, true])('presence metadata, with onDemand %s,', (onDemand) 
   })
 
   it.each(['message', 'request', 'response'])(
-    'arrives before the next %s',
+    "reaches another process before the sender's next %s",
     { tags: 'slow' },
     async (news) => {
       const cluster = await network.join()
@@ -185,7 +185,7 @@ describe('presence keys that are tracked on demand', () => {
     expect(keysOf(late.cluster.presence('lobby'))).toEqual(['ann', 'bob'])
   })
 
-  it('stay correct when a presence empties and refills, and go offline with their process', async () => {
+  it('stay correct when all keys go offline and new ones come online, and go offline when their process does', async () => {
     const lobby = other.presence('lobby', onDemand)
     const read = (await network.join()).presence('lobby', onDemand)
     const untrack = lobby.track('ann', 0)
@@ -214,7 +214,7 @@ describe('presence keys that are tracked on demand', () => {
     expect(keysOf(read)).toEqual(['ann', 'bob'])
   })
 
-  it('are listed after ready(), when a message announces the first key', async () => {
+  it('are listed once ready() resolves, when it is called for a message that was published right after the first key was tracked', async () => {
     const reader = await network.join()
     const read = reader.presence('lobby', onDemand)
     const heard = new Promise((resolve) =>

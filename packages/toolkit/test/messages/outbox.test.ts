@@ -39,13 +39,13 @@ function open(heard: (value: unknown) => void = () => undefined) {
   return { outbox, theirs, ours }
 }
 
-it('the outbox sends the first message of a turn to peers immediately', () => {
+it('the outbox sends the first message of an event loop turn to peers immediately', () => {
   const { outbox, theirs } = open()
   for (const value of [1, 2]) void outbox.add('t', value, true)
   expect(theirs).toEqual([1])
 })
 
-it('messages of any topic, form and size keep their order, and reach this process in a later turn', {
+it('messages of any topic, encoding and size keep their order, and are delivered locally in a later event loop turn', {
   tags: 'slow',
 }, async () => {
   const value = fc.oneof(
@@ -91,7 +91,7 @@ it('messages that listeners publish while the process exits are still sent to pe
 })
 
 it.each([1, 32_768])(
-  '%i bytes are sent as they were at the call, and arrive in a buffer of their own',
+  'a payload of %i bytes is sent with the content that it had at the call, and arrives in its own buffer',
   { tags: 'slow' },
   async (size) => {
     const { outbox, theirs, ours } = open()

@@ -62,8 +62,8 @@ function open(heapBytes = undefined) {
   return { pubsub, subscription, heard, warnings, backlog, receive, finish }
 }
 
-describe('a slow listener', () => {
-  it('gets 10 ms per turn, receives all messages in order, and causes one warning', () => {
+describe('a slow topic listener', () => {
+  it('gets 10 ms per event loop turn, receives all messages in order, and causes one warning', () => {
     const { pubsub, heard, warnings, receive, finish } = open()
     receive(range(2_000))
     pubsub.gap('slow', 'a', 'silent')
@@ -99,7 +99,7 @@ describe('a slow listener', () => {
     expect(heard).toEqual([...range(2_000), 'own'])
   })
 
-  it('slows its publisher down, and loses the oldest messages beyond half of the memory share', () => {
+  it('slows its publisher down, and loses its oldest messages once the backlog exceeds half of the memory budget for messages', () => {
     const { pubsub, heard, backlog, receive, finish } = open(2 ** 28)
     const data = Buffer.alloc(2 ** 20)
     for (const number of range(25)) {

@@ -47,8 +47,8 @@ it("the stack of a request's error includes the function that awaited it", async
   })
 })
 
-describe('a request to the owner of a key', () => {
-  it('goes to the next owner if the first was gone before the request was sent', async () => {
+describe('a request that is addressed to whichever process owns a key', () => {
+  it("goes to the key's next owner if the first owner was gone before the request was sent", async () => {
     const { asked, result } = await ask(['a', 'b'], { a: { outcome: 'unsent' }, b: value })
     expect([asked, result]).toEqual([['a', 'b'], 'done'])
   })
@@ -58,7 +58,7 @@ describe('a request to the owner of a key', () => {
     expect([asked, result]).toEqual([['a'], expect.stringContaining('It may have run')])
   })
 
-  it('reports that nothing ran if the owner is gone and has no replacement', async () => {
+  it("reports that no handler ran if the key's owner is gone and no other process replaces it", async () => {
     const { asked, result } = await ask(['a'], { a: { outcome: 'unsent' } })
     expect([asked, result]).toEqual([['a'], 'HearsayError: "edit" at a is gone. Nothing ran.'])
   })
@@ -105,7 +105,7 @@ describe('a request from a process to itself', () => {
     await expect(asked).rejects.toMatchObject({ code: 'ERR_ABORTED' })
   })
 
-  it('is not settled if it is cancelled just as its timeout fires', () => {
+  it('does not call its reply callback if it is cancelled just as its timeout fires', () => {
     const clock = { after: vi.fn(() => () => undefined), defer: vi.fn() }
     const answered = vi.fn()
     const request = { ...value, handler: 'h', timeoutMs: 10 }

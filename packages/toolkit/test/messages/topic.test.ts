@@ -5,7 +5,7 @@ import { Topics } from '../../src/topics/topics.ts'
 import { fakeClock } from '../support/fake-clock.ts'
 import { nodeParts } from '../support/node-parts.ts'
 
-it('a loop over a topic that falls too far behind gets a gap for each publisher whose messages it lost', async () => {
+it('a `for await` loop over a topic that falls too far behind is notified of a gap for each publisher whose messages it missed', async () => {
   const { slices, memory } = nodeParts(fakeClock)
   const warnings = []
   const topic = new Topic<number>('t', {
@@ -56,7 +56,7 @@ it('a topic frees its emitter after the last subscription has ended or was refus
   expect(heard).toEqual([1])
 })
 
-it('a message uses memory once for all loops, and only a loop that falls behind loses messages', {
+it('a message counts against memory only once for all `for await` loops over its topic, and only a loop that falls behind loses messages', {
   tags: 'slow',
 }, async () => {
   await using world = new Deployment(1)
@@ -80,7 +80,7 @@ it('a message uses memory once for all loops, and only a loop that falls behind 
   expect(used()).toBe(0)
 })
 
-it('a loop with slow synchronous work applies backpressure like a listener, and loses nothing', {
+it('a `for await` loop with slow synchronous work slows the publisher down as a listener does, and loses no messages', {
   tags: 'slow',
 }, async () => {
   await using world = new Deployment(1)
@@ -127,7 +127,7 @@ it('topic.ready() resolves even if the process leaves while it waits', {
   expect(isReady).toBe(true)
 })
 
-it("an unhandled gap on an adapter's topic is counted, with at most one warning a minute", async () => {
+it("missed messages on an adapter's topic that has no gap handler are counted, and cause at most one warning a minute", async () => {
   await using world = new Deployment(1)
   const [, b] = await pair(world)
   const [heard, unheard] = ['hearsay:heard', 'hearsay:unheard'].map((name) =>

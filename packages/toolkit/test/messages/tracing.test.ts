@@ -64,7 +64,7 @@ describe('tracing channels', () => {
     expect(publishes.at(-1).error.code).toBe('ERR_DATA')
   })
 
-  it('run listeners, handlers and locked work inside a bound AsyncLocalStorage', async () => {
+  it('run listeners, handlers and lock callbacks inside a bound AsyncLocalStorage', async () => {
     await using network = createTestNetwork()
     const [a, b] = [await network.join(), await network.join()]
     const store = new AsyncLocalStorage()
@@ -128,7 +128,7 @@ describe('the error event', () => {
   })
 })
 
-describe('mayHaveRun', () => {
+describe("the `mayHaveRun` property of a request's error", () => {
   it('is false exactly when the handler certainly did not run', { tags: 'slow' }, async () => {
     await using network = createTestNetwork()
     const [a, b] = [await network.join(), await network.join({ name: 'b' })]
@@ -166,7 +166,7 @@ describe('mayHaveRun', () => {
 })
 
 describe('trace headers', () => {
-  it('stay with their own message or request, even within one turn and for local delivery', async () => {
+  it('stay with their own message or request, even when several are sent in one event loop turn or are delivered locally', async () => {
     await using network = createTestNetwork()
     const [a, b] = [await network.join({ name: 'a' }), await network.join({ name: 'b' })]
     let next = 0

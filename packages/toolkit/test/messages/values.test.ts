@@ -66,7 +66,7 @@ describe('a published value', () => {
     ).toEqual([[{ at: 'http://a.example/' }], [{ map: 1, n: 1n }]])
   })
 
-  it('that toJSON returns keeps its dates, bytes and bigints', () => {
+  it('keeps the dates, bytes and bigints in the result of its toJSON method', () => {
     fc.assert(
       fc.property(value, (inner) => {
         const document = { toJSON: () => inner }
@@ -98,7 +98,7 @@ describe('a published value', () => {
     expect(() => travel({ toJSON: () => JSON.parse('') })).toThrow(refusal)
   })
 
-  it("is batched with later values of the same turn and encoding, unless it is the turn's first", () => {
+  it('is batched with later values that have the same encoding, unless it is the first value of its event loop turn', () => {
     expect(travel(0, 1, { two: 2 }, '3')).toEqual([[0], [1, { two: 2 }, '3']])
     expect(travel(1, 2n, 3)).toEqual([[1], [2n], [3]])
   })

@@ -28,17 +28,20 @@ async function feed(world, publisher, subscriber, share, durationMs) {
 const hold = (world, { cluster }) =>
   world.during(new Promise((resolve) => void cluster.lock('job', (lease) => never(resolve(lease)))))
 
-describe('when the application blocks the event loop in steps', () => {
-  it.each([30, 200, 1_000, 2_500])('of %i ms, listeners get half of the time', async (stepMs) => {
-    const { world, all } = await deploy(2)
-    keepBusy(all[1], () => stepMs)
-    const { sent, delaysMs } = await feed(world, all[0], all[1], 0.49, 20 * stepMs)
-    await world.advance(4 * stepMs)
-    expect(delaysMs.length).toBe(sent)
-    expect(Math.max(...delaysMs)).toBeLessThan(4 * stepMs)
-  })
+describe('when the application repeatedly blocks the event loop', () => {
+  it.each([30, 200, 1_000, 2_500])(
+    'for %i ms at a time, topic listeners still get half of the CPU time',
+    async (stepMs) => {
+      const { world, all } = await deploy(2)
+      keepBusy(all[1], () => stepMs)
+      const { sent, delaysMs } = await feed(world, all[0], all[1], 0.49, 20 * stepMs)
+      await world.advance(4 * stepMs)
+      expect(delaysMs.length).toBe(sent)
+      expect(Math.max(...delaysMs)).toBeLessThan(4 * stepMs)
+    },
+  )
 
-  it('fast async listeners receive a whole burst after one step', async () => {
+  it('fast async listeners receive a whole burst of messages after the next block', async () => {
     const { world, all } = await deploy(2)
     let heard = 0
     all[1].cluster.topic('t').subscribe(async () => heard++)
@@ -50,7 +53,7 @@ describe('when the application blocks the event loop in steps', () => {
     expect(heard).toBe(5_000)
   })
 
-  it('a flood of messages leaves it half of the time, and time slices shrink when it goes idle', async () => {
+  it("it keeps half of the CPU time during a flood of messages, and the listeners' time slices shrink once it goes idle", async () => {
     const { world, all } = await deploy(2)
     const application = keepBusy(all[1], () => 200)
     await feed(world, all[0], all[1], 3, 4_000)
@@ -63,7 +66,7 @@ describe('when the application blocks the event loop in steps', () => {
     expect(longestStallMs()).toBeLessThan(21)
   })
 
-  it("the backlog warning blames the application's work, and not the fast listeners", async () => {
+  it("the warning about a message backlog blames the application's work, and not the fast listeners", async () => {
     const { world, all } = await deploy(2)
     keepBusy(all[1], () => 200)
     await feed(world, all[0], all[1], 1, 6_000)
@@ -103,7 +106,7 @@ describe.each(['the peers', 'a coordinator'])(
       [[2_500]],
       [[1_200, 1_200, 1_200, 2_500, 2_500]],
       [[700, 700, 2_500, 2_500, 100, 1_800]],
-    ])('keeps its lease while it blocks in steps of %j ms', async (stepsMs) => {
+    ])('keeps its lease while it repeatedly blocks its event loop for %j ms', async (stepsMs) => {
       const { world, all } = await start()
       const lease = await hold(world, all[2])
       keepBusy(all[2], (index) => stepsMs[index % stepsMs.length])
@@ -111,7 +114,7 @@ describe.each(['the peers', 'a coordinator'])(
       expect(lease.signal.aborted).toBe(false)
     })
 
-    it('gives its listeners half of the time while it blocks in steps of 600 ms', async () => {
+    it('gives its listeners half of the CPU time while it repeatedly blocks its event loop for 600 ms', async () => {
       const { world, all } = await start()
       await hold(world, all[2])
       keepBusy(all[2], () => 600)
@@ -121,7 +124,7 @@ describe.each(['the peers', 'a coordinator'])(
     })
 
     it.each([1_500, 2_500])(
-      'acquires the lock during the flood while it blocks in steps of %i ms',
+      'acquires the lock during the flood while it repeatedly blocks its event loop for %i ms',
       async (stepMs) => {
         const { world, all } = await start()
         keepBusy(all[2], () => stepMs)
@@ -139,7 +142,7 @@ it.each([
   [1_500, 1_500],
   [2_000, 1_000],
 ])(
-  'a lock holder that blocks for %i ms at a time keeps its lease while flooded acceptors block for %i ms',
+  'a lock holder that blocks for %i ms at a time keeps its lease while the acceptors are flooded with messages and block for %i ms at a time',
   async (ownMs, stepMs) => {
     const { world, all } = await deploy(4)
     const lease = await hold(world, all[2])

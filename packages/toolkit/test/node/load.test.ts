@@ -19,14 +19,14 @@ async function withHeaps(...mebibytes) {
 }
 
 describe('the memory budget', () => {
-  it('limits all shares together to half of the heap, and guarantees each a sixty-fourth', () => {
+  it('limits all features together to half of the heap, and guarantees each feature 1/64 of the heap', () => {
     const { memory } = nodeParts({ now: () => 0 }, 64 * MIB)
     for (const share of Object.values(memory.shares)) while (share.reserve(1_024));
     const { bytes, shares } = memory.stats()
     expect([bytes, shares.calls.bytes, shares.adapters.bytes]).toEqual([32 * MIB, 8 * MIB, MIB])
   })
 
-  it('mentions the per-name limit only for the shares that have one', () => {
+  it('mentions the per-name limit only for the features that have one', () => {
     const { memory } = nodeParts({ now: () => 0 }, 64 * MIB)
     memory.shares.calls.admit(0, 8 * MIB)
     memory.shares.maps.reserve(16 * MIB)
@@ -60,7 +60,7 @@ describe('the memory budget', () => {
   })
 })
 
-describe('a map in a small heap', () => {
+describe('a replicated map in a process with a small heap', () => {
   it('accepts expiring keys indefinitely, and stays healthy', { tags: 'slow' }, async () => {
     const { world, all } = await withHeaps(8, 8)
     for (const round of range(40)) {
@@ -140,7 +140,7 @@ it("a limiter that is flooded with new keys does not evict another limiter's cou
   expect((await logIn()).filter(({ allowed }) => allowed)).toEqual([])
 })
 
-it('a request to the owner of a key waits while a killed process restarts in its place', {
+it("a request that is addressed to a key's owner waits while that process is killed and restarted under the same name", {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)

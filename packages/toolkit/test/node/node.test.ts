@@ -54,7 +54,7 @@ describe('a process', () => {
     expect(world.now - since).toBeLessThan(3_000)
   })
 
-  it('owns no keys while it is stuck, or while it is leaving and a peer stays', async () => {
+  it('is not assigned any keys while it is stuck, or while it is leaving and a peer stays', async () => {
     const { world, all } = await deploy(2)
     const owning = () => all.map(({ cluster }) => keys.some((key) => cluster.owns(key)))
     all[0].block(3_000)
@@ -70,7 +70,7 @@ describe('a process', () => {
   })
 })
 
-it('rebalance fires when a new handler moves keys', async () => {
+it('the `rebalance` event fires when registering a handler moves keys between processes', async () => {
   const { world, all } = await deploy(2)
   const owners: unknown[] = []
   all[0].cluster.on('rebalance', () =>

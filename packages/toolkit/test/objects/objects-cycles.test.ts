@@ -78,7 +78,7 @@ describe.each([1, 3])('the timeout error of a call to an object, in a cluster of
     expect(message).toMatch(/It may have run.$/)
   })
 
-  it('reports no cycle based on a nested call that a process of release 0.7 only guesses the object has made', async () => {
+  it('does not report a cycle based on an uncertain record of a nested call, as hearsay 0.7 processes publish', async () => {
     const { world, all, rooms } = await setUp(count)
     const slow = errorOf(rooms.get('a').visitAtOnce('b', 40_000))
     await world.advance(20_000)

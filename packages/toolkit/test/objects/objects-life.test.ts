@@ -52,8 +52,8 @@ async function setUp(count, definition = {}) {
   return { world, all, counters, saved, opened, scripts, errors, open }
 }
 
-describe('an object', () => {
-  it('aborts life.signal before close, and lease.signal after it but before the next open', async () => {
+describe('a distributed object', () => {
+  it('has life.signal aborted before close() runs, and lease.signal aborted after close() but before the object opens again', async () => {
     const { world, open, scripts } = await setUp(2, { idleMs: 1_000 })
     const { live, stub } = await open()
     const seen = []
@@ -116,7 +116,7 @@ describe('an object', () => {
     expect([await stub.add(), await stub.add(), opened.length]).toEqual([1, 2, 2])
   })
 
-  it('opens in another process if a deploy aborts its open', async () => {
+  it('opens in another process if a deploy interrupts it while it is opening', async () => {
     const { world, all, scripts, opened } = await setUp(2)
     const caller = await world.join()
     scripts.open = ({ life: { signal } }) =>
@@ -131,7 +131,7 @@ describe('an object', () => {
   })
 })
 
-describe('a concurrent object in a deploy', () => {
+describe('an object with `concurrent: true` during a deploy', () => {
   const leaveMs = async (world, home) => {
     const from = world.now
     await home.stop()
@@ -162,7 +162,7 @@ describe('a concurrent object in a deploy', () => {
   })
 
   it.each(['counter', 'serial'])(
-    'accepts nested calls back through a %s object while it closes under steady load',
+    'still accepts calls that its own methods cause through another object (type: %s) while it closes under steady load',
     async (type) => {
       const { world, open, scripts } = await setUp(3, { concurrent: true })
       const { home, stub } = await open()
@@ -237,7 +237,7 @@ describe('a concurrent object in a deploy', () => {
 })
 
 describe.each([1, 3])('when all %i processes leave', (count) => {
-  it('a running method and a close can still call other objects, whether those are open or not', async () => {
+  it('a running method and a close function can still call other objects, whether those are open or not', async () => {
     const { world, all, counters, scripts, saved, errors } = await setUp(count)
     scripts.send = async (counter) => {
       await world.advance(3_000)
@@ -253,7 +253,7 @@ describe.each([1, 3])('when all %i processes leave', (count) => {
     expect([errors, world.now - from < 6_000]).toEqual([[], true])
   })
 
-  it('new calls to an object are refused early enough for every confirmed call to be saved', async () => {
+  it('new calls to an object are refused early enough that the effect of every successful call is saved', async () => {
     const { world, all, open, scripts, saved } = await setUp(count)
     const { home, stub } = await open('hanging')
     scripts.hang = never
@@ -274,7 +274,7 @@ describe.each([1, 3])('when all %i processes leave', (count) => {
   })
 })
 
-describe.each(['open', 'run', 'close'])('an object whose "%s" hangs', (where) => {
+describe.each(['open', 'run', 'close'])('an object whose "%s" function hangs', (where) => {
   const hang = async (definition) => {
     const context = await setUp(2, { timeoutMs: 5_000, idleMs: 1_000, ...definition })
     const { world, scripts, counters, opened } = context
@@ -286,7 +286,7 @@ describe.each(['open', 'run', 'close'])('an object whose "%s" hangs', (where) =>
     return { ...context, stub, first, home: opened[0].home }
   }
 
-  it('is reported with one warning, and in health() until it continues', async () => {
+  it('causes one warning, and is reported in health() until the function continues', async () => {
     const { world, home, stub, wake } = await hang({})
     expect(await errorOf(stub.add())).toMatchObject({ code: 'ERR_TIMEOUT' })
     await world.advance(20_000)
@@ -331,7 +331,7 @@ describe('a process in which `open` keeps failing', () => {
   }
 
   it.each([0, 5_000])(
-    'gets less than its share of new objects that open %i ms apart, and no retry of a failed object',
+    'is assigned less than its share of new objects (opened %i ms apart), and is not chosen again for an object that failed to open in it',
     async (ms) => {
       const { world, fails } = await setUpBroken()
       let failures = 0
@@ -353,7 +353,7 @@ describe('a process in which `open` keeps failing', () => {
     expect(all[3].cluster.stats().objects.open).toBeGreaterThan(25)
   })
 
-  it('still gets no new objects after an invalid id has failed to open in every process, and callers get that error', async () => {
+  it('is still assigned no new objects after an invalid id has failed to open in every process, and the callers get that error', async () => {
     const { all, scripts, fails, counters } = await setUpBroken()
     for (const id of upTo(40)) await fails(id, 0)
     scripts.open = ({ home, id }) =>

@@ -123,7 +123,7 @@ describe('the objects of a leaving process', () => {
     ['take up to 20 s', 21_500, (id, { sleep }) => sleep((id * 7_919) % 20_000)],
     ['call the last object', 1_500, (id, { carts }) => id < 599 && carts.get('599').ping()],
     ['call a later object', 4_000, (id, { carts }) => id < 500 && carts.get(`${id + 100}`).ping()],
-  ])('are all saved if their closes %s', async (_, withinMs, save) => {
+  ])('are all saved if their close functions %s', async (_, withinMs, save) => {
     const { saved, stopped } = await setUpCarts(save)
     await stopped
     expect(saved).toHaveLength(COUNT)
@@ -145,7 +145,7 @@ describe('the objects of a leaving process', () => {
     { count: 1_700, fromMs: 0, toMs: 2_500, delayMs: 5_000 },
     { count: 3_000, fromMs: 1_000, toMs: 1_050, delayMs: 7_000 },
   ])(
-    'are saved before Docker kills the process, if $count independent closes of $fromMs to $toMs ms begin $delayMs ms after the signal',
+    'are saved before Docker kills the process, when $count independent close functions each take $fromMs to $toMs ms and start $delayMs ms after the signal',
     async ({ count, fromMs, toMs, delayMs }) => {
       const save = (id, { sleep }) => sleep(fromMs + ((id * 7_919) % (toMs - fromMs)))
       const { saved, stopped } = await setUpCarts(save, { sender: {}, count, delayMs })
@@ -158,11 +158,14 @@ describe('the objects of a leaving process', () => {
     ['8.5 s', (_, { pooled }) => pooled(50)],
     ["more than Docker's 10 s", (_, { pooled }) => pooled(80)],
     ['13 s for the half that has changed', (id, { pooled }) => id % 2 && pooled(150)],
-  ])('are all saved if 1,700 closes share a connection pool that needs %s', async (_, save) => {
-    const { saved, stopped } = await setUpCarts(save, { sender: {}, count: 1_700 })
-    await stopped
-    expect(saved.length).toBe(1_700)
-  })
+  ])(
+    'are all saved if 1,700 close functions share a connection pool that needs %s',
+    async (_, save) => {
+      const { saved, stopped } = await setUpCarts(save, { sender: {}, count: 1_700 })
+      await stopped
+      expect(saved.length).toBe(1_700)
+    },
+  )
 
   it("are all saved if the queue of their connection pool builds up just before Docker's kill", async () => {
     const options = { sender: {}, delayMs: 8_000 }
@@ -171,7 +174,7 @@ describe('the objects of a leaving process', () => {
     expect(saved.length).toBe(COUNT)
   })
 
-  it('are saved through a connection pool even if earlier closes hang', async () => {
+  it('are saved through a connection pool even if the close functions of earlier objects hang', async () => {
     const { saved, stopped } = await setUpCarts((id, { sleep, pooled }) =>
       id < 150 ? sleep(60_000) : pooled(50),
     )
@@ -179,7 +182,7 @@ describe('the objects of a leaving process', () => {
     expect(saved).toHaveLength(COUNT - 150)
   })
 
-  it('are all saved even if the event loop is blocked during their closes, which makes those look fast', async () => {
+  it('are all saved even if a blocked event loop makes their close functions appear faster than they are', async () => {
     const { world, host, saved, stopped } = await setUpCarts((_, { pooled }) => pooled(100))
     for (const _ of upTo(4)) {
       await world.advance(100)
@@ -202,7 +205,7 @@ describe('the objects of a leaving process', () => {
     await stopped
   })
 
-  it('close ahead of their turn if a call is waiting for them', async () => {
+  it('are closed before the other objects if a call is waiting for them', async () => {
     const { world, saved, remote, stopped } = await setUpCarts((_, { pooled }) => pooled(100))
     await world.advance(100)
     expect(await remote.get('599').ping()).toBe('pong')

@@ -88,7 +88,7 @@ async function setUp(count, definition = {}, options = {}) {
   return { world, all, rooms, saved, events, leases, define, open }
 }
 
-describe('an object', () => {
+describe('a distributed object', () => {
   it('opens once for simultaneous callers, and runs their calls one at a time and in order', async () => {
     const { rooms, events, all } = await setUp(3)
     const calls = rooms.flatMap((each, caller) =>
@@ -148,7 +148,7 @@ describe('an object', () => {
     }
   })
 
-  it('is found by locate(), and stays open while idle until a locate() result in its own process is disposed of', {
+  it('is found by locate(), and stays open while idle until the result of a locate() call in its own process is disposed of', {
     tags: 'slow',
   }, async () => {
     const { world, open, events } = await setUp(2, { idleMs: 1_000 })
@@ -234,7 +234,7 @@ describe('an object', () => {
   })
 })
 
-describe('objects under faults', () => {
+describe('distributed objects under faults', () => {
   it.each([1, 2, 3])(
     'lose no call and keep the order of calls in a rolling deploy (seed %i)',
     { tags: 'slow' },
@@ -264,7 +264,7 @@ describe('objects under faults', () => {
     },
   )
 
-  it('lose no call from a blocked caller that is still joining while their process leaves', {
+  it('lose no call when their process leaves while the caller is blocked and still joining', {
     tags: 'slow',
   }, async () => {
     const { world, open } = await setUp(2)
@@ -294,7 +294,7 @@ describe('objects under faults', () => {
   })
 
   it.each(['block', 'pause', 'suspend'])(
-    'return no result and skip close after a %s that outlasts their lease',
+    'return no result, and do not run their close function, after a %s that lasts longer than their lease',
     { tags: 'slow' },
     async (how) => {
       const { world, open, events, leases } = await setUp(3)
@@ -321,7 +321,7 @@ describe('objects under faults', () => {
     expect([await remote.get('r').move('a'), events.length]).toEqual([1, 1])
   })
 
-  it('are dropped at the drain deadline if a call hangs', async () => {
+  it('are dropped when drainTimeoutMs expires if a call hangs', async () => {
     const { open, events, leases } = await setUp(2, {}, { drainTimeoutMs: 3_000 })
     const { home, remote } = await open()
     const hanging = errorOf(remote.get('r').think('never', 20_000))
@@ -334,7 +334,7 @@ describe('objects under faults', () => {
     expect(home.warnings).toEqual([expect.stringContaining('drainTimeoutMs')])
   })
 
-  it('open at a process that reaches the coordinator, and are not closed by a crash', async () => {
+  it('open in a process that can reach the coordinator, and do not run their close function when that process crashes', async () => {
     await using network = createTestNetwork()
     const coordinator = network.coordinator()
     const all = [await network.join({ coordinator }), await network.join({ coordinator })]

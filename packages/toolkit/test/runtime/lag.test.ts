@@ -10,7 +10,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-it('Lag reports a blocked event loop as soon as the block ends, and until its timer next fires on time', () => {
+it('Lag reports a blocked event loop from the moment the block ends until its timer next fires on time', () => {
   const lag = new Lag(fakeClock)
   vi.advanceTimersByTime(1_000)
   expect(lag.ms).toBe(0)

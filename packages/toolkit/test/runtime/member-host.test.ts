@@ -9,7 +9,7 @@ import { MemberHost } from '../../src/runtime/member/host.ts'
 import { deploy } from '../leases/support.ts'
 import { fakeClock } from '../support/fake-clock.ts'
 
-it('a stuck member that has begun to leave ignores a late heartbeat from the main thread', async () => {
+it('a member that has begun to leave while its main thread was stuck ignores a late heartbeat from that thread', async () => {
   const { world, all } = await deploy(1)
   const host = new MemberHost(() => undefined, true, undefined, all[0].runtime.hostEnvironment())
   const request = { name: 'late', hosts: ['0.0.0.0'], otherThan: [], label: 'other', keys: [] }
@@ -62,7 +62,7 @@ it.each([
   ['a registry', 'is not', true],
   ['a join address', 'is', false],
 ])(
-  'a new process on a local port that %s listed earlier %s joined',
+  'when a new process starts on a local port that %s listed earlier, it %s joined automatically',
   { tags: 'slow' },
   async (_by, _is, hasRegistry) => {
     const { world, all } = await deploy(1)

@@ -30,7 +30,7 @@ function start() {
   return heard
 }
 
-it('a worker is not reported as failed just because the main thread was blocked', () => {
+it('the gossip worker thread is not reported as failed just because the main thread was blocked', () => {
   const heard = start()
   // After a block of any length, an overdue timer fires once, before messages are read.
   vi.runOnlyPendingTimers()
@@ -39,7 +39,7 @@ it('a worker is not reported as failed just because the main thread was blocked'
   expect(heard).toEqual(['opened'])
 })
 
-it('a worker that sends nothing for 30 s is reported as failed, once', () => {
+it('a gossip worker thread that sends nothing for 30 s is reported as failed, and only once', () => {
   const heard = start()
   vi.advanceTimersByTime(60_000)
   expect(heard).toEqual(['not-opened'])

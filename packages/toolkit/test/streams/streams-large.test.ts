@@ -60,7 +60,7 @@ describe('a large stream', () => {
     },
   )
 
-  it('shares half of the memory with other large streams, and leaves the rest to small streams', async () => {
+  it('shares half of the memory budget with other large streams, and leaves the rest to small streams', async () => {
     const { all } = await join(256)
     const chunks = Array(3).fill(new Uint8Array(5 * MIB))
     await answers(all[0]).start('first', () => chunks)
@@ -73,21 +73,24 @@ describe('a large stream', () => {
   it.each([
     [2, 4],
     [7, 1],
-  ])('lets only as many readers hold a %i MiB chunk as fit into memory: %i', async (mib, count) => {
-    const { all } = await join(128)
-    await answers(all[0]).start('chat', () => [new Uint8Array(mib * MIB), 'x'])
-    const stream = await answers(all[0]).read('chat')
-    const readers = Array.from({ length: 10 }, () => stream[Symbol.asyncIterator]())
-    const results = await Promise.allSettled(readers.map((each) => each.next()))
-    const codes = results.map((each) => each.status === 'rejected' && each.reason.code)
-    expect(codes.filter(Boolean)).toEqual(Array(10 - count).fill('ERR_OVERLOAD'))
-    expect(await all[0].cluster.claim('job', { ttlMs: 1_000 })).toBe(true)
-    await Promise.all(readers.map((each, index) => (index % 2 ? each.next() : each.return())))
-    expect(all[0].cluster.stats().memory.shares.calls.bytes).toBe(0)
-    expect(await lengths(all[0])).toEqual([mib * MIB, 1])
-  })
+  ])(
+    'limits the readers that hold a %i MiB chunk at once to the %i that fit into memory',
+    async (mib, count) => {
+      const { all } = await join(128)
+      await answers(all[0]).start('chat', () => [new Uint8Array(mib * MIB), 'x'])
+      const stream = await answers(all[0]).read('chat')
+      const readers = Array.from({ length: 10 }, () => stream[Symbol.asyncIterator]())
+      const results = await Promise.allSettled(readers.map((each) => each.next()))
+      const codes = results.map((each) => each.status === 'rejected' && each.reason.code)
+      expect(codes.filter(Boolean)).toEqual(Array(10 - count).fill('ERR_OVERLOAD'))
+      expect(await all[0].cluster.claim('job', { ttlMs: 1_000 })).toBe(true)
+      await Promise.all(readers.map((each, index) => (index % 2 ? each.next() : each.return())))
+      expect(all[0].cluster.stats().memory.shares.calls.bytes).toBe(0)
+      expect(await lengths(all[0])).toEqual([mib * MIB, 1])
+    },
+  )
 
-  it('is handed over after the small streams, so that it cannot use up their time', async () => {
+  it('is handed over to another process after the small streams, so that it cannot use up the time that they need', async () => {
     const { world, all } = await join(8_192, 8_192)
     all[1].node.requests.handle(COPY, anything, () => new Promise(() => undefined))
     for (let id = 0; id < 32; id++) await answers(all[0]).start(`${id}`, () => large)
@@ -98,7 +101,7 @@ describe('a large stream', () => {
     expect(all[1].cluster.stats().streams.count).toBe(1)
   })
 
-  it('skips successors that have too little memory or run an older release when it is handed over', async () => {
+  it('is not handed over to a process that has too little memory or runs an older hearsay version', async () => {
     const { all } = await join(4_096, 4_096, 64, 4_096)
     all[3].node.requests.handle(COPY, anything, () => 0)()
     await answers(all[0]).start('chat', () => large)
@@ -116,7 +119,7 @@ describe('a large stream', () => {
     expect(all[0].warnings).toEqual([expect.stringContaining('no other process took them')])
   })
 
-  it('leaves no memory in use at the successor if its process crashes during the handover', async () => {
+  it('leaves no memory in use in the receiving process if its own process crashes during the handover', async () => {
     const { world, all } = await join(4_096, 4_096)
     await answers(all[0]).start('chat', () => large)
     void all[0].stop()
@@ -152,7 +155,7 @@ describe('slow readers of a stream', () => {
     expect(heldBytes()).toBe(0)
   })
 
-  it('do not mistake an evicted last page for the end of the stream, and then request small pages', async () => {
+  it('do not treat the eviction of their last page as the end of the stream, and request smaller pages afterwards', async () => {
     const { readers, heldBytes } = await setUp(lines.slice(0, 1_000), 20)
     for (const each of readers) await each.next()
     for (const each of readers.slice(1)) await each.return()

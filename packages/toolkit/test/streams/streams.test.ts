@@ -177,7 +177,9 @@ describe('a stream', () => {
 })
 
 describe('streams under faults', () => {
-  it('finish and move in a deploy that replaces every process', { tags: 'slow' }, async () => {
+  it('finish and move to other processes in a deploy that replaces every process', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3)
     await answers(all[0], { keepMs: 600_000 }).start('chat', counting(world, 50))
     const reading = readAll(all[2], 'chat')
@@ -192,7 +194,7 @@ describe('streams under faults', () => {
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('are aborted at the drain deadline, and later readers get the chunks so far and an error', async () => {
+  it('are aborted when drainTimeoutMs expires, and later readers get the chunks produced so far followed by an error', async () => {
     const { world, all } = await deploy(2, { drainTimeoutMs: 3_050 })
     await answers(all[0]).start('chat', counting(world, 1_000))
     await all[0].stop()
@@ -200,7 +202,7 @@ describe('streams under faults', () => {
     expect(all[0].warnings).toEqual([expect.stringContaining('drainTimeoutMs')])
   })
 
-  it('skip a successor that does not support streams, such as an older release', async () => {
+  it('are not handed over to a process that does not support streams, such as one that runs an older hearsay version', async () => {
     const { all } = await deploy(3)
     for (const name of [FIND, 'hearsay:stream-adopt'])
       all[2].node.requests.handle(name, anything, () => 0)()
@@ -265,7 +267,7 @@ describe('the source of a stream', () => {
   }
 
   it.each(Object.keys(sources))(
-    'is closed on cancel if it is %s that yields nothing, even if the producer returns it only after the cancel',
+    'is closed on cancel() if it is %s that yields nothing, even if the producer returns it only after the cancellation',
     async (kind) => {
       const { world, all } = await deploy(2)
       for (const delayMs of [0, 1_000]) {
@@ -279,7 +281,7 @@ describe('the source of a stream', () => {
     },
   )
 
-  it('has the error that it throws passed to readers as the cause', async () => {
+  it('passes an error that it throws to the readers, as the `cause` of their error', async () => {
     const { all } = await deploy(2)
     const failQuota = () => Promise.reject(Object.assign(new RangeError('quota'), { code: 429 }))
     await answers(all[0]).start('chat', failQuota)
@@ -364,14 +366,17 @@ describe('the limits of streams', () => {
   it.each([
     [700, 'done'],
     [5_000, 'ERR_OVERLOAD'],
-  ])('end a read whose page requests are refused for %i ms with %s', async (durationMs, end) => {
-    const { world, all } = await deploy(2)
-    await answers(all[0]).start('chat', () => ['x'])
-    const { requests } = all[0].node.memory.shares
-    requests.add(requests.maxBytes)
-    world.after(durationMs, () => requests.release(requests.maxBytes))
-    expect((await readAll(all[1], 'chat')).end).toBe(end)
-  })
+  ])(
+    'make a read whose page requests are refused for %i ms end with "%s"',
+    async (durationMs, end) => {
+      const { world, all } = await deploy(2)
+      await answers(all[0]).start('chat', () => ['x'])
+      const { requests } = all[0].node.memory.shares
+      requests.add(requests.maxBytes)
+      world.after(durationMs, () => requests.release(requests.maxBytes))
+      expect((await readAll(all[1], 'chat')).end).toBe(end)
+    },
+  )
 
   it('reject invalid ids, cursors and options, and calls after leaving', async () => {
     const { all } = await deploy(1)

@@ -225,7 +225,7 @@ describe('a test network', () => {
     expect(sizes([...shop, await network.join({ app: 'blog' })])).toEqual([3, 3, 3, 1])
   })
 
-  it('gives the same run for the same seed, with or without fake timers', {
+  it('behaves identically for the same seed, with or without fake timers', {
     tags: 'slow',
   }, async () => {
     const failedAt = async (seed) => {

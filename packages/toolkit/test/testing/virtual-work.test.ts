@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { Deployment } from '../../src/testing/deployment.ts'
 
 // A promise that real I/O resolves can continue while its virtual thread is blocked.
-it('a virtual thread adds up the time of work that begins during earlier work', async () => {
+it('a simulated thread that is given more work while it is busy stays busy for the sum of both durations', async () => {
   const world = new Deployment(1)
   onTestFinished(() => world[Symbol.asyncDispose]())
   const { clock } = (await world.join()).runtime
