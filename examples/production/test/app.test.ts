@@ -43,7 +43,7 @@ async function buy(app: FastifyInstance, id: string, token = sessions.open('ann'
   return (await app.inject({ method: 'PUT', url: `/gifts/${id}`, headers })).statusCode
 }
 
-await test('a client gets five logins in all, and stays blocked after a crash', async (t) => {
+await test('a client gets five login attempts across all replicas, and stays blocked after a replica crashes', async (t) => {
   const { network, replicas } = await startReplicas(t)
   const statuses: number[] = []
   for (const { app } of [...replicas, ...replicas]) statuses.push(await logIn(app))
@@ -54,7 +54,7 @@ await test('a client gets five logins in all, and stays blocked after a crash', 
   for (const { app } of replicas.slice(1)) assert.equal(await logIn(app), 429)
 })
 
-await test('signing up takes everyday names, and explains a refusal in a sentence', async (t) => {
+await test('sign-up accepts ordinary user names, and explains in a sentence why it rejects a request', async (t) => {
   const [{ app }] = (await startReplicas(t)).replicas
   const signUp = async (name: string, password = 'long enough'): Promise<string> => {
     const response = await app.inject({ method: 'POST', url: '/users', body: { name, password } })
@@ -72,20 +72,20 @@ await test('signing up takes everyday names, and explains a refusal in a sentenc
   assert.equal(await signUp('Eve'), 'That was too many tries. Try again in 15 minutes.')
 })
 
-await test('three replicas at once do not spend more credits than there are', async (t) => {
+await test('concurrent purchases on three replicas do not spend more credits than the user has', async (t) => {
   const { gifts, replicas } = await startReplicas(t)
   const statuses = await Promise.all(replicas.map(({ app }, index) => buy(app, `gift-${index}`)))
   assert.deepEqual(statuses.sort(), [200, 200, 402])
   assert.equal(gifts.length, 2)
 })
 
-await test('a repeated request buys one gift', async (t) => {
+await test('sending the same purchase request to every replica buys the gift only once', async (t) => {
   const { gifts, replicas } = await startReplicas(t)
   for (const { app } of replicas) assert.equal(await buy(app, 'rose'), 200)
   assert.deepEqual(gifts, ['rose'])
 })
 
-await test('a token that is expired or not ours buys nothing', async (t) => {
+await test('a purchase is rejected with 401 if its session token is expired or forged', async (t) => {
   const { replicas } = await startReplicas(t)
   for (const token of [sessions.open('ann', 1), new Sessions('another').open('ann'), 'ann']) {
     assert.equal(await buy(replicas[0].app, 'rose', token), 401)

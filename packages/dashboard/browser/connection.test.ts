@@ -43,7 +43,7 @@ describe('the dashboard of an agent that requires a token', () => {
 })
 
 describe("the dashboard's connection to its agent", () => {
-  it('shows the last data greyed out and dated until a killed agent is back', async () => {
+  it('shows the last known data greyed out and with a timestamp while the agent is down', async () => {
     const agent = first()
     const page = await pages.open(agent.url)
     await row(page, 'node-2').waitFor()

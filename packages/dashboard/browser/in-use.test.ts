@@ -92,7 +92,7 @@ afterAll(async () => {
   far.close()
 })
 
-it('the summary counts a crash even if a replacement took its address, but not a graceful leave', async () => {
+it('the summary counts a crashed member even if a new member took over its address, but does not count a member that left gracefully', async () => {
   const page = await pages.open(`${far.url}/#/now`)
   const summary = () => page.locator('.verdict').innerText()
   await expect.poll(summary).toMatch(/Failures\s+1 in the last hour/)
@@ -142,7 +142,7 @@ it('the Keys view lists all 41 folders in each of three tabs', { timeout: 180_00
   }
 })
 
-it("no view clips a replica's name", { timeout: 180_000 }, async () => {
+it('no dashboard view clips the name of an application replica', { timeout: 180_000 }, async () => {
   const page = await pages.open(`${far.url}/#/now`)
   await expect
     .poll(() => page.locator('.row .name [aria-hidden]').allInnerTexts())

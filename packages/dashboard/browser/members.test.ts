@@ -61,7 +61,7 @@ describe('the Members view', () => {
 })
 
 describe('a member that is suspended', () => {
-  it('is shown as suspect, with its accusers and a countdown, then as failed, then as alive', async () => {
+  it('is shown first as suspect, with a countdown and the members that suspect it, then as failed, and finally as alive again', async () => {
     const page = await pages.open(watched.url)
     await row(page, 'node-2').click()
     victim.signal('SIGSTOP')

@@ -24,7 +24,7 @@ afterAll(async () => {
 })
 
 describe('the Now view with a member that is not an agent', () => {
-  it("does not claim to know that member's view, and explains how to share keys with it", async () => {
+  it('does not pretend to know how that member sees the cluster, and explains how to share keys with it', async () => {
     const demo = new Cluster()
     onTestFinished(() => demo.stop())
     const [agent] = (await demo.start(['node-1', 'node-2'])) as [Agent]
@@ -60,7 +60,7 @@ describe('the Now view', () => {
     await screenshot(page, 'now-light', /, for 1\d s/)
   })
 
-  it('goes back to before a failure with the slider, and returns to the present with Escape', async () => {
+  it('shows the state before a failure when the time slider is moved back, and returns to the present on Escape', async () => {
     const page = await pages.open(url)
     await page.locator('.cell-lost').first().waitFor()
     await page.getByLabel('Time shown').selectOption('2')

@@ -86,7 +86,7 @@ it('the Work view and its verdicts appear in Chinese, and fit a phone in the dar
     .toContain('任务“daily-report”最近一次在 web-1 上运行失败。')
 })
 
-it("the Work view's search finds a name beyond the shown rows, and displays HTML in it as text", async () => {
+it("the Work view's search finds a name that is not among the displayed rows, and shows HTML in that name as plain text", async () => {
   const name = '<img src=x onerror=alert(1)>\u202e'
   const [first] = shops as [Program]
   await Promise.all(Array.from({ length: 120 }, (_, index) => first.call('hold', `order:${index}`)))

@@ -13,7 +13,7 @@ describe('the dashboard and the agent', () => {
     expectTypeOf<HistoryJson['columns']['time']>().toExtend<History['columns']['time']>()
   })
 
-  it('agree on verdicts and steps, each of which has a Chinese translation', () => {
+  it('use the same diagnosis verdicts and recommended steps, and each has a Chinese translation', () => {
     expect(verdictCodes.filter((code) => !(code in chineseVerdicts))).toEqual([])
     const figure = { host: '10.0.0.1', port: 1, sinceMs: 0, hasLinks: true, isStuck: false }
     const label = steps.label(figure)

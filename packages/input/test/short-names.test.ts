@@ -7,9 +7,12 @@ it.each([
   ['checkout-service-eu-1-7946', 'checkout-service-eu-10-7946', 'checkout-ser…eu-1…'],
   ['ip-10-0-1-5.ec2.internal', 'ip-10-0-1-6.ec2.internal', 'ip-10-0-1-5.ec2.i…'],
   ['web-1', 'web-2', 'web-1'],
-])('shortNames distinguishes %s from %s by shortening it to %s', (name, other, short) => {
-  expect(shortNames([name, other], 18).get(name)).toBe(short)
-})
+])(
+  'shortNames shortens %s, which must stay distinguishable from %s, to %s',
+  (name, other, short) => {
+    expect(shortNames([name, other], 18).get(name)).toBe(short)
+  },
+)
 
 it('shortNames never exceeds the given length or splits a character', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '-', '😀'), maxLength: 30 })

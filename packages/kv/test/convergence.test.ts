@@ -50,7 +50,7 @@ it('replicas converge and keep every acknowledged write under random faults', ()
   )
 })
 
-it('replicas neither restore deleted keys nor lose keys when members were away for longer than tombstones last', () => {
+it('replicas neither resurrect deleted keys nor lose keys when members are offline for longer than the tombstone lifetime', () => {
   const steps = fc.array(absence, { minLength: 8, maxLength: 40 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) => endsTheSame(...drawn)),
@@ -58,7 +58,7 @@ it('replicas neither restore deleted keys nor lose keys when members were away f
   )
 })
 
-it('replicas lose no key that another member has, even an expiring one, when one clock is hours or days off', () => {
+it('a clock that is wrong by hours or days does not cause the loss of a key that another member holds, even a key with a time to live', () => {
   const steps = fc.array(wrongClock, { minLength: 5, maxLength: 60 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) => endsTheSame(...drawn)),
@@ -66,7 +66,7 @@ it('replicas lose no key that another member has, even an expiring one, when one
   )
 })
 
-it('replicas lose no key that another disk has when disks are rolled back or copied between members', () => {
+it('rolling back disks or copying them between members does not cause the loss of a key that is still on another disk', () => {
   const steps = fc.array(restored, { minLength: 5, maxLength: 60 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) => endsTheSame(...drawn)),
@@ -82,7 +82,7 @@ it('replicas keep acknowledged writes and discard refused writes when disks are 
   )
 })
 
-it('replicas keep the writes of the last day when a member lies about its history, deletions and clock', () => {
+it('replicas keep all writes from the last 24 hours when a member sends a false write history, false deletions and a false time', () => {
   const steps = fc.array(lying, { minLength: 5, maxLength: 60 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) =>

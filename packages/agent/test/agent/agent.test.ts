@@ -99,7 +99,7 @@ describe('An agent', () => {
     })
   })
 
-  test('saves the first new member immediately, and later ones at most once a second', () => {
+  test('saves the first member that joins to disk immediately, and later members at most once a second', () => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-agent-'))
@@ -136,7 +136,7 @@ describe('An agent', () => {
     expect(stderr.text).toContain('The data directory was deleted')
   })
 
-  test('emits another joined event when a background retry succeeds', async () => {
+  test('emits a second "joined" event when a background retry of the join succeeds', async () => {
     const { agent, list, told } = agentOf()
     agent.announceReady('a', 'b')
     list.joinErrors = [{ address: 'a', error: new MemberlistError('ERR_TIMEOUT', 'Too late.') }]
@@ -154,7 +154,7 @@ describe('An agent', () => {
     expect(agent.readiness.isSeeking).toBe(false)
   })
 
-  test('leaves only once, emits the left event last, and is unready afterwards', async () => {
+  test('leaves the cluster only once, emits "left" as its last event, and is then no longer ready', async () => {
     const { agent, list, told } = agentOf()
     agent.announceReady('a', 'b')
     await agent.leave(10, false)

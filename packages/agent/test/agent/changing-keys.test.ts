@@ -69,7 +69,7 @@ test('An agent with stored data reports its saved gossip key, and is ready even 
   }
 })
 
-test('`keys use` with a key that was never added warns, and the key appears in /v1/config', async () => {
+test('`keys use` logs a warning if the gossip key was never added, and /v1/config then lists that key', async () => {
   const { command, get, stop } = await agent('--key', OLD)
   const wayBack = `hearsay keys use ${keyId(readKey(OLD))}`
   expect(await command('keys', 'use', NEW)).toMatchObject({
@@ -84,10 +84,13 @@ test('`keys use` with a key that was never added warns, and the key appears in /
 test.each([
   [false, ['degraded unencrypted']],
   [true, []],
-])('With gossipVerifyIncoming=%s, the log and doctor report %j', async (isOn, codes) => {
-  const { get, stop } = await agent('--key', OLD, '--set', `gossipVerifyIncoming=${isOn}`)
-  expect((await get('/v1/view')).verdicts.map(({ code, subject }) => `${code} ${subject}`)).toEqual(
-    codes,
-  )
-  expect((await stop()).includes('accepts unencrypted')).toBe(!isOn)
-})
+])(
+  'With gossipVerifyIncoming=%s, the diagnosis reports %j, and the log warns only if unencrypted traffic is accepted',
+  async (isOn, codes) => {
+    const { get, stop } = await agent('--key', OLD, '--set', `gossipVerifyIncoming=${isOn}`)
+    expect(
+      (await get('/v1/view')).verdicts.map(({ code, subject }) => `${code} ${subject}`),
+    ).toEqual(codes)
+    expect((await stop()).includes('accepts unencrypted')).toBe(!isOn)
+  },
+)

@@ -18,7 +18,7 @@ function agentWith(given = {}, copy = { state: 'complete' }, wasLast = false) {
 }
 
 test.each([0, 1])(
-  'A full store with %i peers counts as complete if it has rejected only client writes',
+  'A full store with %i peers is considered to have all keys if it has rejected only writes from clients',
   async (peers) => {
     expect(await agentWith({ full: true, peers }).reason()).toBeUndefined()
   },
@@ -28,7 +28,7 @@ test.each([
   ['full', ({ stats }) => stats.refused.full++],
   ['damaged', ({ completeness }) => completeness.damaged()],
 ])(
-  'A store that lost keys (%s) stays incomplete without peers, until it catches up with a peer',
+  'A store that lost keys because it was %s is considered incomplete until it has caught up with a peer',
   async (lack, lose) => {
     const agent = agentWith()
     lose(agent)
@@ -73,7 +73,7 @@ test.each([
   expect((await reason()) !== undefined).toBe(full)
 })
 
-test('A full store stays incomplete until it has room again, if the member that it was copying from is gone', async () => {
+test('A full store that loses the member it was copying from is considered incomplete until it has free space again', async () => {
   const { completeness, reason, stats } = agentWith({ full: true, refused: { full: 1 } })
   completeness.sourceLost()
   vi.advanceTimersByTime(60_000)
@@ -83,7 +83,7 @@ test('A full store stays incomplete until it has room again, if the member that 
   expect(await reason()).toBeUndefined()
 })
 
-test('A full store that had all keys when a member disappeared counts as complete again a minute after rejecting a write', async () => {
+test('A full store that had finished copying when it lost a peer is considered complete again a minute after it rejects a write', async () => {
   const { completeness, reason, stats } = agentWith({ full: true })
   completeness.sourceLost()
   stats.refused.full++
@@ -91,14 +91,14 @@ test('A full store that had all keys when a member disappeared counts as complet
   expect(await reason()).toBeUndefined()
 })
 
-test('A store that has just become full and rejected a write still counts as incomplete 35 s later', async () => {
+test('A store that has just become full is still considered incomplete 35 s after it rejects a write', async () => {
   const { reason, stats } = agentWith({ full: true })
   stats.refused.full++
   vi.advanceTimersByTime(35_000)
   expect(await reason()).toBe('full')
 })
 
-test('A full store stays incomplete if it rejected a key and a member failed before the next comparison', async () => {
+test('A full store is considered incomplete if it rejects a key and a member fails before the stores are next compared', async () => {
   const { list, reason, stats } = agentWith({ full: true })
   stats.refused.full++
   list.emit('event', { type: 'fail' })

@@ -30,7 +30,7 @@ function starting(...addresses) {
 
 const refusedBy = (address) => [{ code: 'wrong-key', text: expect.stringContaining(address) }]
 
-test('An agent with the wrong key is unready from its start until no member rejects it any more', async () => {
+test('An agent that starts with the wrong gossip key is not ready as long as any member rejects it', async () => {
   const { after, refusing } = starting('a:1', 'b:1')
   expect(await after(0)).toMatchObject([{ code: 'joining' }])
   expect(await after(60_000)).toEqual(refusedBy('a:1'))
@@ -40,7 +40,7 @@ test('An agent with the wrong key is unready from its start until no member reje
   expect(await after(2_000)).toEqual([])
 })
 
-test('An agent whose key was corrected stays unready until it has joined', async () => {
+test('An agent whose gossip key was corrected is not ready until it has joined the cluster', async () => {
   const { after, join, list, refusing } = starting('a:1')
   await after(1_000)
   refusing.clear()
@@ -51,19 +51,19 @@ test('An agent whose key was corrected stays unready until it has joined', async
   expect(await after(0)).toEqual([])
 })
 
-test('A ready agent stays ready when a member with another key appears at a join address', async () => {
+test('A ready agent stays ready when a member with a different gossip key appears at one of its join addresses', async () => {
   const { after, refusing } = starting()
   expect(await after(1_000)).toEqual([])
   refusing.add('a:1')
   expect(await after(60_000)).toEqual([])
 })
 
-test('Another cluster at a saved address does not keep an agent unready', async () => {
+test('An agent becomes ready even if the saved address of a former peer now belongs to another cluster', async () => {
   expect(await starting('saved:1').after(1_000)).toEqual([])
 })
 
 test.each([[['a:1']], [[]]])(
-  'With --require-join, an agent that reached none of %j is unready until it exits',
+  'With --require-join, an agent that reaches none of the join addresses %j exits without becoming ready',
   async (addresses) => {
     const readiness = new Readiness(new FakeMemberlist(), new FakeStore())
     const agent = { readiness, join: async () => ({ reached: 0, errors: [] }) }

@@ -30,7 +30,7 @@ describe('A keyring file', () => {
     expect(statSync(path).mode & 0o777).toBe(0o600)
   })
 
-  test('reads as undefined if it is missing, but is rejected if it lists no keys', async () => {
+  test('is read as undefined if it does not exist, but is rejected if it contains no keys', async () => {
     expect(readKeyringFile(join(directory, 'none.json'))).toBeUndefined()
     writeFileSync(join(directory, 'empty.json'), '[]')
     const failure = await failureOf(() => readKeyringFile(join(directory, 'empty.json')))
@@ -99,7 +99,7 @@ describe('The gossip keys of an agent', () => {
     expect(keys.list(true).keys[0]?.key).toBe(keyText(first))
   })
 
-  test('stay unchanged after a request to remove the primary or an unknown key, or to add an invalid key', () => {
+  test('stay unchanged if a request tries to remove the primary key, remove an unknown key or add an invalid key', () => {
     expect(problemOf(() => keys.remove(keyText(first)))).toMatchObject({
       status: 409,
       code: 'ERR_KEY',
@@ -179,7 +179,7 @@ describe('A data directory', () => {
     ['intact', () => undefined],
     ['damaged', () => writeFileSync(join(directory, 'agent.lock/CURRENT'), 'rubbish')],
   ])(
-    'refuses a second agent with the same process id, if its lock file was %s',
+    'cannot be opened by a second agent with the same process id, even if its lock file was %s',
     async (_, harm) => {
       await (await DataDirectory.open(directory)).release()
       harm()
@@ -197,14 +197,14 @@ describe('A data directory', () => {
     expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
   })
 
-  test('is taken over if the process id of its owner now belongs to another program', async () => {
+  test('can be taken over if the process id of the agent that locked it now belongs to another program', async () => {
     needs('/proc')
     writeFileSync(join(directory, 'agent.pid'), `${process.ppid} 1\n`)
     await new DataDirectory(directory).release()
     expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
   })
 
-  test('does not remove the pid file on release if another agent has replaced that file', async () => {
+  test('keeps its pid file when it is released, if another agent has replaced that file', async () => {
     const data = new DataDirectory(directory)
     expect(data.isGone).toBe(false)
     writeFileSync(join(directory, 'agent.pid'), '1 1\n')
@@ -219,7 +219,7 @@ describe('A data directory', () => {
     expect(failure.message).toContain(join(directory, 'file'))
   })
 
-  test('below /proc, where it cannot be created, fails immediately with exit code 2', async () => {
+  test('under /proc cannot be created, and causes an immediate failure with exit code 2', async () => {
     needs('/proc')
     const failure = await failureOf(() => new DataDirectory('/proc/hearsay/data'))
     expect(failure.exitCode).toBe(2)

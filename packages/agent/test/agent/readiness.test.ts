@@ -61,7 +61,7 @@ describe('A member that is alone', () => {
     expect(codes()).toEqual([])
   })
 
-  test('is unready as soon as the diagnosis finds it cut off, and afterwards until its store has caught up', () => {
+  test('becomes unready as soon as it is diagnosed as cut off, and stays unready after reconnecting until its store has caught up', () => {
     const { codes, readiness, store } = memberWith('b', 'c')
     expect(codes()).toEqual([])
     readiness.foundCutOff(true)
@@ -78,7 +78,7 @@ describe('A member that is alone', () => {
     expect(codes()).toEqual([])
   })
 
-  test('stays ready if its other peer was already forgotten when the last peer failed', () => {
+  test('stays ready if its two peers fail so far apart that the first has been forgotten when the second fails', () => {
     const { codes, tell } = memberWith('b', 'c')
     tell('fail', 'b')
     tell('forget', 'b')
@@ -87,7 +87,7 @@ describe('A member that is alone', () => {
   })
 })
 
-describe('With --ready-when-cut-off, a member that loses all others', () => {
+describe('With --ready-when-cut-off, a member that loses contact with all of its peers', () => {
   function survivor(peersAhead: number) {
     const member = memberWith('b', 'c')
     member.readiness.readyWhenCutOff = true
@@ -134,7 +134,7 @@ describe('The key/value store', () => {
     expect(codes()).toEqual([])
   })
 
-  test('makes the member unready until it has caught up once, but not when it lags later', () => {
+  test('keeps the member unready until the first time it catches up with its peers, but not if it falls behind later', () => {
     const { codes, readiness, store } = memberWith('b', 'c')
     store.counters = { peersAhead: 2 }
     expect(codes()).toEqual(['store-behind'])
@@ -145,7 +145,7 @@ describe('The key/value store', () => {
     expect(codes()).toEqual([])
   })
 
-  test('has to catch up again before the member is ready after being cut off', () => {
+  test('has to catch up with its peers before a member that was cut off becomes ready again', () => {
     const { codes, store, tell } = memberWith('b', 'c')
     expect(codes()).toEqual([])
     tell('fail', 'b')
@@ -171,7 +171,7 @@ describe('The key/value store', () => {
   })
 })
 
-describe('With a peer that announces no key/value store', () => {
+describe('When a peer does not advertise a key/value store,', () => {
   async function joined(refutations = 0) {
     vi.useFakeTimers({ toFake: ['performance'] })
     onTestFinished(() => void vi.useRealTimers())
@@ -201,7 +201,7 @@ describe('With a peer that announces no key/value store', () => {
     [0, 1_500],
     [1, 6_000],
   ])(
-    "an agent that has refuted %i accusations stays unready for %i ms, in case the peer's store still introduces itself",
+    "an agent that has refuted %i suspicions waits %i ms for a message from that peer's store before it becomes ready",
     async (refutations, waitMs) => {
       const { list, codes } = await joined(refutations)
       list.tell({ type: 'message', bytes: Buffer.from('from a Go program') })
@@ -213,7 +213,7 @@ describe('With a peer that announces no key/value store', () => {
   )
 
   test.each([{ state: 'left' }, { speaks: { map: true } }])(
-    'the agent is unready if that peer turns out to run a store of release 0.1, until the peer changes to %j',
+    "the agent is unready if the peer turns out to run the store of release 0.1, and ready again once the peer's entry has %j",
     async (change) => {
       const { list, other, codes, readiness } = await joined()
       list.tell({ type: 'message', bytes: Buffer.from('\xf5hkv\x01\x00\x03old', 'latin1') })

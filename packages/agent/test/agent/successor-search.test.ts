@@ -8,7 +8,7 @@ test.each([
   ['one member stays', { b: false, c: true }, false],
   ['one member is too busy to answer', { b: false, c: undefined }, false],
 ])(
-  'A leaving agent works out whether it has the last copy of the keys if %s',
+  'A leaving agent correctly decides whether it holds the last copy of the data when %s',
   async (_, stays, isLast) => {
     const names = Object.keys(stays)
     const ask = vi.fn(async (name) => stays[name])

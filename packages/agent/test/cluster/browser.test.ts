@@ -26,8 +26,11 @@ describe('Opening the dashboard in a browser', () => {
     desk({ environment: { DISPLAY: ':0', CI: 'true' } }),
     desk({ environment: { DISPLAY: ':10', SSH_CONNECTION: '10.0.0.1 1 10.0.0.2 22' } }),
     desk({ environment: { SSH_TTY: '/dev/ttys001' }, platform: 'darwin' }),
-  ])('needs --open always without a local desktop and terminal: %j', (each) => {
-    expect(opensPage('auto', each)).toBe(false)
-    expect(opensPage('always', each)).toBe(true)
-  })
+  ])(
+    'requires `--open always` when the command does not run in a terminal on a local desktop: %j',
+    (each) => {
+      expect(opensPage('auto', each)).toBe(false)
+      expect(opensPage('always', each)).toBe(true)
+    },
+  )
 })

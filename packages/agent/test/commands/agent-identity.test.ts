@@ -44,7 +44,7 @@ test.each([
   { HEARSAY_JOIN: 'localhost:21000' },
   { HEARSAY_COORDINATOR: 'postgresql://shop:p@ss@db/production?sslmode=require' },
 ])(
-  'an agent is recognized as part of the cluster that the variables %j describe',
+  'a CLI command recognizes an agent as part of its own cluster when the environment variables are %j',
   async (variables) => {
     expect(await mismatchOf(production, variables)).toBeUndefined()
   },
@@ -58,7 +58,7 @@ test.each([
   ['HEARSAY_JOIN', '10.0.0.6'],
   ['HEARSAY_COORDINATOR', 'postgres://agent:secret@db/staging'],
 ])(
-  'an agent is not recognized as part of the cluster if only %s differs, with the value %s',
+  'a CLI command treats an agent as part of another cluster if %s alone is changed to %s',
   { tags: 'slow' },
   async (name, value) => {
     const mismatch = await mismatchOf(production, { ...production, [name]: value })
@@ -67,7 +67,7 @@ test.each([
   },
 )
 
-test('an agent without a label does not match a shell that sets HEARSAY_LABEL', async () => {
+test('a CLI command that runs with HEARSAY_LABEL treats an agent without a label as part of another cluster', async () => {
   expect(await mismatchOf({}, { HEARSAY_LABEL: 'shop' })).toMatch(/^it has no label/)
 })
 

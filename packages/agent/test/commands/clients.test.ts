@@ -210,7 +210,7 @@ describe('hearsay events', () => {
     ])
   })
 
-  test('starts with past events with --replay, and exits when the agent has left', async () => {
+  test('prints past events first if --replay is given, and exits when the agent has left the cluster', async () => {
     const { agent, ask } = await listening()
     await agent.leave(1, false)
     const { exitCode, stdout } = await ask(['events', '--replay', '--only', 'ready,left'])

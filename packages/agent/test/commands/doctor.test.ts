@@ -33,7 +33,7 @@ describe('hearsay doctor', () => {
     expect(stdout).toBe('All 2 members are heard. 1 of them cannot be asked what they see.\n')
   })
 
-  test('prints a notice first and exits with 0, and keeps notices out of its JSON', async () => {
+  test('exits with 0 if there is only a notice, which it prints first on a terminal and omits from JSON output', async () => {
     const { agent, ask, askOnTerminal } = await listening()
     agent.readiness.isJoining = true
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
@@ -128,7 +128,7 @@ describe('hearsay doctor', () => {
 
 describe('hearsay forget', () => {
   test.each(['--help', '-x'])(
-    'works in the form that doctor suggests for a member named %s',
+    'succeeds when it is run exactly as doctor suggests, for a member named %s',
     async (name) => {
       const { ask } = await withCrashed(name)
       const [{ steps }] = JSON.parse((await ask(['doctor'])).stdout)
@@ -138,7 +138,7 @@ describe('hearsay forget', () => {
   )
 
   test.each(['bob', '-x', "a -- b's --http $&"])(
-    'reaches the same agent as doctor when a shell runs the suggested command for %s',
+    "contacts the same agent as doctor did, when doctor's suggested command for the member %s is run in a shell",
     async (name) => {
       needs('shell')
       const { environment } = await withCrashed(name)

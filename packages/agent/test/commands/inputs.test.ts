@@ -51,7 +51,7 @@ describe.each(['utf8', 'utf16le'] as const)('Input in %s with a byte order mark'
     expect(cluster.published.map(([, data]) => data)).toEqual([{ id: 1 }, 'café'])
   })
 
-  it('is read from package.json to name the cluster', () => {
+  it('is accepted in the package.json that provides the cluster name', () => {
     expect(appWith(saved('{"name":"web"}'))).toBe('web')
   })
 })

@@ -52,7 +52,7 @@ test.each([
   ['this release', false],
   ['an earlier release', true],
 ])(
-  'Export and import keep every key, byte and expiry time with agents of %s',
+  'Export and import preserve every key, value and expiry time when the agents run %s',
   { tags: 'slow' },
   async (_, isOlder) => {
     const keys = [
@@ -92,7 +92,7 @@ test('Export and import move thousands of keys in a few requests, and --prefix a
   expect(source.calls.length + target.calls.length).toBeLessThan(15)
 })
 
-test('Batches stay within the limits of the API with the largest values and longest keys', {
+test("Export and import keep each batch within the API's size limits, even with the largest values and longest keys", {
   tags: 'slow',
 }, async () => {
   const from = await agentWith(numbered(600).map((key) => key.padEnd(512, '\x01')))
@@ -149,7 +149,7 @@ test('An interrupted import reports how many keys it wrote, and can be repeated'
   expect(agent.store.stats().keys).toBe(2_500)
 })
 
-test('Export and import work through a pipe, and with the empty key of the Go example', async () => {
+test('Export and import work through a pipe, and preserve the empty key that the Go example store allows', async () => {
   const from = await agentWith(['', 'a'], openGoExampleStore)
   const to = await agentWith([], openGoExampleStore)
   await to.ask(['kv', 'import'], (await from.ask(['kv', 'export'])).bytes)
@@ -170,7 +170,7 @@ test.each([
   ['has 39 keys, but 40 were exported', (text) => text.replace(/.*"k39".*\n/, '')],
   ['goes on after the end of the export', (text) => text + text],
   ['was written by a later version of hearsay', (text) => text.replace(':1}', ':2}')],
-])('Import writes nothing of a file that %s', async (what, spoil) => {
+])('Import writes no keys if the file %s', async (what, spoil) => {
   const { ask, file, store } = await agentWith()
   writeFileSync(file, spoil(exportOf(...Array.from({ length: 40 }, (_, n) => ({ key: `k${n}` })))))
   const { exitCode, failure } = await ask(['kv', 'import', file])
@@ -181,7 +181,7 @@ test.each([
 test.each([
   ['is cut off', (text) => text.slice(0, text.indexOf('"k39"'))],
   ['has a bad line', (text) => text.replace('"k39"', '"k93"')],
-])('An import from a pipe that %s restores the keys before that point', async (_, spoil) => {
+])('If piped input %s, import restores the keys that precede the error', async (_, spoil) => {
   const { ask, store } = await agentWith()
   const text = spoil(exportOf(...numbered(50).map((key) => ({ key }))))
   const { failure } = await ask(['kv', 'import'], text)
@@ -189,7 +189,7 @@ test.each([
   expect(store.stats().keys).toBe(39)
 })
 
-test('An import checks once per batch whether the application uses a map, and writes nothing if it does', async () => {
+test('Import checks once per batch whether the keys belong to a map that the application is using, and writes nothing if they do', async () => {
   const { ask, inspector, store } = await agentWith()
   const keys = numbered(100).map((key) => `users/${key}`)
   await Promise.all(keys.map((key) => store.put(key, Buffer.from('1'))))
@@ -241,7 +241,7 @@ test('A failed export leaves the previous file as it was', async () => {
 })
 
 test.each([false, true])(
-  'An agent that has reached no member overwrites a backup only with --allow-incomplete (older agent: %s)',
+  'Exporting from an agent that has reached no other member overwrites an existing backup only with --allow-incomplete (older agent: %s)',
   async (isOlder) => {
     const source = await agentWith()
     source.agent.readiness.isSeeking = true
@@ -264,7 +264,7 @@ test('An export to a terminal prints nothing but the data', async () => {
   expect(await askOnTerminal(['kv', 'export'])).toMatchObject({ stdout: exportOf(), stderr: '' })
 })
 
-test('Import reads a backup into which a terminal has mixed progress lines and messages', async () => {
+test('Import accepts a backup that was captured from a terminal and contains progress lines and messages', async () => {
   const { ask, file, store } = await agentWith()
   const [header, a, b, end] = exportOf({ key: 'a' }, { key: '\r\x1b[KExported 1 key' }).split('\n')
   const lines = [

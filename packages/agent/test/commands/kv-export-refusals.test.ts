@@ -61,7 +61,7 @@ describe('An export refuses to overwrite an earlier backup', () => {
   })
 })
 
-describe('The export error of an agent that reaches no member', () => {
+describe('When an export fails because the agent can reach no other member, the error', () => {
   async function refusalOf(directory) {
     const { agent, list, refusal } = await start({ directory })
     const error = { code: 'ERR_CONNECT', message: 'refused', data: {} }
@@ -71,7 +71,7 @@ describe('The export error of an agent that reaches no member', () => {
     return refusal()
   }
 
-  test('names each missing member once, and the file in which they are saved', async () => {
+  test('lists each missing member once, and names the file in which the members are saved', async () => {
     const directory = temporaryDirectory()
     new DataDirectory(directory).saveMembers([memberOf('b')])
     const text = await refusalOf(directory)
@@ -79,12 +79,12 @@ describe('The export error of an agent that reaches no member', () => {
     expect(text).toContain(`delete ${join(directory, 'members.json')}`)
   })
 
-  test('advises an export before a restart if the agent has no data directory', async () => {
+  test('recommends exporting before restarting the agent if the agent has no data directory', async () => {
     expect(await refusalOf(undefined)).toMatch(/new file with --allow-incomplete, restart.*import/)
   })
 })
 
-describe('An agent on a copied data directory', () => {
+describe("An agent whose data directory is a copy of another agent's", () => {
   async function startCopy() {
     const directory = temporaryDirectory()
     const api = await start({ directory })
@@ -92,7 +92,7 @@ describe('An agent on a copied data directory', () => {
     return { ...api, directory }
   }
 
-  test('is ready but warns, and overwrites a backup only with --allow-incomplete, even after a restart', async () => {
+  test('is ready but logs a warning, and needs --allow-incomplete to export over an existing backup, even after a restart', async () => {
     const first = await startCopy()
     for (const { agent, ask, refusal, stderr } of [first, await start(first)]) {
       expect(agent.readiness.reasons).toEqual([])
@@ -128,7 +128,7 @@ describe('An agent on a copied data directory', () => {
     expect((await start(copy)).stderr.text.includes('is a copy')).toBe(isCopy)
   })
 
-  test('exports normally if it had a peer before it found the original agent', async () => {
+  test('exports normally if it already had a peer when it discovered the agent that its directory was copied from', async () => {
     const api = await start({ directory: temporaryDirectory() })
     meet(api, 'b')
     api.agent.foundCopy('a at 127.0.0.1:7000')

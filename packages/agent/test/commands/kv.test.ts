@@ -18,7 +18,7 @@ function fileOf(bytes: string | Uint8Array): string {
 const text = (value: string) => new TextEncoder().encode(value)
 
 describe('hearsay kv put', () => {
-  test('shows the upload progress, and then the wait for acknowledgements or the reply', () => {
+  test('shows the upload progress, and then shows that it is waiting for acknowledgements or for the reply', () => {
     expect(sentText(1_024, 4_096, 2)).toBe('Sent 1 KiB of 4 KiB')
     expect(sentText(4_096, 4_096, 2)).toBe('Sent 4 KiB, waiting for 2 more to store it')
     expect(sentText(4_096, 4_096, undefined)).toBe('Sent 4 KiB, waiting for the answer')
@@ -71,7 +71,7 @@ describe('hearsay kv put', () => {
     expect((await ask(words)).exitCode).toBe(3)
   })
 
-  test('prints the size, version and holders of the write on a terminal', async () => {
+  test("prints the value's size, its version and the members that have it, if stdout is a terminal", async () => {
     const { askOnTerminal, store } = await listening()
     store.holders = ['b']
     const { stdout } = await askOnTerminal(['kv', 'put', 'a', 'x'])
@@ -272,7 +272,7 @@ describe('hearsay kv watch', () => {
     ])
   })
 
-  test('starts with the current state with --replay, or after an earlier change with --since', async () => {
+  test('first prints the current state if --replay is given, or the changes since a given position if --since is given', async () => {
     const { asked, store } = await watching(['--prefix', 'a/', '--replay', '--count', '1'])
     store.tell({ type: 'reset', cursor: 'c1' })
     expect(lines((await asked).stdout)).toEqual([{ id: 'c1', type: 'reset' }])

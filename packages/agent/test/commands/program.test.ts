@@ -89,7 +89,7 @@ describe('The program', () => {
     expect(await run(['help'])).toEqual(await run(['--help']))
   })
 
-  test('lists every command under a heading, with at most six under each', async () => {
+  test('groups all commands under headings in its help, with at most six commands per heading', async () => {
     const { stdout } = await run(['--help'])
     const sections = stdout
       .split('\n\n')

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { listening } from './listening.ts'
 
 describe('hearsay pub', () => {
-  test('publishes JSON, or plain text without quotes', async () => {
+  test('publishes a JSON message, and accepts plain text without JSON quotes', async () => {
     const { ask, askOnTerminal, cluster } = await listening()
     const { stdout } = await ask(['pub', 'room/1', '{"id":7}'])
     expect(JSON.parse(stdout)).toEqual({ messages: 1, receivers: 2 })

@@ -8,7 +8,7 @@ const cellsOf = (stdout: string) =>
     .split('\n')
     .map((line) => line.split(/ {2,}/))
 
-test('locks, objects, jobs and topics print tables on a terminal, with control characters escaped', async () => {
+test('the commands locks, objects, jobs and topics print tables on a terminal, with control characters escaped', async () => {
   const { askOnTerminal } = await listening()
   const table = async (...words: string[]) => cellsOf((await askOnTerminal(words)).stdout).slice(1)
   expect(await table('locks')).toEqual([
@@ -134,7 +134,7 @@ test('hearsay limit shows why a key is refused, and lists the limiters if the na
   })
 })
 
-test('hearsay map accepts names with special characters, and only JSON values', {
+test('hearsay map accepts special characters in names, and rejects values that are not JSON', {
   tags: 'slow',
 }, async () => {
   const { ask, askOnTerminal, inspector } = await listening()
@@ -185,7 +185,7 @@ test('hearsay map set reports a number that is too large', async () => {
   })
 })
 
-test('resetting a limit or changing a map needs the token, and is refused for cross-site requests', async () => {
+test('requests to reset a rate limit or change a map require the API token, and are refused if they come from another site', async () => {
   const { call, inspector } = await listening({ token: 'secret' })
   const foreign = { authorization: 'Bearer secret', 'sec-fetch-site': 'cross-site' }
   for (const [method, path] of [

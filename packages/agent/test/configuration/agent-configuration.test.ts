@@ -32,16 +32,13 @@ describe('An agent', () => {
   test.each([
     ['fd00::5', '::'],
     ['10.0.0.5', '0.0.0.0'],
-  ])(
-    'with the defaults of the Docker image and the pod address %s binds to %s',
-    async (pod, host) => {
-      const image = { bind: ['0.0.0.0:7946'], http: ['0.0.0.0:4001'], key: [key], token: [key] }
-      expect(await configure({ ...image, advertise: [pod] })).toMatchObject({
-        bind: { host, port: 7946 },
-        http: { host, port: 4001 },
-      })
-    },
-  )
+  ])("that runs in a pod at %s with the Docker image's defaults binds to %s", async (pod, host) => {
+    const image = { bind: ['0.0.0.0:7946'], http: ['0.0.0.0:4001'], key: [key], token: [key] }
+    expect(await configure({ ...image, advertise: [pod] })).toMatchObject({
+      bind: { host, port: 7946 },
+      http: { host, port: 4001 },
+    })
+  })
 
   test('takes the HTTP port from --http or --port', async () => {
     expect((await configure({ port: ['5000'] })).http).toEqual({ host: '127.0.0.1', port: 5_000 })
@@ -62,7 +59,7 @@ describe('An agent', () => {
   })
 
   test.each([['127.0.0.1'], ['127.3.2.1:0'], ['[::1]:7946'], ['localhost']])(
-    'needs neither key nor token on %s',
+    'needs neither a gossip key nor an API token to listen on %s',
     async (address) => {
       await expect(configure({ bind: [address], http: [address] })).resolves.toBeDefined()
     },
@@ -74,7 +71,7 @@ describe('An agent', () => {
     [{ http: ['0.0.0.0'] }, '--http got 0.0.0.0', 'HEARSAY_TOKEN'],
     [{ http: ['[::]:80'], key: [key] }, '--http got ::', 'HEARSAY_TOKEN'],
   ])(
-    'refuses to listen beyond loopback without a key or a token: %j',
+    'refuses to listen on a non-loopback address without a gossip key or an API token: %j',
     async (given, message, hint) => {
       const failure = await failureOf(() => configure(given))
       expect(failure).toMatchObject({ exitCode: 2, code: 'ERR_CONFIG' })
@@ -89,9 +86,12 @@ describe('An agent', () => {
     { bind: ['0.0.0.0'], keyringFile: ['keys.json'] },
     { http: ['0.0.0.0'], token: ['t'] },
     { bind: ['0.0.0.0'], http: ['0.0.0.0'], insecure: ['true'] },
-  ])('listens beyond loopback with a key, a token or --insecure: %j', async (given) => {
-    await expect(configure(given)).resolves.toBeDefined()
-  })
+  ])(
+    'listens on a non-loopback address if it has a gossip key, an API token or --insecure: %j',
+    async (given) => {
+      await expect(configure(given)).resolves.toBeDefined()
+    },
+  )
 
   test.each([
     [{ key: [key], keyringFile: ['k'] }, '--key and --keyring-file are both given'],

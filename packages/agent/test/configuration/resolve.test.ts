@@ -139,13 +139,16 @@ test.each([
   [['flag'], []],
   [['variable'], []],
   [['file'], []],
-])('Settings in %j are not merged, and the warnings name %j', (places, ignored) => {
-  const at = (place, given) => (places.includes(place) ? given : {})
-  const { notes, values } = resolveFlags(agentFlags, {
-    commandLine: at('flag', { set: ['suspicionMultiplier=6'] }),
-    environment: at('variable', { HEARSAY_SET: 'gossipVerifyIncoming=false' }),
-    file: { path: 'a.json', given: at('file', { set: ['probeIntervalMs=900'] }) },
-  })
-  expect(Object.keys(values.set)).toHaveLength(1)
-  expect(notes.map((note) => note.split(' is ignored')[0])).toEqual(ignored)
-})
+])(
+  'When gossip settings come from the sources %j, only the first source is used, and warnings list %j as ignored',
+  (places, ignored) => {
+    const at = (place, given) => (places.includes(place) ? given : {})
+    const { notes, values } = resolveFlags(agentFlags, {
+      commandLine: at('flag', { set: ['suspicionMultiplier=6'] }),
+      environment: at('variable', { HEARSAY_SET: 'gossipVerifyIncoming=false' }),
+      file: { path: 'a.json', given: at('file', { set: ['probeIntervalMs=900'] }) },
+    })
+    expect(Object.keys(values.set)).toHaveLength(1)
+    expect(notes.map((note) => note.split(' is ignored')[0])).toEqual(ignored)
+  },
+)

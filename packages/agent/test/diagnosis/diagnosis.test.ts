@@ -54,7 +54,7 @@ const report = (more: Partial<Report> = {}): Report => ({
   ...more,
 })
 
-describe("The diagnosis's view", () => {
+describe('The cluster view that the diagnosis collects', () => {
   test("combines the members' reports, and leaves out a member that does not answer", async () => {
     const sees = [{ name: 'c', state: 'suspect' as const, sinceMs: 1_500, by: ['b'] }]
     const answers = { b: report({ knows: ['self', 'b', 'c'], sees }), c: undefined }
@@ -68,7 +68,7 @@ describe("The diagnosis's view", () => {
     expect(view.verdicts).toEqual([])
   })
 
-  test("includes the shorter report of an application's process", async () => {
+  test('includes reports from application processes, which have fewer fields than reports from agents', async () => {
     const sees = [{ name: 'c', state: 'failed', sinceMs: 900 }]
     const { diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
       b: { now: Date.now(), sees },
@@ -76,7 +76,7 @@ describe("The diagnosis's view", () => {
     expect((await diagnosis.view()).sees['b']).toEqual({ c: { state: 'failed', sinceMs: 900 } })
   })
 
-  test('marks a member that an observer has never met', async () => {
+  test('shows that a member is unknown to another member that has never seen it', async () => {
     const { diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
       b: report({ knows: ['b', 'self'] }),
     })
@@ -161,7 +161,7 @@ describe('A process with a different gossip key', () => {
 })
 
 describe('The history of state changes', () => {
-  test("merges the members' logs in time order, by the asking agent's clock", async () => {
+  test("merges the members' logs in time order, converted to the clock of the agent that collects them", async () => {
     const reported = [{ ageMs: 5_000, member: 'c', state: 'suspect', by: 'b' }]
     const { list, diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
       b: reported,
@@ -176,7 +176,7 @@ describe('The history of state changes', () => {
   })
 })
 
-test('Members whose store cannot be read get the verdict store-version', async () => {
+test('Members whose store uses an incompatible format are diagnosed as "store-version"', async () => {
   const { diagnosis } = diagnosisOf([agentAt('b'), memberOf('old')], {
     b: report({ unreadable: ['old'] }),
   })
@@ -188,24 +188,27 @@ test('Members whose store cannot be read get the verdict store-version', async (
 test.each([
   [['b', 'c'], true],
   [['b'], false],
-])('An agent whose peers %j all hang counts as cut off after 5 s: %s', async (names, expected) => {
-  vi.useFakeTimers()
-  onTestFinished(() => void vi.useRealTimers())
-  const answers = {}
-  const found = []
-  const { failures, diagnosis } = diagnosisOf(
-    names.map((name) => agentAt(name)),
-    answers,
-    (is) => found.push(is),
-  )
-  // The ports of a process that hangs are open, so no verdict blames the network.
-  vi.spyOn(diagnosis, 'view').mockResolvedValue({ verdicts: [] })
-  vi.spyOn(failures, 'hearsNobody', 'get').mockReturnValue(true)
-  await vi.advanceTimersByTimeAsync(4_000)
-  expect(found).not.toContain(true)
-  await vi.advanceTimersByTimeAsync(1_000)
-  expect(found.at(-1)).toBe(expected)
-  answers.b = report()
-  await vi.advanceTimersByTimeAsync(1_000)
-  expect(found.at(-1)).toBe(false)
-})
+])(
+  "When all of an agent's peers (%j) hang, whether it considers itself cut off after 5 s is %s",
+  async (names, expected) => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const answers = {}
+    const found = []
+    const { failures, diagnosis } = diagnosisOf(
+      names.map((name) => agentAt(name)),
+      answers,
+      (is) => found.push(is),
+    )
+    // The ports of a process that hangs are open, so no verdict blames the network.
+    vi.spyOn(diagnosis, 'view').mockResolvedValue({ verdicts: [] })
+    vi.spyOn(failures, 'hearsNobody', 'get').mockReturnValue(true)
+    await vi.advanceTimersByTimeAsync(4_000)
+    expect(found).not.toContain(true)
+    await vi.advanceTimersByTimeAsync(1_000)
+    expect(found.at(-1)).toBe(expected)
+    answers.b = report()
+    await vi.advanceTimersByTimeAsync(1_000)
+    expect(found.at(-1)).toBe(false)
+  },
+)

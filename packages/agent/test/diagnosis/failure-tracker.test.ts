@@ -77,7 +77,7 @@ describe('A failed member', () => {
     expect(failed()).toEqual([])
   })
 
-  test('is remembered without any probe if there is a gossip key, which rules out forged names', () => {
+  test('is remembered even if it never answered a probe, provided that a gossip key rules out forged names', () => {
     const { failed, list, failures, tell } = trackerOf('b')
     list.keyring = new Keyring([new Uint8Array(32)])
     tell('fail', 'b')
@@ -100,7 +100,7 @@ describe('A failed member', () => {
   })
 })
 
-describe('A dismissed member', () => {
+describe('A failed member that an operator has dismissed', () => {
   test('is hidden even while the protocol still knows it, until it returns and fails again', () => {
     const { answer, clock, failed, failures, tell } = trackerOf('b')
     answer('b')
@@ -154,7 +154,7 @@ test('With more than a thousand failed members, the oldest failures are forgotte
 })
 
 describe('The failure tracker', () => {
-  test('reports that this member may be isolated once it suspects a peer itself, until any peer answers a probe', () => {
+  test('reports that the local member may be isolated from the moment it suspects a peer until any peer answers a probe', () => {
     const { answer, list, failures } = trackerOf('b', 'c', 'd')
     const doubt = (name: string, from: string) =>
       list.tell({ type: 'suspect', member: list.member(name) ?? list.local, from })

@@ -13,7 +13,7 @@ test.each([
   ['search domains', { '/etc/resolv.conf': `nameserver 10.96.0.10\n${search}` }, '-n shop '],
   ["node's DNS settings", { '/etc/resolv.conf': 'search example.com\n' }, ''],
 ])(
-  'the commands suggested for a pod use the namespace, if any, from its %s',
+  'the commands suggested for a pod include its Kubernetes namespace if that can be read from its %s',
   (_source, files, flag) => {
     const main = { pid: 1, env: { KUBERNETES_SERVICE_HOST: '10.96.0.1' } }
     const detected = detectLaunch(main, (path) => files[path] ?? '')
@@ -29,7 +29,7 @@ test.each([
   },
 )
 
-test('a reported namespace must be a plain word, because it goes into commands', () => {
+test('a namespace reported by another member must be a plain word, because it is inserted into suggested commands', () => {
   const launch = { by: 'kubernetes', name: 'web-1', namespace: 'a; b', pid: 1 }
   expect(launchSchema.safeParse(launch).success).toBe(false)
 })

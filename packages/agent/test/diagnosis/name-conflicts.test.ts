@@ -22,7 +22,7 @@ function heardOfTwo() {
 
 const second = [{ name: 'b', at: '127.0.0.1:2', sinceMs: 500 }]
 
-test("A process that uses a member's name is reported while its port is open", async () => {
+test("A second process that uses an existing member's name is reported as long as its port is open", async () => {
   const { conflicts, ports } = heardOfTwo()
   await conflicts.probe()
   expect(conflicts.report()).toEqual(second)
@@ -31,7 +31,7 @@ test("A process that uses a member's name is reported while its port is open", a
   expect(conflicts.report()).toEqual([])
 })
 
-test('A name conflict ends once the second process has become the member of that name', () => {
+test('A name conflict is no longer reported once the second process has replaced the original member', () => {
   const { list, conflicts } = heardOfTwo()
   expect(conflicts.report()).toEqual(second)
   list.allMembers = [memberOf('b', { port: 2 })]

@@ -60,14 +60,14 @@ describe('an agent that is not ready', () => {
     expect(await found()).toEqual([])
   })
 
-  test('is reported once for a name conflict or a deleted data directory, and not again for being unready', async () => {
+  test('because of a name conflict or a deleted data directory is reported only for that cause, and not also as unready', async () => {
     const { agent, list, found } = start()
     agent.readiness.isDataGone = true
     list.nameTakenBy = { host: '10.0.0.9', port: 7_946 }
     expect(await found()).toEqual(['✗ name-conflict self', '✗ data-gone self'])
   })
 
-  test('is reported as a problem even if the asking agent does not know its reason code', async () => {
+  test('is reported as a problem even if the agent that runs the diagnosis does not recognize the reason code', async () => {
     const { agent, bobAnswers, found } = start({ members: [bob] })
     const problem = { code: 'new-cause', text: 'Do this.', isCertain: true, isUnready: true }
     bobAnswers(reportWith({ problems: [problem] }))
@@ -78,7 +78,7 @@ describe('an agent that is not ready', () => {
   })
 })
 
-describe('a lost link', () => {
+describe('a lost TCP link to another member', () => {
   test('is diagnosed as link-unreachable instead of store-behind after ten seconds, until the link is back', async () => {
     const { cluster, found, setStats } = start({ members: [bob] })
     cluster.lostLinks.add('bob')
@@ -95,7 +95,7 @@ describe('a lost link', () => {
   test.each([
     ['is suspected', { state: 'suspect', port: 1, host: '127.0.0.1' }, []],
     ['is stuck', { speaks: { map: true, links: { ...links, isStuck: true } } }, ['✗ stuck bob']],
-  ])('gets no verdict of its own if the member %s', async (_, changes, expected) => {
+  ])('is not reported separately if that member %s', async (_, changes, expected) => {
     const member = { ...bob, ...changes }
     const { cluster, list, found } = start({ members: [member] })
     cluster.lostLinks.add('bob')
@@ -108,7 +108,7 @@ describe('a lost link', () => {
 describe('a warning', () => {
   const warn = (list, code) => list.tell({ type: 'warning', code, text: 'Do this.' })
 
-  test('is a notice for as long as it is repeated', async () => {
+  test('is shown as a notice for as long as the warning keeps recurring', async () => {
     const { list, found } = start()
     for (let round = 0; round < 5; round++) {
       warn(list, 'checksum')
@@ -123,7 +123,7 @@ describe('a warning', () => {
     ['version', ['✗ version self']],
     ['stalled', []],
     ['unknown-type', []],
-  ])('with the code %s gives the findings %j', async (code, expected) => {
+  ])('with the code %s is listed in the diagnosis as %j', async (code, expected) => {
     const { list, found } = start()
     warn(list, code)
     expect(await found()).toEqual(expected)
@@ -155,7 +155,7 @@ describe('a join that reaches no address', () => {
   })
 })
 
-describe('a saved member that has not come back', () => {
+describe('a member that is saved in members.json and has not reappeared since the agent restarted', () => {
   const cat = memberOf('cat', { host: '10.0.0.3' })
 
   test('gets a notice, unless it was the temporary member of a CLI command', async () => {
@@ -185,7 +185,7 @@ describe('a saved member that has not come back', () => {
     expect(await found()).toEqual(expected)
   })
 
-  test('is removed from the report and from members.json by forget', async () => {
+  test('is removed from the diagnosis and from members.json by `hearsay forget`', async () => {
     const { call, data, found } = start({ saved: [bob, cat] })
     expect((await call('DELETE', '/v1/members/cat')).status).toBe(200)
     expect(await found()).toEqual(['! absent-member bob'])

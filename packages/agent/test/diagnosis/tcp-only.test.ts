@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { TcpOnly } from '../../src/daemon/diagnosis/tcp-only.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
-test('A member that answers only over TCP is reported while the warning is repeated and the member is present', () => {
+test('A member that answers only over TCP is reported as long as it is in the cluster and the warning about it keeps recurring', () => {
   const members = [memberOf('b', { port: 1 }), memberOf('c', { port: 2 })]
   const list = new FakeMemberlist(members)
   let now = 1_000

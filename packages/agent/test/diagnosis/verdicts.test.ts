@@ -56,7 +56,7 @@ function snapshotOf({ failed, silent = [], reach = {}, says = {}, ahead = {}, in
 const verdicts = (given: Given) => verdictsOf(snapshotOf(given))
 const short = (given: Given) => verdicts(given).map(({ code, members }) => [code, ...members])
 
-describe('A member that the observers consider failed', () => {
+describe('In the diagnosis, a member that other members consider failed', () => {
   const lost = { a: { d: 3 * minute }, b: { d: 3 * minute - 400 }, c: { d: 3 * minute } }
 
   test.each([
@@ -75,24 +75,27 @@ describe('A member that the observers consider failed', () => {
     ['systemd', 'ssh 10.0.0.4 kill -CONT 71', 'ssh 10.0.0.4 systemctl restart it'],
     ['container', 'docker kill --signal CONT it', 'docker restart it'],
     ['kubernetes', undefined, 'kubectl delete pod it'],
-  ] as const)('gets the commands that suit a process started by %s', (by, resume, restart) => {
-    const infos = { d: { launch: { by, name: 'it', pid: 71 } } }
-    const given = { failed: lost, silent: ['d'], reach: { d: 'open' }, infos } as const
-    const [{ steps } = { steps: [] }] = verdicts(given)
-    expect(steps.map(({ command }) => command)).toEqual([expect.any(String), resume, restart])
-  })
+  ] as const)(
+    'gets suggested commands that are appropriate for a process started by %s',
+    (by, resume, restart) => {
+      const infos = { d: { launch: { by, name: 'it', pid: 71 } } }
+      const given = { failed: lost, silent: ['d'], reach: { d: 'open' }, infos } as const
+      const [{ steps } = { steps: [] }] = verdicts(given)
+      expect(steps.map(({ command }) => command)).toEqual([expect.any(String), resume, restart])
+    },
+  )
 
   test('gets advice without commands if it never reported how it was started', () => {
     const [only] = verdicts({ failed: lost, silent: ['d'], reach: { d: 'open' } })
     expect(only?.steps.map(({ command }) => command)).toEqual([undefined, undefined, undefined])
   })
 
-  test('gets no verdict while only one of three observers considers it failed', () => {
+  test('is not reported if only one of three members considers it failed', () => {
     const failed = { a: { d: 5_000 }, b: {}, c: {} }
     expect(short({ failed, silent: ['d'], reach: { d: 'silent' } })).toEqual([])
   })
 
-  test('is judged only by the observers that know it', () => {
+  test('is assessed using only the reports of members that know it', () => {
     const knows = ['a', 'b', 'c']
     const says = { b: { knows }, c: { knows } }
     const failed = { a: { d: minute }, b: {}, c: {} }
@@ -101,7 +104,7 @@ describe('A member that the observers consider failed', () => {
     expect(short({ ...given, says })).toEqual([['failed', 'd']])
   })
 
-  test('gets no verdict if an observer saw it leave', () => {
+  test('is not reported if any member saw it leave gracefully', () => {
     const left = { name: 'd', sinceMs: minute, state: 'left' as const }
     const given = { failed: lost, silent: ['d'], says: { c: { sees: [left] } } }
     expect(short(given)).toEqual([])
@@ -109,7 +112,7 @@ describe('A member that the observers consider failed', () => {
 })
 
 describe('A suspected member', () => {
-  test('gets no verdict yet', () => {
+  test('is not yet reported as a problem', () => {
     const sees = [{ name: 'c', sinceMs: 2_000, state: 'suspect' as const, by: ['a'] }]
     expect(short({ failed: { a: {}, b: {} }, silent: ['c'], says: { a: { sees } } })).toEqual([])
   })
@@ -121,7 +124,7 @@ describe('Several suspected members', () => {
   const infos = { b: { hasLinks: true }, c: { hasLinks: true }, d: { hasLinks: true } }
   const given = { failed: { a: {} }, silent: ['b', 'c', 'd'], says, infos }
 
-  test('lead to the verdict that the asking agent is cut off, if neither their hosts nor any other member answers', () => {
+  test('make the local agent conclude that it is cut off, if neither their hosts nor any other member answers', () => {
     const reach = { b: 'silent', c: 'silent' } as const
     expect(short({ ...given, reach })).toEqual([['cut-off', 'a']])
   })
@@ -135,7 +138,7 @@ describe('Several suspected members', () => {
 describe('An agent that considers all other members failed', () => {
   const all = { b: minute, c: minute + 9_000, d: minute + 20_000 }
 
-  test('is told that it is probably cut off itself', () => {
+  test('reports that it is probably the one that is cut off', () => {
     const [first, ...others] = verdicts({ failed: { a: all }, silent: ['b', 'c', 'd'] })
     expect(others).toEqual([])
     expect(first).toMatchObject({
@@ -169,14 +172,14 @@ describe('An agent that considers all other members failed', () => {
 })
 
 describe('The verdict "split"', () => {
-  test('is given for members that stopped answering at the same time', () => {
+  test('is given when several members stop answering at the same time', () => {
     const failed = { a: { c: minute, d: minute }, b: { c: minute, d: minute + 5_000 } }
     expect(verdicts({ failed, silent: ['c', 'd'] })).toMatchObject([
       { code: 'split', members: ['c', 'd'], text: 'c and d are cut off from the other 2.' },
     ])
   })
 
-  test('names a large group by a tag that only its members have', () => {
+  test('describes a large group of members by a tag that only those members have', () => {
     const names = ['w', 'x', 'y', 'z']
     const lost = Object.fromEntries(names.map((name) => [name, minute]))
     const tags = ['role=db', 'zone=c']
@@ -188,13 +191,13 @@ describe('The verdict "split"', () => {
     expect(only?.text).toBe('All 4 members with zone=c are cut off from the other 2.')
   })
 
-  test('says if the asking agent is on the smaller side', () => {
+  test('mentions it if the local agent is on the smaller side of the partition', () => {
     const lost = { c: minute, d: minute, e: minute }
     const [only] = verdicts({ failed: { a: lost, b: lost }, silent: ['c', 'd', 'e'] })
     expect(only?.why).toContain('This side is the smaller one, with 2 of 5')
   })
 
-  test('is given by an agent that still reaches both sides', () => {
+  test('is also given by an agent that can still reach both sides of the partition', () => {
     const failed = { a: {}, b: { c: minute }, c: { b: minute } }
     expect(short({ failed })).toEqual([['split', 'b', 'c']])
   })
@@ -209,7 +212,7 @@ describe('The verdict "one-way"', () => {
   })
 })
 
-describe("The members' reports", () => {
+describe('The diagnostic reports of the members', () => {
   const failed = { a: {}, b: {}, c: {} }
 
   test('lead to the verdict "name-conflict" if another process has a member\'s name', () => {
@@ -287,7 +290,7 @@ describe("The members' reports", () => {
     expect(short({ failed, says: found })).toEqual([['udp-blocked', 'a', 'c']])
   })
 
-  test('lead to the verdict "flaps" for a member that keeps failing, and name the observer if only one saw the failures', () => {
+  test('lead to the verdict "flaps" for a member that fails repeatedly, and name the reporting member if no other saw the failures', () => {
     const flapping = [{ name: 'c', times: 6, sinceMs: 9 * minute }]
     const [only] = verdicts({ failed, says: { a: { flapping } } })
     expect(only).toMatchObject({ code: 'flaps', members: ['c'] })
@@ -299,7 +302,7 @@ describe('A sender with a different gossip key', () => {
   const place = { host: '10.0.0.3', ports: [7_946] }
   const mismatch = { kind: 'key' as const, ...place, text: 'x', sinceMs: 1 }
 
-  test('gets one verdict however many members report it, and does not count as hanging', () => {
+  test('is reported only once even if several members notice it, and is not diagnosed as hanging', () => {
     const says = { a: { strangers: [mismatch] }, b: { strangers: [mismatch] } }
     const sees = [{ name: 'c', sinceMs: minute, state: 'failed' as const }]
     const given = {
@@ -311,7 +314,7 @@ describe('A sender with a different gossip key', () => {
     expect(verdicts(given)).toMatchObject([{ code: 'wrong-key', members: ['c'], agree: 2 }])
   })
 
-  test('causes the asking agent to be blamed for the wrong key, if that agent has no peers', () => {
+  test('makes an agent that has no peers conclude that its own key is the wrong one', () => {
     const strangers = [
       { ...mismatch, host: '10.0.0.7' },
       { ...mismatch, host: '10.0.0.8' },
@@ -325,13 +328,16 @@ describe('A sender with a different gossip key', () => {
   test.each([
     ['key', '`keys use` and `keys remove`', undefined],
     ['label', 'with the label', 'kubectl delete pod it'],
-  ])('is advised to correct its %s in a way that takes effect', (kind, advice, restart) => {
-    const says = { a: { strangers: [{ ...mismatch, kind }] } }
-    const infos = { c: { launch: { by: 'kubernetes', name: 'it', pid: 1 } } }
-    const [{ steps }] = verdicts({ failed: { a: {}, b: {} }, silent: ['c'], says, infos })
-    expect(steps.map(({ text }) => text).join()).toContain(advice)
-    expect(steps.at(-1).command).toBe(restart)
-  })
+  ])(
+    'is given the steps that are needed for a corrected %s to take effect',
+    (kind, advice, restart) => {
+      const says = { a: { strangers: [{ ...mismatch, kind }] } }
+      const infos = { c: { launch: { by: 'kubernetes', name: 'it', pid: 1 } } }
+      const [{ steps }] = verdicts({ failed: { a: {}, b: {} }, silent: ['c'], says, infos })
+      expect(steps.map(({ text }) => text).join()).toContain(advice)
+      expect(steps.at(-1).command).toBe(restart)
+    },
+  )
 
   test('is named by its host if it is not a member', () => {
     const says = { a: { strangers: [{ ...mismatch, host: '10.9.9.9' }] } }
@@ -341,7 +347,7 @@ describe('A sender with a different gossip key', () => {
   })
 })
 
-test('An agent whose certificate has expired reports that and a crash, but no hang', () => {
+test("An agent with an expired certificate reports the expiry and a peer's crash, but does not diagnose an unreachable peer as hanging", () => {
   const lost = { failed: { a: { b: minute, c: minute } }, silent: ['b', 'c'] }
   const says = { a: { isCertificateExpired: true } }
   expect(short({ ...lost, reach: { b: 'open', c: 'refused' }, says })).toEqual([
@@ -355,11 +361,11 @@ test('A member that presents an expired certificate does not count as hanging', 
   expect(short(given)).toEqual([['wrong-key', 'b']])
 })
 
-test('There is no verdict if all members hear each other', () => {
+test('The diagnosis reports no problem if all members can reach each other', () => {
   expect(verdicts({ failed: { a: {}, b: {}, c: {} }, silent: ['a-go-program'] })).toEqual([])
 })
 
-test('The summary calls a member suspected if one observer has just declared it failed', () => {
+test('The summary lists a member as suspected if only one other member has just declared it failed', () => {
   const sees = { a: { b: { state: 'failed' as const, sinceMs: 10 } }, c: {} }
   const view = { members: ['a', 'b', 'c'], sees, roundTrips: {}, http: {}, verdicts: [] }
   expect(noVerdictLine(view)).toMatch(/^Suspected: b\./)

@@ -26,7 +26,7 @@ function verdicts(work: object, reasons: object[] = [], now = dueAt + 3_600_000)
   })
 }
 
-test('a lock with waiters, a stuck object and a failed job each get a verdict with steps', () => {
+test('the diagnosis reports a lock with waiters, a stuck object and a failed job, each with recommended steps', () => {
   const found = verdicts(new FakeInspector().overview, [
     { code: 'object-stuck', message: 'Stuck.' },
   ])
@@ -57,7 +57,7 @@ test.each(['a\nb', "it's\t\\n", '锁\u202e\u001bf', 'a b;c'])(
   },
 )
 
-test('a singleton gets a verdict from its third failed start on', () => {
+test('the diagnosis reports a singleton once it has failed to start three times', () => {
   const failing = (failedStarts) =>
     verdicts({ singletons: [{ name: 'indexer', holder: 'web-1', heldMs: 9_000, failedStarts }] })
   expect(failing(2)).toEqual([])
@@ -70,13 +70,13 @@ test('a singleton gets a verdict from its third failed start on', () => {
   ])
 })
 
-test('no command is suggested for a name that a shell would cut short', () => {
+test('no command is suggested for a member whose name contains a NUL byte, at which a shell would truncate it', () => {
   expect(steps.failed('web\0-1', { host: '10.0.0.1' })[2]).toEqual({
     text: 'Gone for good? Dismiss it.',
   })
 })
 
-test('a lock without waiters, and a job that failed over a week ago, get no verdict', () => {
+test('the diagnosis does not report a lock without waiters, or a job that failed more than a week ago', () => {
   const { locks, jobs } = new FakeInspector().overview
   expect(
     verdicts({ locks: [{ ...locks[0], waiting: 0 }], jobs }, [], dueAt + 8 * 86_400_000),
@@ -96,7 +96,7 @@ test.each([
   expect(verdicts({ jobs: [{ name: 'report', runs }] }).map(({ code }) => code)).toEqual(codes)
 })
 
-test('memory pressure gets its own verdict, and other health reasons get degraded', () => {
+test('memory pressure is diagnosed as "memory-pressure", and other health problems as "degraded"', () => {
   const pressure = { code: 'memory-pressure', message: 'The maps take 90 %.' }
   expect(verdicts({}, [pressure])).toMatchObject([
     { code: 'memory-pressure', why: 'web-1: The maps take 90 %.' },

@@ -53,7 +53,7 @@ test.for([
   },
 )
 
-test('Deleting a missing key waits for acks, and the 404 says if too few members confirmed', async () => {
+test('Deleting a missing key waits for acknowledgements, and the 404 response says so if too few members sent one', async () => {
   const { call } = await realApi()
   const response = await call('DELETE', '/v1/kv/a?acks=1&timeout=1ms')
   expect(response.status).toBe(404)

@@ -250,7 +250,7 @@ async function bodyOf(response: Response, type: string): Promise<unknown> {
 }
 
 describe('The OpenAPI document', () => {
-  test('has no operation without a sample request in this file', () => {
+  test('has a sample request in this test file for each of its operations', () => {
     expect(Object.keys(samples).sort()).toEqual(operations.map(({ name }) => name).sort())
   })
 

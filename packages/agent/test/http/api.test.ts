@@ -207,7 +207,7 @@ describe('The operator routes', () => {
     expect(config.values[0]?.value).toBe('(hidden)')
   })
 
-  test('list keys by id, and reveal the keys only if the API has a token', async () => {
+  test('list the gossip keys by id, and reveal the keys themselves only if the API is protected by a token', async () => {
     const key = new Uint8Array(16)
     const open = apiOf({ list: new FakeMemberlist([], [key]) })
     const { keys } = keysSchema.parse(await json(open.call('GET', '/v1/keys')))

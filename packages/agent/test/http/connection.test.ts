@@ -40,14 +40,14 @@ async function abandoned(request: string) {
   return [incoming, outgoing] as const
 }
 
-describe('Although the API handles requests at the end of an event loop turn,', () => {
+describe('Although the HTTP server defers requests to the end of the event loop turn,', () => {
   test('a client that half-closes right after its request gets the response', async () => {
     needs('half-closed requests')
     const socket = await connectTo(apiOf().answer)
     expect(statusesIn(await text(socket.end(get('/v1/self'))))).toEqual([200])
   })
 
-  test('a request is answered before the unreadable bytes that follow it', async () => {
+  test('it answers a valid request before it rejects the malformed bytes that follow', async () => {
     const socket = await connectTo(apiOf().answer)
     socket.write(`${get('/v1/self')}hello\r\n\r\n`)
     expect(statusesIn(await text(socket))).toEqual([200, 400])
@@ -145,7 +145,7 @@ describe('Pipelined requests take effect in order', () => {
     expect(slow).toHaveBeenCalledTimes(2)
   })
 
-  test('and the server stops reading them while the first one is blocked', {
+  test('and the server stops reading further requests while the first one is blocked', {
     tags: 'slow',
   }, async () => {
     const { agent, answer, store } = apiOf()
@@ -167,7 +167,7 @@ describe('Pipelined requests take effect in order', () => {
   })
 })
 
-test('The requests of a connection share one signal, which aborts when it closes', async () => {
+test('All requests on one connection share an abort signal, which fires when the connection closes', async () => {
   const signals: AbortSignal[] = []
   const socket = await connectTo((incoming, outgoing) => {
     signals.push(new HttpExchange(incoming, outgoing).connectionClosed)

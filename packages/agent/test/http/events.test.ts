@@ -41,7 +41,7 @@ describe('The event stream', () => {
     ['no id', {}, { score: 1_100 }],
     ['an id of another run', { 'last-event-id': 'other-7' }, { code: 'events-missed' }],
   ])(
-    'opened with %s first sends an event id from which a reconnecting client resumes at the same place',
+    'that is opened with %s starts by sending an event id, so that a reconnecting client can resume from the same position',
     async (_, given, next) => {
       const api = apiOf()
       for (let score = 0; score < 1_100; score++) health(api, score)

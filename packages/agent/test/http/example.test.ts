@@ -6,7 +6,7 @@ type Api = ReturnType<typeof apiOf>
 const get = (api: Api, path: string, headers: Record<string, string> = {}) =>
   api.call('GET', path, { headers })
 
-describe("The Go example's routes", () => {
+describe("The HTTP routes that mimic Go memberlist's example program", () => {
   test('add, read and delete a key by GET, and return no text except the value', async () => {
     const api = apiOf()
     for (const path of ['/add?key=a%2Fb&val=one+two', '/add?key=a%2Fb&val=%C3%BC%20%26']) {

@@ -4,7 +4,7 @@ import { apiOf } from '../fakes/api.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
 
-describe("An agent's first copy of the other members' keys", () => {
+describe("A starting agent that copies the other members' keys", () => {
   beforeEach(() => void vi.useFakeTimers())
   afterEach(() => void vi.useRealTimers())
 
@@ -22,7 +22,7 @@ describe("An agent's first copy of the other members' keys", () => {
     return { after, copy }
   }
 
-  test('is awaited while the agent joins and copies, but not again later', () => {
+  test('waits while it is joining and copying, but does not wait again when its store falls behind later', () => {
     const search = { isJoining: true }
     const { after } = started(search)
     expect(after(3_000)).toBe('awaited')
@@ -32,7 +32,7 @@ describe("An agent's first copy of the other members' keys", () => {
     expect(after(1_000, { peers: 3, peersAhead: 1 })).toBe('complete')
   })
 
-  test('is awaited for ten seconds, and then counts as incomplete until it has arrived', () => {
+  test('waits for at most ten seconds, and then marks its data as incomplete until the copy finishes', () => {
     const { after } = started({}, { peers: 1, peersAhead: 1 })
     expect([after(9_990), after(10), after(60_000)]).toEqual([
       'awaited',
@@ -42,25 +42,25 @@ describe("An agent's first copy of the other members' keys", () => {
     expect(after(250, { peers: 1 })).toBe('complete')
   })
 
-  test('is awaited for 0.9 s by a seed that has no keys, and again if another member connects soon afterwards', () => {
+  test('waits 0.9 s if it is a seed without keys, and waits again if another member connects soon afterwards', () => {
     const { after } = started()
     expect([after(890), after(10)]).toEqual(['awaited', 'complete'])
     expect(after(1_000, { peers: 1, peersAhead: 1 })).toBe('awaited')
   })
 
-  test('is not awaited if a new member joins an agent that has long been alone', () => {
+  test('does not wait again if a new member joins after the agent has been alone for a long time', () => {
     const { after } = started()
     after(11_000)
     expect(after(1_000, { peers: 1, peersAhead: 1 })).toBe('complete')
   })
 
-  test('blocks reads of stored keys only briefly if no member answers, and writes for longer', () => {
+  test('blocks reads only briefly and writes for longer, if it has stored keys and no member answers', () => {
     const { after, copy } = started({ isJoining: true }, { keys: 1 })
     const held = (ms: number) => after(ms) && ['read', 'write'].filter((kind) => copy.holds(kind))
     expect([held(890), held(10), held(9_100)]).toEqual([['read', 'write'], ['write'], []])
   })
 
-  test('stays incomplete after its source was lost, until another member has been copied', () => {
+  test('marks its data as incomplete after losing the member it was copying from, until it has copied from another member', () => {
     const { after, copy } = started({}, { peers: 1, peersAhead: 1 })
     copy.sourceLost()
     expect(after(60_000, { keys: 1 })).toBe('incomplete')
@@ -71,7 +71,7 @@ describe("An agent's first copy of the other members' keys", () => {
     ['a lone agent with keys', {}, { keys: 1 }, 'complete'],
     ['an agent whose addresses do not answer', { isSeeking: true }, { keys: 1 }, 'incomplete'],
     ['a full store', {}, { peers: 1, peersAhead: 1, full: true }, 'incomplete'],
-  ])('is not awaited by %s', (_name, search, counters, state) => {
+  ])('does not wait for the copy in the case of %s', (_name, search, counters, state) => {
     expect(started(search, counters).copy.state).toBe(state)
   })
 })
@@ -144,13 +144,13 @@ describe('A starting agent', () => {
     },
   )
 
-  test('accepts conditional writes once it has its copy, even while a new member joins', async () => {
+  test('accepts conditional writes once it has copied the keys, even while a new member is joining', async () => {
     const { call, store } = starting({ peers: 1 })
     store.counters = { peers: 2, peersAhead: 1 }
     expect((await call('PUT', '/v1/kv/a', absent)).status).toBe(200)
   })
 
-  test('answers a read from its stored keys while a join address is silent', async () => {
+  test('serves a read from its stored keys while it is still waiting for a join address to answer', async () => {
     const { agent, call, store } = apiOf()
     await store.put('a', Buffer.from('stored'))
     store.counters = { keys: 1 }
@@ -171,7 +171,7 @@ describe('A starting agent', () => {
     expect(wait).not.toHaveBeenCalled()
   })
 
-  test('that was ready while alone becomes unready while it copies the keys of a member that has joined it', () => {
+  test('is ready while it is alone, but becomes unready while it copies the keys of a member that then joins', () => {
     const { agent, list, store } = starting({})
     expect(agent.readiness.reasons).toEqual([])
     store.counters = { peers: 1, peersAhead: 1 }

@@ -57,7 +57,7 @@ describe('A watch over HTTP', () => {
     expect(api.store.watched).toEqual([{ prefix: 'a/' }, { prefix: '' }])
   })
 
-  test('resumes from Last-Event-ID, or else from ?since', async () => {
+  test('resumes from the Last-Event-ID header, or from ?since if that header is missing', async () => {
     const api = apiOf()
     await watching(api, '/v1/kv/a?watch', { 'last-event-id': 'c7' })
     await watching(api, '/v1/kv/a?watch&since=c8')
@@ -122,7 +122,7 @@ describe('A watch over HTTP', () => {
     expect(api.store.watched).toEqual([])
   })
 
-  test('beyond the limit of watchers is refused with Retry-After', async () => {
+  test('is refused with Retry-After if the maximum number of watchers has been reached', async () => {
     const { watchers } = httpLimits
     httpLimits.watchers = 70
     const api = apiOf()
@@ -135,7 +135,7 @@ describe('A watch over HTTP', () => {
     expect(api.stderr.text.match(/70 readers of changes of keys/g)).toHaveLength(1)
   })
 
-  test('marks the end of the state after a reset', async () => {
+  test('flags the last event of the snapshot that it sends after a reset', async () => {
     const api = apiOf()
     const { frame } = await watching(api, '/v1/kv?watch')
     api.store.tell({ type: 'reset', cursor: 'c1', last: true })

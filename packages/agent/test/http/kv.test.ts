@@ -61,7 +61,7 @@ describe('A key', () => {
     ['a%5Cb%252F%23', 'a\\b%2F#'],
     ['+', '+'],
     ['k'.repeat(512), 'k'.repeat(512)],
-  ])('that is written %s in the path is decoded as %j', { tags: 'slow' }, async (path, key) => {
+  ])('that appears as %s in the URL path is decoded as %j', { tags: 'slow' }, async (path, key) => {
     const api = apiOf()
     expect((await put(api, path, 'x')).status).toBe(200)
     expect([...api.store.entries.keys()]).toEqual([key])
@@ -71,7 +71,7 @@ describe('A key', () => {
   })
 
   test.each(['', '%FF', 'a%C3', '%ED%B3%BF', 'k'.repeat(513), '%E9%92%A5'.repeat(171)])(
-    'that is written %s in the path is refused as invalid',
+    'that appears as %s in the URL path is rejected as invalid',
     { tags: 'slow' },
     async (path) => {
       const api = apiOf()
@@ -84,7 +84,7 @@ describe('A key', () => {
     },
   )
 
-  test('that is missing gets 404, but its delete still reaches the store', async () => {
+  test('that does not exist returns 404, but a request to delete it is still passed to the store', async () => {
     const api = apiOf()
     for (const method of ['GET', 'DELETE']) {
       const response = await api.call(method, '/v1/kv/none')
@@ -132,7 +132,7 @@ describe('A key', () => {
     expect(api.store.asked).toMatchObject([{ expiresAt: Date.UTC(2031, 5, 1, 12) }])
   })
 
-  test('is written with the acks, timeout and trace of the query', async () => {
+  test('is written with the acks, timeout and trace options from the query string', async () => {
     const api = apiOf()
     api.store.holders = ['b', 'c']
     const written = await put(api, 'a?acks=2&timeout=500ms&trace', 'x')
@@ -201,7 +201,7 @@ describe('A conditional request', () => {
     expect(await (await api.call('GET', '/v1/kv/a')).text()).toBe('old')
   })
 
-  test('is checked correctly if the key is missing', async () => {
+  test('for a missing key fails with If-Match, and succeeds with If-None-Match: *', async () => {
     const api = apiOf()
     expect((await write(api, 'PUT', { 'if-match': '*' })).status).toBe(412)
     expect((await write(api, 'DELETE', { 'if-match': '"v1"' })).status).toBe(412)
@@ -210,7 +210,7 @@ describe('A conditional request', () => {
     expect(api.store.asked).toEqual([{ key: 'a', value: 'new', ifAbsent: true }])
   })
 
-  test('is checked for a delete as for a write', async () => {
+  test('has its condition checked in the same way for DELETE as for PUT', async () => {
     const api = apiOf()
     await put(api, 'a', 'old')
     expect((await write(api, 'DELETE', { 'if-match': '"v7"' })).status).toBe(412)
@@ -245,7 +245,7 @@ describe('A conditional request', () => {
     }
   })
 
-  test('works on the keys of a store that has filled up during its first copy', async () => {
+  test('is evaluated for keys that were already copied, and gets 503 for others, if the store filled up while copying at startup', async () => {
     const api = apiOf()
     await put(api, 'held', 'value')
     api.store.counters = { peers: 1, peersAhead: 1, full: true }
@@ -327,7 +327,7 @@ describe('A write that the store refuses', () => {
     })
   })
 
-  test('for too few acks is reported as written, with the members that have it', async () => {
+  test('because too few members acknowledged it is still reported as written, with a list of the members that have it', async () => {
     const api = apiOf()
     const data = { version: 'v7', holders: ['b'] }
     api.store.failure = new KvError('ERR_KV_ACKS', '1 of 2 members answered in time.', data)
@@ -387,7 +387,7 @@ describe('Large writes', () => {
     expect(Buffer.from(api.store.entries.get('a')?.value ?? []).equals(large)).toBe(true)
   })
 
-  test('queue when memory for bodies is short, and do not delay small requests', {
+  test('are queued when there is not enough memory for request bodies, without delaying small requests', {
     tags: 'slow',
   }, async () => {
     const api = apiOf()

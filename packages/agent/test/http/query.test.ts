@@ -17,7 +17,7 @@ test('parseQuery agrees with URLSearchParams, and keeps the first value of a rep
   )
 })
 
-test('An invalid query is refused each time, even between valid ones', async () => {
+test('An invalid query is rejected every time, even when it alternates with valid queries', async () => {
   const { call } = apiOf()
   const statuses: number[] = []
   for (const query of ['limit=1', 'limit=x', 'limit=x', 'limit=1', 'constructor']) {
@@ -26,7 +26,7 @@ test('An invalid query is refused each time, even between valid ones', async () 
   expect(statuses).toEqual([200, 400, 400, 200, 400])
 })
 
-test('A foreign Host header is refused each time, even between requests with a valid one', async () => {
+test('A Host header with a foreign name is rejected every time, even when it alternates with a valid Host header', async () => {
   const { call } = apiOf()
   const statuses: number[] = []
   for (const host of ['localhost', 'other.example', 'other.example', 'localhost']) {

@@ -4,7 +4,7 @@ import { Room } from '../../src/daemon/http/server/room.ts'
 const stays = new AbortController().signal
 const nobody = () => {}
 
-describe('The memory for HTTP bodies', () => {
+describe('The memory budget for HTTP bodies', () => {
   test('gives one body at most half of the free bytes, so that small bodies always fit', () => {
     const room = new Room(64)
     expect(room.take(33, nobody)).toBeUndefined()

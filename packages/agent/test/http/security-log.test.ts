@@ -6,7 +6,7 @@ import { apiOf } from '../fakes/api.ts'
 
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } })
 
-test('a flood of wrong tokens is logged ten times, and does not hide that the keys were revealed', async () => {
+test('a flood of requests with wrong tokens is logged only ten times, and a request that reveals the gossip keys is still logged', async () => {
   const { call, stderr } = apiOf({ token: 'hunter2' })
   for (let times = 0; times < 15; times++) await call('GET', '/v1/keys?reveal', bearer('hunter3'))
   await call('GET', '/v1/keys?reveal', bearer('hunter2'))
@@ -15,7 +15,7 @@ test('a flood of wrong tokens is logged ten times, and does not hide that the ke
   expect(stderr.text).not.toContain('hunter')
 })
 
-test('listing the ids of the keys logs nothing, and nor does a request without a token', async () => {
+test('the security log records neither a request that lists only key ids nor a request without a token', async () => {
   const { call, stderr } = apiOf({ token: 'hunter2' })
   const before = stderr.text
   expect((await call('GET', '/v1/keys', bearer('hunter2'))).status).toBe(200)
@@ -37,7 +37,7 @@ test('each change of the keyring is logged once, with ids in place of keys', () 
   ])
 })
 
-test('log lines over the limit are counted at the end of the minute, and then logging resumes', () => {
+test('the security log reports the number of suppressed lines at the end of each minute, and then resumes logging', () => {
   vi.useFakeTimers()
   onTestFinished(() => vi.useRealTimers())
   const lines = []

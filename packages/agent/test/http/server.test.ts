@@ -146,7 +146,7 @@ describe('A malformed request is answered with a problem document:', () => {
 })
 
 describe('The HTTP server', () => {
-  test('at its connection limit closes the longest-idle connection to admit a new client', async () => {
+  test('closes the connection that has been idle the longest when a new client arrives at the connection limit', async () => {
     const { answer } = apiOf()
     const at = { host: '127.0.0.1', port: 0 }
     const server = await HttpServer.listen(at, answer, { connections: 2 })
@@ -211,7 +211,7 @@ describe('The HTTP server', () => {
     ['GET /v1/self', 403],
     ['GET /add?key=a', 403],
   ])(
-    'answers %s without a Host header with %i, also after a health check',
+    'answers a %s request that has no Host header with status %i, even after a health check',
     async (call, status) => {
       const { port } = (await listen()).bound
       await exchange(port, 'GET /healthz HTTP/1.0\r\n\r\n')

@@ -50,7 +50,7 @@ test('While the store loads, the agent is alive but not ready, and reports its p
   expect(await (await call('/healthz')).json()).toEqual({ status: 'ok' })
 })
 
-test('Requests that arrive during loading take effect afterwards, in order, unless abandoned', async () => {
+test('Requests that arrive while the store is loading are executed afterwards in order, unless the client has disconnected', async () => {
   const { arrived, send, starting } = await loading()
   const { answer, store } = apiOf()
   const left = await send(put('gone', 1), put('gone', 2))
@@ -65,7 +65,7 @@ test('Requests that arrive during loading take effect afterwards, in order, unle
   ])
 })
 
-test('The number of requests that wait for loading is limited, but health checks still work', async () => {
+test('Only a limited number of requests may wait for the store to load, and health checks still work at that limit', async () => {
   const { call, send } = await loading()
   await send(...Array.from({ length: httpLimits.heldAtStart }, () => put('a', 1)))
   expect([(await call('/v1/self')).status, (await call('/healthz')).status]).toEqual([503, 200])

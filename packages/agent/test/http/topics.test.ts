@@ -12,7 +12,7 @@ async function readerOf(api: ReturnType<typeof apiOf>, headers: Record<string, s
 }
 
 describe('A topic over HTTP', () => {
-  test('publishes the body as bytes, as one message per line, or for any other type as JSON', async () => {
+  test('publishes the request body as raw bytes, as one message per line or as JSON, depending on its content type', async () => {
     const api = apiOf()
     const publish = async (body: string, headers: Record<string, string> = {}): Promise<unknown> =>
       (await api.call('POST', '/v1/topics/room%2F1', { body, headers })).json()
@@ -48,7 +48,7 @@ describe('A topic over HTTP', () => {
     }
   })
 
-  test('streams messages, including values that JSON cannot represent, and gaps', async () => {
+  test('streams both messages and gap events, and can send values that JSON cannot represent', async () => {
     const api = apiOf()
     const { cancel, frame } = await readerOf(api)
     const data = { at: new Date(0), big: 2n, bytes: new Uint8Array([1]) }

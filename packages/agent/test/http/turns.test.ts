@@ -23,14 +23,14 @@ function turnsOf() {
   return { ask, done, doneInTurn }
 }
 
-test('Turns runs queued requests together at the end of the event loop turn, in order', async () => {
+test('The request scheduler runs all queued requests in order at the end of the event loop turn', async () => {
   const { ask, done, doneInTurn } = turnsOf()
   ask('abc', 1)
   expect(done).toEqual([])
   expect(await doneInTurn()).toBe('abc')
 })
 
-test('Turns yields to the event loop between expensive requests, and then runs the newest first', async () => {
+test('The request scheduler yields to the event loop between expensive requests, and then runs the newest request first', async () => {
   const { ask, doneInTurn } = turnsOf()
   ask('abc', 11)
   expect(await doneInTurn()).toBe('a')

@@ -48,7 +48,7 @@ describe('A request whose URL has UTF-8 that is not percent-encoded', () => {
     expect((await send(get('/v1/kv/键'))).endsWith(body)).toBe(true)
   })
 
-  test('is served after another request, and if it arrives in pieces', async () => {
+  test('is served if it follows another request on the connection, and if it arrives in several chunks', async () => {
     const { open, stored } = await serving()
     const socket = await open()
     socket.write(get('/healthz'))
@@ -74,7 +74,7 @@ describe('A request whose URL has UTF-8 that is not percent-encoded', () => {
     await expect.poll(() => store.watchers, { interval: 1 }).toBe(0)
   })
 
-  test('is the last one of its connection that takes effect', async () => {
+  test('is executed, but requests that are pipelined after it are not', async () => {
     const { send, store } = await serving()
     const responses = await send(get('/add?key=键&val=1') + get('/add?key=b&val=2'))
     expect([statusesIn(responses), store.asked.length]).toEqual([[200], 1])
@@ -102,7 +102,7 @@ describe('A request whose URL has UTF-8 that is not percent-encoded', () => {
     expect([statusesIn(await send(request)), store.asked]).toEqual([[status], []])
   })
 
-  test('is not served if it follows a refused request, at the start of the next chunk', async () => {
+  test('is not served if it follows a rejected request, even if it begins exactly at the start of a new chunk', async () => {
     const { open, store } = await serving()
     const socket = await open()
     const closed = new Promise((resolve) => socket.on('error', () => {}).once('close', resolve))

@@ -112,7 +112,7 @@ describe('an inspected message', () => {
   })
 })
 
-describe('inspected layers', () => {
+describe('the protocol layers that inspection reports', () => {
   const keyring = oneKey()
   const ping = pingMessage()
   const crc = concat(fromHex('0cb0178cef'), ping)
@@ -168,7 +168,7 @@ describe('inspected layers', () => {
     })
   })
 
-  it('include no encryption for plaintext, even if keys are given', () => {
+  it('do not include an encryption layer if the input is plaintext, even when keys are given', () => {
     expect(inspect(ping, { keys: keyring })).toEqual(inspect(ping))
     expect(inspect(ping, { ...request, keys: keyring })).toEqual(inspect(ping, request))
   })

@@ -173,7 +173,7 @@ describe('a TCP connection in a capture', () => {
     expect(reading(file)).toEqual(['stream-request abc'])
   })
 
-  it('without a handshake gets its direction from the ports, or else from the first sender', () => {
+  it('whose handshake was not captured gets its direction from the port numbers, or failing that from the side that sent first', () => {
     const ask = (ends: typeof there) => tcp(ends, 10, flags.ACK, bytesOf('ask'))
     expect(reading(tcpCapture(ask(back), ask(there)))).toEqual([
       'stream-reply ask',

@@ -37,7 +37,7 @@ function spreadEvents() {
   return { spreads, store, told }
 }
 
-describe('The report on a traced write', () => {
+describe('The report on how a traced write has propagated', () => {
   test('lists the members that have the write, with their delays, and those that lack it', () => {
     const json = spreadJson(spreadOf('v1', 'c'), { list, failures })
     expect(spreadSchema.parse(json)).toEqual({

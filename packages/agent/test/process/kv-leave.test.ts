@@ -17,9 +17,9 @@ async function writtenAlone() {
   return { stays, goes, http }
 }
 
-describe('The last agent with keys', { timeout: 60_000 }, () => {
+describe('The last agent that holds the data', { timeout: 60_000 }, () => {
   test.each(['SIGTERM', 'SIGKILL'])(
-    'hands them to a seed that was restarted after %s',
+    'transfers its keys to a seed agent that was restarted after %s',
     async (signal) => {
       // Nothing but the search of the leaving agent finds the seed again.
       const passive = ['--set', 'probeIntervalMs=30000', '--set', 'reconnectIntervalMs=0']

@@ -43,7 +43,7 @@ describe("the layout of the Now view's board", () => {
     ])
   })
 
-  it('puts unreachable members of a large cluster in top rows, named after the metadata that only they share', () => {
+  it('lists the unreachable members of a large cluster first, in rows labelled with the metadata that only those members have', () => {
     const verdict = (members: string[]): View['verdicts'][number] => {
       return { code: 'hangs', text: '', why: '', agree: 1, of: 1, steps: [], members }
     }

@@ -18,7 +18,7 @@ function pastOf(sees: View['sees'], ...changes: Change[]): Past {
 const failed = (sinceMs: number) => ({ d: { state: 'failed' as const, sinceMs } })
 
 describe("a member's timeline", () => {
-  it('goes from "heard" to "doubted" at the first suspicion, and to "lost" once a majority sees a failure', () => {
+  it('changes from healthy to suspected at the first suspicion, and to failed once a majority of members sees the failure', () => {
     const past = pastOf(
       { a: failed(5_000), b: failed(4_000), c: failed(3_000) },
       change(9_000, 'a', 'suspect', 'b'),
@@ -35,7 +35,7 @@ describe("a member's timeline", () => {
     expect(past.lastDoubt('d')).toMatchObject({ at: now - 9_000, by: 'b' })
   })
 
-  it('counts each failure once, however many observers saw it', () => {
+  it('counts each failure once, however many members reported it', () => {
     const twice = (observer: string) => [
       change(9_000, observer, 'failed'),
       change(7_000, observer, 'alive'),
@@ -44,13 +44,13 @@ describe("a member's timeline", () => {
     expect(pastOf({ a: {}, b: {} }, ...twice('a'), ...twice('b')).failures('d')).toBe(2)
   })
 
-  it('is kept after the member is removed, and its incident ends at the failure', () => {
+  it('is kept after the member is removed, and shows its last incident as ending when it failed', () => {
     const past = pastOf({ a: {} }, { ...change(5_000, 'a', 'failed'), member: 'replaced' })
     expect([past.members, past.failures('replaced')]).toEqual([['replaced'], 1])
     expect(past.lastDoubt('replaced')?.until).toBe(now - 5_000)
   })
 
-  it('has an incident that lasts until the member is alive again', () => {
+  it('shows an incident as lasting from the first suspicion until the member is alive again', () => {
     const past = pastOf(
       { a: {} },
       change(9_000, 'a', 'suspect', 'b'),
@@ -60,7 +60,7 @@ describe("a member's timeline", () => {
     expect(past.lastDoubt('d')).toEqual({ at: now - 9_000, by: 'b', until: now - 2_000 })
   })
 
-  it("can follow a single observer's view instead of the majority's", () => {
+  it("can show how one particular member saw it, instead of the majority's view", () => {
     const view: View = {
       members: ['a', 'b', 'c', 'd'],
       sees: { a: failed(5_000), b: {}, c: {} },
@@ -85,12 +85,12 @@ describe("a member's timeline", () => {
     expect(past.bands('d', now - 60_000, now).map(({ kind }) => kind)).toEqual(['absent', 'heard'])
   })
 
-  it('ignores the changes recorded by an observer that no longer reports', () => {
+  it('ignores state changes recorded by a member that no longer sends reports', () => {
     const past = pastOf({ a: {}, b: {} }, change(8_000, 'c', 'failed'))
     expect(past.bands('d', now - 60_000, now)).toMatchObject([{ kind: 'heard' }])
   })
 
-  describe('when most observers keep no history', () => {
+  describe('when most members record no history', () => {
     // Only `a` is an agent.
     const sees = { a: {}, b: {}, c: {}, d: {} }
     const kindsOf = (past: Past, member: string): string[] =>
@@ -107,7 +107,7 @@ describe("a member's timeline", () => {
       expect(past.seen('b', 'd', now - 8_000)).toBe('unknown')
     })
 
-    it("begins at the agent's start for the agent's own member", () => {
+    it('begins when the agent started, if the member is the agent itself', () => {
       const past = pastOf(sees, change(8_000, 'a', 'alive'))
       expect(kindsOf(past, 'a')).toEqual(['heard'])
       expect(past.bands('a', now - 60_000, now)[0]?.from).toBe(now - 20_000)

@@ -6,7 +6,7 @@ const reading = (counts: Record<string, number>) => {
   return { topics: [{ name: 'orders', publishers, subscribers: [], gaps: 0 }], incomplete: [] }
 }
 
-it('topicRates ignores a publisher that is new in the second reading, or has restarted', () => {
+it('topicRates ignores a publisher that has appeared or restarted between the two samples', () => {
   const [before, now] = [reading({ a: 10, b: 500 }), reading({ a: 30, b: 3, c: 9_000 })]
   expect(topicRates(before, now, 2_000).get('orders')).toBe(10)
 })

@@ -98,7 +98,7 @@ describe('A write to the Go example store', () => {
     expect(oneList.sent).toEqual([])
   })
 
-  test('goes by stream if it is too large for a packet, and later writes of its key queue behind it', async () => {
+  test('is sent over a stream if it is too large for a packet, and later writes to the same key wait for it', async () => {
     const { one, two, oneList } = await cluster('one', 'two')
     let openGate = (): void => undefined
     oneList.gate = new Promise((resolve) => {
@@ -209,7 +209,7 @@ describe('A join of two Go example stores', () => {
     ])
   })
 
-  test('is the only push/pull that sends or merges the map', async () => {
+  test("exchanges the stores' contents, whereas a periodic push/pull does not", async () => {
     const store = await open()
     await put(store, 'a', '1')
     expect(store.delegate.localState?.(false)).toHaveLength(0)

@@ -52,7 +52,7 @@ test('Spreader delivers each large update exactly once, even if there are more t
   expect(missed).toEqual({})
 })
 
-test('Spreader still batches updates while rewritten keys wait for their earlier updates', async () => {
+test('Spreader keeps batching other updates while new updates to some keys wait for earlier updates to those keys', async () => {
   const { spreader, underWay, write, receive } = start()
   const hotKeys = Array.from({ length: 50 }, (_, index) => `hot/${index}`)
   for (const letter of 'ab') {
@@ -68,7 +68,7 @@ test('Spreader still batches updates while rewritten keys wait for their earlier
   expect(hotKeys.filter((key) => !latest.get(key).startsWith('b'))).toEqual([])
 })
 
-test('Spreader counts updates that are queued behind an earlier update of their key towards its byte limit', async () => {
+test('Spreader counts an update towards its byte limit while it waits for an earlier update to the same key', async () => {
   const { slow, spreader, missed } = start()
   const keys = ['a', 'b', 'c', 'd', 'e', 'f']
   const large = new Uint8Array(16 * MEBIBYTE.length)

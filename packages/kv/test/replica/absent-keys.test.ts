@@ -18,7 +18,7 @@ function flood(node, prefix: string): number {
   return keysOf(prefix, 100).filter(admits).length
 }
 
-it('the limit on tombstones for keys that never existed holds across members and restarts, until those tombstones are forgotten', () => {
+it('the limit on tombstones for keys that never existed applies across members and restarts, until those tombstones expire', () => {
   const { world, one, two } = pair()
   expect(flood(one, 'a')).toBe(32)
   world.run(500)
@@ -30,19 +30,19 @@ it('the limit on tombstones for keys that never existed holds across members and
   expect(flood(two, 'b')).toBe(32)
 })
 
-it('at the limit on tombstones for absent keys, a replica accepts repeated deletes of the same keys, but none of new keys', () => {
+it('a replica that has reached its limit on tombstones for nonexistent keys accepts repeated deletes of those keys, but not deletes of other nonexistent keys', () => {
   const { one } = pair()
   flood(one, 'a')
   expect(flood(one, 'a')).toBe(32)
 })
 
-it('the limit for deletes of absent keys shrinks as values fill the store', () => {
+it('the number of nonexistent keys that can be deleted shrinks as the store fills up with values', () => {
   const { one } = pair()
   one.write('half'.padEnd(16), new Uint8Array(maxBytes / 2 - 128))
   expect(flood(one, 'a')).toBe(16)
 })
 
-it('deletes of existing keys do not count towards the limit for absent keys', () => {
+it('deleting an existing key does not count towards the limit on deletes of nonexistent keys', () => {
   const { one } = pair()
   for (const key of keysOf('real', 64)) {
     for (const value of [Buffer.from('v'), undefined, undefined]) one.write(key, value)
@@ -50,14 +50,14 @@ it('deletes of existing keys do not count towards the limit for absent keys', ()
   expect(flood(one, 'a')).toBe(28)
 })
 
-it('deletes of expired keys count towards the limit for absent keys', () => {
+it('deleting an expired key counts towards the limit on deletes of nonexistent keys', () => {
   const { world, one } = pair()
   for (const key of keysOf('a', 100)) one.write(key, Buffer.from('v'), 100)
   world.run(1_000)
   expect(flood(one, 'a')).toBe(31)
 })
 
-it('the delete of an absent key survives a flood of such deletes during a partition', () => {
+it('deleting a key that is missing locally still takes effect after a partition, despite a flood of other deletes of missing keys', () => {
   const { world, one, two } = pair()
   world.partition((index) => index)
   one.write('key', Buffer.from('v'))
@@ -69,7 +69,7 @@ it('the delete of an absent key survives a flood of such deletes during a partit
   expect([one.read('key'), two.read('key')]).toEqual([undefined, undefined])
 })
 
-it('the delete of an absent key takes effect at once at a member whose clock is behind', () => {
+it('deleting a key that is missing locally takes effect immediately on a member whose clock is behind', () => {
   const { world, one, two } = pair()
   one.clockOffsetMs = -900
   one.write('key', Buffer.from('v'))
@@ -78,7 +78,7 @@ it('the delete of an absent key takes effect at once at a member whose clock is 
   expect(one.read('key')).toBeUndefined()
 })
 
-it('a write takes effect if it follows a delete of the same absent key, by the same member and in the same millisecond', () => {
+it('a write takes effect even if the same member deleted the then missing key earlier in the same millisecond', () => {
   const { world, one, two } = pair()
   one.write('key', undefined)
   one.write('key', Buffer.from('v'))

@@ -126,7 +126,7 @@ describe('Two members whose clocks differ', () => {
     expect(warningsOf(nodes[1])[0]).toContain('90 s ahead of that of the only other member')
   })
 
-  it('lose no key for good if the clock that is ahead expires keys early', () => {
+  it('do not permanently lose a key when the member whose clock is ahead expires it early', () => {
     const world = new World(5, { tombstoneLifeMs: 60 * SECOND, maxSkewMs: 5 * SECOND })
     const nodes = world.cluster(2)
     const [right, ahead] = nodes
@@ -155,7 +155,7 @@ describe('Two members whose clocks differ', () => {
   })
 })
 
-it('a key can still be overwritten after it was written by a clock that was a century ahead', () => {
+it('a key can still be overwritten after it was written by a member whose clock was a century ahead', () => {
   const { world, nodes } = cluster(2)
   const [ahead, other] = nodes
   world.partition((index) => index)

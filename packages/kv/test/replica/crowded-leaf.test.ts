@@ -15,8 +15,8 @@ function splitPair() {
   return { world, one, two }
 }
 
-describe('Comparing a hash tree leaf whose entries need several answers', () => {
-  it('fetches the newer values even if the first answer has only outdated values', () => {
+describe('Comparing a hash tree leaf that has too many entries for one reply', () => {
+  it('fetches the newer values even if the first reply contains only outdated values', () => {
     expect(new Set(KEYS.map(leafOf)).size).toBe(1)
     const { world, one, two } = splitPair()
     const [first, second] = [KEYS.slice(0, 5), KEYS.slice(5)]

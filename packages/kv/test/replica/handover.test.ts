@@ -22,12 +22,12 @@ function onlyCopy(keys, bytes) {
   return { world, from, to, handOver }
 }
 
-describe('A handover', () => {
+describe('Handing over the store to a peer before leaving', () => {
   test.each([
     [3_000, 100],
     [60, 70_000],
   ])(
-    'of %i values of %i bytes completes only when all have arrived, despite new writes and packet loss',
+    'completes only when all %i values of %i bytes have arrived, despite new writes and packet loss',
     { tags: 'slow' },
     (keys, bytes) => {
       const { world, from, to, handOver } = onlyCopy(keys, bytes)
@@ -38,7 +38,7 @@ describe('A handover', () => {
     },
   )
 
-  test('takes one round trip if the peer has all entries, and under a second if that peer stops answering', () => {
+  test('takes one round trip if the peer already has all entries, and under a second if such a peer has stopped answering', () => {
     const { world, handOver } = onlyCopy(100, 1)
     world.heal()
     world.run(10_000)

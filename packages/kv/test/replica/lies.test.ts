@@ -63,7 +63,7 @@ function expectHonestWritesToArrive(world: World, honest: readonly WorldNode[]):
   for (const node of honest) expect(canonicalBytes(node)).toBe(canonicalBytes(honest[0]))
 }
 
-describe('Honest writes still replicate after a member has sent', () => {
+describe('Writes by honest members still replicate after a malicious member has sent', () => {
   const lies: Readonly<Record<string, (victims: readonly WorldNode[]) => readonly KvMessage[]>> = {
     'writes with the highest sequence number in the name of each member': (victims) =>
       victims.map(({ replica }) => {

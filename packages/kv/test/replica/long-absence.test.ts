@@ -88,7 +88,7 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
     },
   )
 
-  it('a returning member drops the keys that were deleted, and reports their values in a dropped event', {
+  it('a member that returns after a long absence drops the keys that were deleted meanwhile, and reports their values in a "dropped" event', {
     tags: 'slow',
   }, () => {
     const { world, nodes, member, peer } = pair()
@@ -101,7 +101,7 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
   })
 
   it.each(['is idle', 'is busy', 'has a large value'])(
-    'a new member keeps deleted keys from returning once it has copied from a peer that %s',
+    'a new member prevents deleted keys from reappearing after it has copied the store from a peer that %s',
     { tags: 'slow' },
     (situation) => {
       const { world, nodes } = cluster(3)
@@ -133,7 +133,7 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
     expect(nodes.map((node) => node.read(key))).toEqual([undefined, undefined])
   })
 
-  it('a returning member drops no key if the writes that it missed are too few to explain all the keys that the peer lacks', {
+  it('a returning member keeps all of its keys if the peer lacks more keys than could have been deleted while the member was away', {
     tags: 'slow',
   }, () => {
     const { world, nodes, member, peer } = pair()
@@ -158,7 +158,7 @@ it('a replica does not mistake the overwritten writes of a busy key for missed d
   expect([counts(nodes), dropped(member)]).toEqual([[KEYS + 1, KEYS + 1], []])
 })
 
-it('deleted keys stay deleted if a frozen member receives a delayed push with a stamp in the future', () => {
+it('deleted keys stay deleted if a paused member receives a delayed write whose timestamp is in the future', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   member.pausedUntil = world.now + LIFE_MS + 10_000
@@ -173,7 +173,7 @@ it('deleted keys stay deleted if a frozen member receives a delayed push with a 
   expect(counts(nodes)).toEqual([101, 101])
 })
 
-it('deleted keys stay deleted if two members were away together, and meet each other first', () => {
+it('deleted keys stay deleted if two members were offline at the same time and sync with each other first when they return', () => {
   const { world, nodes } = cluster(3)
   const [witness, ...away] = nodes
   deleteWithout(world, away, witness, 200)
@@ -185,7 +185,7 @@ it('deleted keys stay deleted if two members were away together, and meet each o
   expect(counts(nodes)).toEqual([100, 100, 100])
 })
 
-it('a deleted key stays deleted if a member returns with an earlier tombstone for it', () => {
+it('a deleted key stays deleted if a member comes back with a tombstone from an earlier deletion of that key', () => {
   const { world, nodes } = cluster(3)
   const [witness, holder, early] = nodes
   witness.write('k0', undefined)
@@ -218,7 +218,7 @@ describe('A member whose clock is set back by a year', () => {
   }
 
   it.each([3, 4])(
-    'still wins with a new write against a deleted value whose tombstone is forgotten (%i members)',
+    'can write a key that was deleted long ago without the deleted value replacing the new one (%i members)',
     { tags: 'slow' },
     (size) => {
       const { world, nodes } = cluster(size)
@@ -235,7 +235,7 @@ describe('A member whose clock is set back by a year', () => {
   )
 
   it.each([1, 2, 3])(
-    'uses the corrected clock for its stamps if all clocks were ahead and are corrected (%i members)',
+    'timestamps its writes with the corrected clock if all members’ clocks were ahead and have been corrected (%i members)',
     (size) => {
       const { world, nodes } = cluster(size)
       for (const node of nodes) node.clockOffsetMs = YEAR_MS
@@ -274,7 +274,7 @@ describe('A member whose clock is set back by a year', () => {
   })
 })
 
-it('a replica keeps its value if the peer’s disk was rolled back to an earlier value, although the peer’s history lists the later write', () => {
+it('a replica keeps the newer value if a peer’s disk was rolled back to an older value, even though the peer’s history includes the newer write', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   const { entries } = peer.disk.copy()
@@ -287,7 +287,7 @@ it('a replica keeps its value if the peer’s disk was rolled back to an earlier
   expect([nodes.map((node) => node.read('k0')), dropped(member)]).toEqual([['later', 'later'], []])
 })
 
-it('a deleted key stays deleted if a returning member overwrites its stale value during a comparison, and the disk refuses that write', () => {
+it('a deleted key stays deleted if a returning member tries to overwrite its stale value while syncing, and its disk rejects the write', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   const key = `k${KEYS - 1}`
@@ -321,7 +321,7 @@ it('a replica that has missed writes keeps its value if the peer holds an earlie
   expect([nodes.map((node) => node.read('k0')), dropped(member)]).toEqual([['later', 'later'], []])
 })
 
-it('a deleted key stays deleted if its value is pushed to a new member in the middle of a comparison', () => {
+it('a deleted key stays deleted if its old value is pushed to a new member while that member is syncing with a peer', () => {
   const { world, nodes } = cluster(3, 0, Buffer.alloc(500))
   const [witness, away, newcomer] = nodes
   const key = `k${KEYS - 1}`
@@ -337,7 +337,7 @@ it('a deleted key stays deleted if its value is pushed to a new member in the mi
   expect([witness.read(key), dropped(newcomer).length]).toEqual([undefined, 1])
 })
 
-describe('A deletion whose tombstone a full member has evicted', () => {
+describe('A deletion whose tombstone was evicted early to free memory', () => {
   function forgetEarly() {
     const { world, nodes } = cluster(3)
     const [full, stale, newcomer] = nodes
@@ -359,7 +359,7 @@ describe('A deletion whose tombstone a full member has evicted', () => {
     return { world, stale, newcomer, expectDeleted }
   }
 
-  it('takes effect at a new member at once, and at a member that missed it once the deleted value is old enough', () => {
+  it('takes effect immediately on a new member, and on a member that missed it once the deleted value is old enough', () => {
     const { world, stale, newcomer, expectDeleted } = forgetEarly()
     stale.restart()
     world.run(5_000)
@@ -367,7 +367,7 @@ describe('A deletion whose tombstone a full member has evicted', () => {
     expectDeleted()
   })
 
-  it('is not undone when the outdated member rewrites keys that another peer has lost', () => {
+  it('is not undone when a member that missed it restores other keys that a peer has lost', () => {
     const { world, stale, newcomer, expectDeleted } = forgetEarly()
     loseKeys(newcomer, 5)
     // Only the stale member sees the loss.
@@ -377,12 +377,12 @@ describe('A deletion whose tombstone a full member has evicted', () => {
   })
 })
 
-describe('A returning member whose peer lacks more keys than the missed deletions can explain', () => {
+describe('A returning member whose peer lacks more keys than could have been deleted in its absence', () => {
   it.each([
     ['starts a little later', 10_000],
     ['is listed but does not answer yet', 70_000],
   ])(
-    'does not restore a deleted key before it has compared with a third member that %s',
+    'avoids restoring a deleted key by first syncing with a third member that %s',
     (situation, ms) => {
       const { world, nodes } = cluster(3)
       const [member, peer, witness] = nodes
@@ -412,7 +412,7 @@ describe('A returning member whose peer lacks more keys than the missed deletion
   })
 })
 
-it('a replica drops no key after only the first part of an older release’s report of deleted keys', () => {
+it('a replica drops no keys when it has received only the first part of the list of deleted keys from a peer on an older release', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   answerAsOlderRelease(peer)
@@ -426,7 +426,7 @@ it('a replica drops no key after only the first part of an older release’s rep
   expect(dropped(member)).toEqual([])
 })
 
-it('a deleted key stays deleted if a new member receives its outdated tombstone before its value', () => {
+it('a deleted key stays deleted if a new member first receives its expired tombstone and then its old value', () => {
   const { world, nodes } = cluster(3)
   const [witness, away, newcomer] = nodes
   for (const node of [away, newcomer]) node.crash()
@@ -442,7 +442,7 @@ it('a deleted key stays deleted if a new member receives its outdated tombstone 
   expect(counts(nodes)).toEqual([KEYS - 1, KEYS - 1, KEYS - 1])
 })
 
-it('a replica sends an older release a tombstone for a value whose replacement has expired and been evicted', () => {
+it('a replica sends a tombstone to a peer on an older release if the peer’s value was overwritten by one that has since expired and been evicted', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   answerAsOlderRelease(peer)
@@ -485,7 +485,7 @@ it('a returning member drops deleted keys while clients write continuously', {
   expect(counts(nodes)).toEqual([100, 100])
 })
 
-it('a partitioned member’s later write wins against a value that was rewritten because a peer had lost it', {
+it('a later write by a partitioned member wins against an older value that was restored because a peer had lost it', {
   tags: 'slow',
 }, () => {
   const { world, nodes } = cluster(3)
@@ -574,7 +574,7 @@ describe('No key is lost or has to be rewritten after', () => {
     expectNoDoubt([healthy, newcomer])
   })
 
-  it('a received value has lost against a local write that the disk then refused', () => {
+  it('a value from a peer was superseded by a local write that the disk then rejected', () => {
     const { world, nodes } = cluster(2)
     const [member, newcomer] = nodes
     newcomer.crash()
@@ -592,7 +592,7 @@ describe('No key is lost or has to be rewritten after', () => {
   })
 })
 
-describe('A remote write that loses against an unstored local write', () => {
+describe('A write from a peer that is superseded by a local write that is not yet on disk', () => {
   function race(isRefused, ttlMs = 0, unstored = 1) {
     const { world, nodes } = cluster(2)
     const [member, peer] = nodes
@@ -608,7 +608,7 @@ describe('A remote write that loses against an unstored local write', () => {
   }
 
   it.each([1, 3])(
-    'takes over the key at once when the disk refuses %i local writes',
+    'becomes the key’s value immediately if the disk rejects the %i pending local writes',
     (unstored) => {
       const { world, member } = race(true, 0, unstored)
       expect(member.read('k0')).toBe('theirs')
@@ -619,7 +619,7 @@ describe('A remote write that loses against an unstored local write', () => {
     },
   )
 
-  it('keeps the key’s previous value from returning after the remote write has expired', () => {
+  it('prevents the key’s previous value from reappearing if the local write fails and the peer’s write later expires', () => {
     const { world, nodes } = race(true, 2_000)
     world.run(LIFE_MS + 10_000)
     world.heal()
@@ -627,7 +627,7 @@ describe('A remote write that loses against an unstored local write', () => {
     expect(nodes.map((node) => node.read('k0'))).toEqual([undefined, undefined])
   })
 
-  it('is fetched after the local write is undone, if it arrived without its value', () => {
+  it('has its value fetched after the local write is rolled back, if it arrived without the value', () => {
     const { world, nodes } = cluster(2)
     const [member, peer] = nodes
     const writes = [peer.write('k0', Buffer.from('theirs')).withoutValue()]
@@ -660,18 +660,21 @@ it.each([
   ['a later expiry', { expiresAt: 1_800_000_000_000 }],
   ['no expiry', { expiresAt: 0 }],
   ['the flag of a delete', { expiresAt: 0, isDelete: true, value: undefined }],
-])('replicas converge after a copy of a write was forged with %s', (_name, change) => {
-  const world = new World(5, { tombstoneLifeMs: 86_400_000 })
-  const nodes = world.cluster(3)
-  world.run(1_000)
-  const { key, stamp, origin, number } = nodes[0].write('key', value, 3_600_000)
-  const writes = [new Write({ key, stamp, origin, number, isDelete: false, value, ...change })]
-  nodes[1].receive('n2', encodeMessage({ type: 'push', toConfirm: [], writes }))
-  world.run(20_000)
-  for (const node of nodes) {
-    expect([node.read('key'), canonicalBytes(node)]).toEqual(['v', canonicalBytes(nodes[0])])
-  }
-})
+])(
+  'replicas converge after one of them receives a forged copy of a write that has %s',
+  (_name, change) => {
+    const world = new World(5, { tombstoneLifeMs: 86_400_000 })
+    const nodes = world.cluster(3)
+    world.run(1_000)
+    const { key, stamp, origin, number } = nodes[0].write('key', value, 3_600_000)
+    const writes = [new Write({ key, stamp, origin, number, isDelete: false, value, ...change })]
+    nodes[1].receive('n2', encodeMessage({ type: 'push', toConfirm: [], writes }))
+    world.run(20_000)
+    for (const node of nodes) {
+      expect([node.read('key'), canonicalBytes(node)]).toEqual(['v', canonicalBytes(nodes[0])])
+    }
+  },
+)
 
 it('NumberRanges.countOutside counts the numbers that one set has and another lacks', () => {
   const numbers = fc.uniqueArray(fc.integer({ min: 1, max: 40 }))

@@ -52,7 +52,7 @@ describe.each([
   ['the same key', () => 'last-run'],
   ['a key of their own', (process: number) => `run/${process}`],
 ])(
-  'After more processes than a replica’s write history can track have each written %s,',
+  'When there are more writer processes than a replica can track, and each has written %s,',
   (_name, keyOf) => {
     it.each(['runs on', 'restarts', 'is replaced'])(
       'deleted keys stay deleted if the member that saw the deletion %s',
@@ -77,7 +77,9 @@ describe.each([
       },
     )
 
-    it('a new member keeps a key that its peer then loses', { tags: 'slow' }, () => {
+    it('a new member keeps a key that it has copied, even if its peer later loses that key', {
+      tags: 'slow',
+    }, () => {
       const { world, witness, away, deploy } = pair()
       deploy(MANY, keyOf)
       away.crash()
@@ -91,14 +93,14 @@ describe.each([
   },
 )
 
-it('deleted keys stay deleted however many processes add keys while a member is away', () => {
+it('deleted keys stay deleted no matter how many processes add keys while a member is offline', () => {
   const { deploy, deleteUnseen, keysAfterReturn } = pair()
   deleteUnseen()
   deploy(MANY, (process) => `run/${process}`)
   expect(keysAfterReturn()).toEqual([0, 0])
 })
 
-it('deleted keys stay deleted if every second key of a large old import is deleted while a member is away', {
+it('deleted keys stay deleted if every other key from a large earlier import is deleted while a member is offline', {
   tags: 'slow',
 }, () => {
   const half = kvLimits.ranges + 50
@@ -124,7 +126,7 @@ describe('A write history that tracks the maximum number of writers', () => {
     return history
   }
 
-  it('counts and merges the newer writers of another history, but not the writers that it has already forgotten', () => {
+  it('takes newer writers from another history into account when comparing and merging, but ignores writers that it has already evicted', () => {
     const [earlier, later] = [historyFrom(1), historyFrom(1)]
     for (let index = 0; index < 10; index++) later.add(idOf(5_000 + index), 1)
     expect(earlier.countMissed(later, new Map(), [])).toBe(10)
@@ -143,7 +145,7 @@ describe('A write history that tracks the maximum number of writers', () => {
     )
   })
 
-  it('keeps its newer half when it merges histories that share no writer with it', () => {
+  it('keeps the newer half of its writers when it merges histories that have entirely different writers', () => {
     const history = historyFrom(5_000)
     for (const first of [1, 2_000]) history.merge(historyFrom(first).list())
     expect(history.has(idOf(5_000 + kvLimits.origins / 2), 1)).toBe(true)

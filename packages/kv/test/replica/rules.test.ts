@@ -37,7 +37,7 @@ describe('A write to a replica', () => {
     expect(nodes.map((node) => node.read('k'))).toEqual(['v', 'v', 'v', 'v'])
   })
 
-  it('wins a tie within one millisecond on every member if it has the greatest origin', () => {
+  it('wins on every member against other writes in the same millisecond if its writer has the highest id', () => {
     for (let seed = 0; seed < 5; seed++) {
       const world = new World(seed)
       const nodes = world.cluster(3)
@@ -50,7 +50,7 @@ describe('A write to a replica', () => {
     }
   })
 
-  it('reaches all members within a second even if its pushes are lost', () => {
+  it('reaches all members within a second even if the messages that push it to them are lost', () => {
     const { world, nodes } = cluster(3)
     world.network.change({ loss: 1, duplication: 0, delayMs: [0, 1] })
     nodes[0].write('k', text('v'))
@@ -105,7 +105,7 @@ describe('A write to a replica', () => {
   })
 })
 
-describe('A member that was away for longer than tombstones last', () => {
+describe('A member that was unreachable for longer than the tombstone lifetime', () => {
   it('does not bring back a key that was deleted during a partition', () => {
     const { world, nodes } = cluster(3)
     const [away, one, other] = nodes
@@ -157,7 +157,7 @@ describe('A member that was away for longer than tombstones last', () => {
     },
   )
 
-  it('does not bring back a value if the remaining member only ever saw a later version of it', () => {
+  it('does not bring back an old value of a deleted key, even if the only remaining peer never saw that value', () => {
     const { world, nodes } = cluster(3)
     const [writer, away, one] = nodes
     world.partition((index) => (index === 2 ? 0 : 1))
@@ -321,7 +321,7 @@ describe('A full store', () => {
   })
 
   it.each([false, true])(
-    'catches up with an overwrite that needs no extra room (after refusing a write: %s)',
+    'still receives a missed overwrite that needs no extra space (whether it has rejected a write before: %s)',
     (hasRefused) => {
       const { world, nodes } = cluster(2, { maxBytes: 200_000 })
       const [one, other] = nodes
@@ -419,8 +419,8 @@ describe('Acknowledgements of a write', () => {
   })
 })
 
-describe('Restoring a data directory', () => {
-  it('from an older copy loses no write, and the member fetches the writes that it lacks', () => {
+describe('Restoring a data directory from a backup', () => {
+  it('loses none of the writes made since the backup, because the member fetches them from its peers', () => {
     const { world, nodes } = cluster(3)
     const [back, one] = nodes
     back.write('a', text('1'))
@@ -442,7 +442,7 @@ describe('Restoring a data directory', () => {
     expect(canonicalBytes(back)).toBe(canonicalBytes(one))
   })
 
-  it('to several members from one backup loses none of their later writes', {
+  it('on several members from the same copy loses none of the writes that they make afterwards', {
     tags: 'slow',
   }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 16 * 1_024 * 1_024 })

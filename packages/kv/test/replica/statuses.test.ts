@@ -40,7 +40,7 @@ it('a new replica counts as caught up only after a peer has answered its own sta
   expect([a.isCaughtUp(), b.isCaughtUp(), a.sent, b.sent]).toEqual([true, true, [], []])
 })
 
-it('a new replica copies a small store with the answer to its first comparison', async () => {
+it('a new replica receives all of a small store in the reply to its first sync request', async () => {
   await using a = await start('a', 'b')
   await a.write('key')
   await using b = await start('b', 'a')

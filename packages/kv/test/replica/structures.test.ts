@@ -134,7 +134,7 @@ describe('HashTree', () => {
 describe('ReplicaHistory', () => {
   const idOf = (number: number): string => number.toString(16).padStart(16, '0')
 
-  it('forgets the least recently recorded origin when it has too many origins', () => {
+  it('forgets the least recently recorded writer when it tracks too many writers', () => {
     const history = new ReplicaHistory()
     for (let number = 1; number <= kvLimits.origins; number++) history.add(idOf(number), 1)
     history.add(idOf(1), 2)

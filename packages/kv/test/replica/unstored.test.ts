@@ -67,7 +67,7 @@ class Member {
   }
 }
 
-test('an acknowledged write still reaches a peer if a crash undoes the unstored write that had replaced it', () => {
+test('an acknowledged write still reaches a peer if it was overwritten in memory and a crash then lost the newer write', () => {
   let now = 0
   const at = (): Instant => ({ now, wallMs: 1_000_000 + now })
   let one = new Member('one')

@@ -59,7 +59,7 @@ function* orderedKeys(count, kept) {
   }
 }
 
-describe('The files of a storage', () => {
+describe('The database files on disk', () => {
   test('shrink when values are deleted, and keep the other records', async () => {
     const directory = temporaryDirectory()
     expect((await sizesDuring(directory, [values, deletions])).last).toBeLessThan(1e5)
@@ -68,14 +68,14 @@ describe('The files of a storage', () => {
     expect(await contents(storage)).toEqual({ a: 'tombstone', kept: 'value' })
   })
 
-  test('are not compacted until the disk has room, which may be after a restart', async () => {
+  test('are compacted only once the disk has enough free space, even if that is after a restart', async () => {
     const directory = temporaryDirectory()
     const { last } = await sizesDuring(directory, [values, deletions], { freeMiB: 1 })
     expect(last).toBeGreaterThan(6e6)
     expect((await sizesDuring(directory, [{}])).last).toBeLessThan(1e5)
   })
 
-  test('are not compacted after a restart, or after each value was overwritten once', async () => {
+  test('are not compacted merely because of a restart, or because each value was overwritten once', async () => {
     const directory = temporaryDirectory()
     const compactRange = vi.spyOn(ClassicLevel.prototype, 'compactRange')
     await sizesDuring(directory, [values, values])
@@ -127,7 +127,7 @@ describe('The files of a storage', () => {
   })
 })
 
-test('A writer that outruns a compaction waits until the compaction ends', async () => {
+test('A client that writes faster than a compaction can proceed has to wait until the compaction ends', async () => {
   const [started, ended] = [signal(), signal()]
   vi.spyOn(ClassicLevel.prototype, 'compactRange').mockImplementation(() => {
     started.resolve()

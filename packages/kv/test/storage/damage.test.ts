@@ -168,7 +168,7 @@ describe('Opening a damaged storage', () => {
     },
   )
 
-  test('does not bring back a deleted entry if a bit next to its deletion is flipped', async () => {
+  test('does not bring back a deleted entry if a bit is flipped next to the record of its deletion', async () => {
     const directory = temporaryDirectory()
     // Each opening makes a table of the batch before it.
     for (const entries of [{ gone: 'old' }, { gone: undefined, other: 'flipped' }, {}]) {
@@ -213,7 +213,7 @@ describe('Opening a damaged storage', () => {
     expect([damage, Object.keys(found).length]).toEqual([undefined, keys.length])
   })
 
-  test('reports no damage for an unused new table that a power failure has torn', async () => {
+  test('reports no damage for a new, unused table file that was only partly written before a power failure', async () => {
     const directory = copyOfOriginal()
     const torn = readFileSync(join(directory, files().table)).fill(0, 512, 1_024)
     writeFileSync(join(directory, 'entries', '000099.ldb'), torn)
@@ -248,16 +248,19 @@ describe('Opening a damaged storage', () => {
   test.each([
     ['native', openNativeStore],
     ['go-example', openGoExampleStore],
-  ])('makes the %s store report the damage to its first listener', async (_, open) => {
-    const directory = copyOfOriginal()
-    rmSync(join(directory, 'entries'), { recursive: true })
-    const storage = await openStorage(directory)
-    await using store = await open({ storage })
-    const told = new Promise<KvWarning>((resolve) => store.on('warning', resolve))
-    expect(await told).toEqual({ code: 'damaged', text: storage.damage?.text })
-  })
+  ])(
+    'makes the %s store report the damage to the first listener that is added',
+    async (_, open) => {
+      const directory = copyOfOriginal()
+      rmSync(join(directory, 'entries'), { recursive: true })
+      const storage = await openStorage(directory)
+      await using store = await open({ storage })
+      const told = new Promise<KvWarning>((resolve) => store.on('warning', resolve))
+      expect(await told).toEqual({ code: 'damaged', text: storage.damage?.text })
+    },
+  )
 
-  test('reports every lost write, whichever bit of whichever file is flipped', {
+  test('never loses a write without reporting damage, no matter which bit of which file is flipped', {
     tags: 'slow',
   }, async () => {
     const names = readdirSync(join(original, 'entries')).filter(

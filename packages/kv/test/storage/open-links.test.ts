@@ -36,14 +36,14 @@ async function startAndWrite(directory: string, ...keys: string[]): Promise<void
   }
 }
 
-test('If open tables cannot be unlinked, as on Windows, a storage reopens with all keys and leaves no snapshot', async () => {
+test('If open files cannot be deleted, as on Windows, a storage still reopens with all keys and leaves no snapshot behind', async () => {
   const directory = temporaryDirectory()
   await startAndWrite(directory, 'a', 'b', 'c')
   await using storage = await openStorage(directory)
   expect(await contents(storage)).toEqual({ a: '1', b: '1', c: '1' })
 })
 
-test('If a starting storage closes its database to delete its snapshot, it sees the writes that another storage makes meanwhile', async () => {
+test('A storage that briefly closes its database at startup to delete a snapshot sees the writes that another instance made in the meantime', async () => {
   const directory = temporaryDirectory()
   await startAndWrite(directory, 'a', 'b')
   afterRemoval = () => {

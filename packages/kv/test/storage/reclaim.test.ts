@@ -45,7 +45,7 @@ async function storeWithDeadRecords() {
   return { directory, path: join(directory, 'entries'), expected }
 }
 
-describe('Reclaiming the space of dead records', { timeout: 60_000 }, () => {
+describe('Reclaiming the disk space of obsolete records', { timeout: 60_000 }, () => {
   test('keeps every current record, also through a later compaction', async () => {
     const { directory, path, expected } = await storeWithDeadRecords()
     const before = allocatedBytes(path)
@@ -64,7 +64,7 @@ describe('Reclaiming the space of dead records', { timeout: 60_000 }, () => {
     }
   })
 
-  test('leaves the tables alone if the log has lost confirmed writes', async () => {
+  test('does not touch the table files if acknowledged writes are missing from the log', async () => {
     const { path } = await storeWithDeadRecords()
     const log = readdirSync(path).find((name) => name.endsWith('.log'))
     writeFileSync(join(path, log), '')

@@ -54,7 +54,7 @@ async function end(...parts) {
   for (const part of parts) await part[Symbol.asyncDispose]()
 }
 
-describe('A store whose only peer is still copying', () => {
+describe('A leaving store whose only peer has not finished copying its keys', () => {
   async function copying() {
     const [goes] = await start(openNativeStore, 'goes')
     await cluster.finish(write(goes, 150, 100_000))
@@ -76,7 +76,7 @@ describe('A store whose only peer is still copying', () => {
     expect([stays.store.stats().keys, lost, goes.warnings]).toEqual([150, [], []])
   })
 
-  test('makes that peer report that its copy has lost its source, if the store leaves before the copy ends', async () => {
+  test('causes that peer to report that it lost the member it was copying from, if the store leaves too early', async () => {
     const { stays, lost, leave } = await copying()
     await leave()
     expect(stays.store.stats().keys).toBeLessThan(150)
@@ -120,7 +120,7 @@ describe.each([
     expect([stays.store.stats().keys, goes.warnings]).toEqual([3, []])
   })
 
-  test('does not count on a peer that is leaving too to keep its writes', async () => {
+  test('sends its writes to a member that stays, instead of relying on a peer that is also leaving', async () => {
     const [stays, ...others] = await start(open, 'stays', 'one', 'two')
     await Promise.all(others.map((each) => write(each, 30, 60_000)))
     await cluster.finish(Promise.all(others.map(({ list, store }) => end(list, store))))
@@ -145,7 +145,7 @@ describe.each([
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  test('sends the writes that a beforeLeave task makes, without a warning', async () => {
+  test('sends writes made by a beforeLeave task to the other members, and logs no warning', async () => {
     const [stays, goes] = await start(open, 'stays', 'goes')
     loseUpdates()
     goes.list.beforeLeave(async () => {

@@ -31,14 +31,14 @@ async function readiness(cluster, store, options = {}) {
 }
 
 describe.each(stores)('ready() of the %s store', (_, open) => {
-  it('resolves with "alone" after 6 s without other members, and then at once', async () => {
+  it('resolves with "alone" after 6 s without other members, and immediately on later calls', async () => {
     const { cluster, start } = virtualHosts()
     const { store } = await start(1, open())
     expect(await readiness(cluster, store)).toMatchObject({ outcome: 'alone', ms: 6_000 })
     expect(await readiness(cluster, store)).toMatchObject({ outcome: 'alone', ms: 0 })
   })
 
-  it("gives a restarted seed the cluster's keys, though it joins only itself", async () => {
+  it("waits until a restarted seed has the cluster's keys, even if the seed's only join address is its own", async () => {
     const { cluster, start } = virtualHosts()
     const [seed, other] = [await start(1, open()), await start(2, open())]
     await other.join(1)
@@ -112,7 +112,7 @@ describe('ready() during a long copy', () => {
     return { ...hosts, source, newcomer }
   }
 
-  it('resolves when all keys have arrived, although the source keeps writing', async () => {
+  it('resolves when all keys have arrived, even though the member it copies from keeps writing', async () => {
     const { cluster, source, newcomer } = await copying()
     const seen = watchReady(newcomer.store, { timeoutMs: 10_000 })
     while (seen.outcome === undefined) {
@@ -122,7 +122,7 @@ describe('ready() during a long copy', () => {
     expect(seen).toMatchObject({ outcome: 'copied', keys: 101 })
   })
 
-  it('times out and names a member that stops answering, and succeeds once it is back', async () => {
+  it('times out with the name of a member that has stopped answering, and succeeds once that member is back', async () => {
     const { cluster, cut, newcomer } = await copying()
     cut.add('host1')
     const { error } = await readiness(cluster, newcomer.store, { timeoutMs: 8_000 })
@@ -131,7 +131,7 @@ describe('ready() during a long copy', () => {
     expect(await readiness(cluster, newcomer.store)).toMatchObject({ outcome: 'copied', keys: 100 })
   })
 
-  it('does not resolve with "alone" after the only source has left', async () => {
+  it('does not resolve with "alone" if the only member it was copying from has left', async () => {
     const { cluster, cut, source, newcomer } = await copying()
     cut.add('host1')
     await source.stop()
@@ -141,14 +141,14 @@ describe('ready() during a long copy', () => {
   })
 })
 
-describe('The wait of ready() for other members', () => {
+describe('The time that ready() waits for other members to appear', () => {
   it('lasts six probe intervals with the WAN settings', async () => {
     const { cluster, start } = virtualHosts()
     const { store } = await start(1, openNativeStore(), wan())
     expect(await readiness(cluster, store)).toMatchObject({ outcome: 'alone', ms: 30_000 })
   })
 
-  it('does not count the time during which the process is blocked', async () => {
+  it('excludes any time during which the process is blocked', async () => {
     const { cluster, start } = virtualHosts()
     const seen = watchReady((await start(1, openNativeStore())).store)
     await cluster.elapse(100)
@@ -158,7 +158,7 @@ describe('The wait of ready() for other members', () => {
     expect(seen).toEqual({})
   })
 
-  it('goes on while a call of join is running', async () => {
+  it('is extended while a call to join() is in progress', async () => {
     const { cluster, start } = virtualHosts()
     const old = await start(1, openNativeStore())
     await cluster.finish(old.store.put('timeout', '30s'))

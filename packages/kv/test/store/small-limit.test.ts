@@ -15,7 +15,7 @@ test('A store that starts above its limit is full until enough keys are deleted'
   expect(store.stats().full).toBe(false)
 })
 
-test('hasCopiedPeers is true only for a store that has had all keys of its peers at some time', async () => {
+test("hasCopiedPeers is true only if the store has at some point held all of its peers' keys", async () => {
   await using cluster = new StoreCluster()
   const { store } = await cluster.start('large')
   const early = await cluster.start('early', { maxBytes: 200_000 })

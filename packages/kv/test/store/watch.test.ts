@@ -78,7 +78,7 @@ describe('store.watch()', () => {
     expect(store.stats().watcherResets).toBe(1)
   })
 
-  it('marks the last change of the state after a reset, even if the state is empty', async () => {
+  it('flags the last change of the snapshot that follows a reset, even if the store is empty', async () => {
     await using store = await openNativeStore()
     for (let index = 0; index < 64; index++) await store.put(`k${index}`, bytes('v'))
     const watch = store.watch({ since: '0' })
@@ -90,7 +90,7 @@ describe('store.watch()', () => {
     expect(empty).toMatchObject({ type: 'reset', last: true })
   })
 
-  it('resets only if the log has dropped a change of the watched key, not of other keys', {
+  it('yields a reset only if the change log has dropped a change to the watched key, rather than to other keys', {
     tags: 'slow',
   }, async () => {
     await using store = await openNativeStore()
@@ -119,7 +119,7 @@ describe('store.watch()', () => {
   })
 })
 
-describe('the cursor of a watch that has returned no change yet', () => {
+describe('the cursor of a watch that has not yielded any change yet', () => {
   it('resumes with the first change after the watch began', async () => {
     await using store = await openNativeStore()
     await store.put('before', bytes('v'))
@@ -130,7 +130,7 @@ describe('the cursor of a watch that has returned no change yet', () => {
     }
   })
 
-  it('resumes with a reset if the watch was about to begin with one', async () => {
+  it('resumes with a reset if the original watch would have started with a reset', async () => {
     await using store = await openNativeStore()
     await store.put('a', bytes('v'))
     const since = cursorOf(store.watch({ since: '0' }))

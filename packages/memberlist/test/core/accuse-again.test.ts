@@ -32,7 +32,7 @@ function accusing(names: readonly string[], options: BenchOptions = {}, by = 'me
 
 const OURS = ['l at 10.0.0.22:7946 by me']
 
-describe('a suspicion that we started', () => {
+describe('a suspicion that the local member raised', () => {
   it('is sent to the suspected member again in every probe interval', () => {
     const scene = accusing(['l'])
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
@@ -46,7 +46,7 @@ describe('a suspicion that we started', () => {
     expect(accusedAtNextProbe(scene)).toEqual([])
   })
 
-  it('is still sent again after a confirmation, which may be only a copy of ours', () => {
+  it('is still resent after another member confirms it, since that confirmation may only echo our own suspicion', () => {
     const scene = accusing(['l'])
     scene.me.hear([suspect('l', 5, 'b')])
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
@@ -62,7 +62,7 @@ describe('a suspicion that we started', () => {
     expect(accusedAtNextProbe(scene)).toEqual([`b at ${at('b')}:7946 by me`])
   })
 
-  it('is resent to at most the limit of members per interval', () => {
+  it('is resent to only a limited number of suspected members per probe interval', () => {
     const many = letters(12).slice(1)
     const scene = accusing(many)
     expect(many.length).toBeGreaterThan(limits.accusationsAgain)
@@ -90,7 +90,7 @@ describe('a member that loses 80% of its outgoing packets', () => {
       .filter((text) => /^fail [^a]/.test(text))
   }
 
-  it("gets no healthy member declared dead, although it does under Go's rules", () => {
+  it("does not cause healthy members to be declared dead, except under Go's rules", () => {
     const seeds = Array.from({ length: 4 }, (_, seed) => seed)
     expect(seeds.flatMap((seed) => failuresOfOthers(seed))).toEqual([])
     expect(failuresOfOthers(0, goRules)).not.toEqual([])

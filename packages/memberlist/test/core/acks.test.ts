@@ -149,7 +149,7 @@ describe('a ping requested by the application', () => {
     expect(me.state('a')).toBe('alive')
   })
 
-  it('reports its timeout only once if it is timed out early', () => {
+  it('reports only one timeout if it is forced to time out early', () => {
     const { me, world, ping } = asking()
     ping.timedOut()
     expect(me.told()).toEqual(['ping-done a lost '])
@@ -157,7 +157,7 @@ describe('a ping requested by the application', () => {
     expect(me.told()).toEqual([])
   })
 
-  it('gets a sequence number that no pending ping has', () => {
+  it('gets a sequence number that differs from those of all pending pings', () => {
     let draws = 0
     const { me, world } = solo({ decisions: { sequence: () => (draws++ < 4 ? 0xffffffff : 5) } })
     me.hear([alive('a', { host: at('a') })])

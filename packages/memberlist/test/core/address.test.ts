@@ -74,7 +74,7 @@ describe('an alive message with a new address for a known member', () => {
     expect(hostOf(bench)).toBe('10.0.0.2')
   })
 
-  it('is gossiped early if the old address is slow, and corrected when that address answers', () => {
+  it('is gossiped before the check ends if the old address is slow to answer, and is corrected when it does answer', () => {
     const bench = knowing({ at: ['10.0.0.2', '10.0.0.3'] })
     const [, holder] = bench.world.nodes
     holder.pause(700)

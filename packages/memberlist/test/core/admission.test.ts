@@ -89,7 +89,7 @@ describe('a new member whose process is blocked', () => {
     expect(me.state('a')).toBe('alive')
   })
 
-  it('is admitted only once, even if gossip has started a second check', () => {
+  it('is admitted only once, even if more gossip about it has triggered a second verification ping', () => {
     const { world, me } = wary()
     stalled(world, 'a', { host: '10.0.0.2' }, 1_800)
     for (let heard = 0; heard < 2; heard++) {
@@ -103,29 +103,32 @@ describe('a new member whose process is blocked', () => {
   it.each([
     ['that run Go', 1],
     ['that run hearsay', RECENT],
-  ])('is admitted along with a hundred other blocked members %s', (_, incarnation) => {
-    const world = new World()
-    const me = world.node('me', { incarnation: 100, settings: quiet })
-    const seed = world.node('seed', { host: '10.0.0.2', settings: quiet, trusting: true })
-    me.join(seed.address)
-    world.run(20)
-    // The members that are admitted unchecked have not heard of each other.
-    me.core.hooks.choosePartners = ({ candidates }) =>
-      candidates.filter(({ record }) => record.name.text === 'seed')
-    for (let index = 0; index < 100; index++) {
-      stalled(world, `x${index}`, { host: `10.9.0.${index}`, incarnation }, 1_800)
-    }
-    for (const message of invented(100, 0, incarnation)) {
-      seed.hear([message])
-      me.hear([message])
-    }
-    world.run(2_000)
-    expect(me.core.members.size).toBe(102)
-  })
+  ])(
+    'is admitted even if a hundred other new members %s are blocked at the same time',
+    (_, incarnation) => {
+      const world = new World()
+      const me = world.node('me', { incarnation: 100, settings: quiet })
+      const seed = world.node('seed', { host: '10.0.0.2', settings: quiet, trusting: true })
+      me.join(seed.address)
+      world.run(20)
+      // The members that are admitted unchecked have not heard of each other.
+      me.core.hooks.choosePartners = ({ candidates }) =>
+        candidates.filter(({ record }) => record.name.text === 'seed')
+      for (let index = 0; index < 100; index++) {
+        stalled(world, `x${index}`, { host: `10.9.0.${index}`, incarnation }, 1_800)
+      }
+      for (const message of invented(100, 0, incarnation)) {
+        seed.hear([message])
+        me.hear([message])
+      }
+      world.run(2_000)
+      expect(me.core.members.size).toBe(102)
+    },
+  )
 })
 
-describe('a flood of invented members', () => {
-  it('costs eight pings per member, and leaves no state behind', () => {
+describe('a flood of alive messages about members that do not exist', () => {
+  it('causes eight pings per fake member, and leaves no state behind', () => {
     const { world, me } = wary()
     me.hear(invented(10, 0, 1))
     world.run(33_100)
@@ -133,7 +136,7 @@ describe('a flood of invented members', () => {
     expect(me.core.registry.size).toBe(1)
   })
 
-  it('gets only a handful admitted, and those are suspected within seconds', {
+  it('gets only a few fake members admitted, and they are suspected within seconds', {
     tags: 'slow',
   }, () => {
     const { world, me } = wary()

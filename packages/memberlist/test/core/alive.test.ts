@@ -54,7 +54,7 @@ describe('an alive message about an unknown member', () => {
     ['highest is 0', [1, 0, 2, 0, 0, 0]],
     ['lowest is above its highest', [4, 3, 3, 0, 0, 0]],
     ['lowest is above its highest, with nothing after', [4, 3, 3]],
-  ])('is rejected if it has versions whose %s', (_what, versions) => {
+  ])('is rejected if it announces protocol versions whose %s', (_what, versions) => {
     const { me } = solo()
     me.hear([alive('a', { versions })])
     expect(me.state('a')).toBe('unknown')
@@ -219,7 +219,7 @@ describe('the hook judgeAlive', () => {
     expect(me.core.registry.size).toBe(2)
   })
 
-  it('can accept the same message twice later on, which adds the member only once', () => {
+  it('can asynchronously accept two copies of the same message, and the member is still added only once', () => {
     const { world, me } = solo({ hooks: { judgeAlive: () => 'later' } })
     const message = alive('a', { incarnation: 5 })
     me.hear([message, message])

@@ -34,7 +34,7 @@ function newcomer(options: NodeOptions = {}) {
   }
 }
 
-describe('a member whose table grows quickly', () => {
+describe('a member that learns of many new members in a short time', () => {
   it('makes an extra push/pull every second, as long as the table keeps growing', () => {
     const { world, joined, answer, times } = newcomer()
     joined(20)
@@ -94,7 +94,7 @@ describe('a member whose table grows quickly', () => {
     expect(times()).toEqual([999])
   })
 
-  it('makes no extra push/pull while its own health is bad', () => {
+  it('makes no extra push/pull while its local health score is poor', () => {
     const { world, me, joined, times } = newcomer()
     joined(20)
     me.engine.stalled(world.now, 2_000)
@@ -122,7 +122,7 @@ it('members that join a few at a time cause no extra push/pull', () => {
   expect(times()).toEqual([])
 })
 
-it('a push/pull that is encoded in slices contains the table as of the first slice', () => {
+it('a push/pull that is encoded in several steps contains the member table as it was at the first step', () => {
   const { me, learn } = newcomer()
   learn(9)
   const whole = me.engine.beginState(false, EMPTY).whole()

@@ -100,7 +100,7 @@ describe('a congested gossip queue', () => {
     expect(exchanges(me)).toEqual(['members', 'all'])
   })
 
-  it('stops queueing the new members that a push/pull brings, unless periodic push/pulls are off', () => {
+  it('does not take on alive messages for new members learned from a push/pull, unless periodic push/pulls are off', () => {
     const { me } = crowd(COUNT)
     const queued = me.core.membership.length
     expect(queued).toBeLessThan(COUNT * 0.7)
@@ -120,15 +120,18 @@ describe('a congested gossip queue', () => {
   it.each([
     ['a short queue', 20, ourRules],
     ["Go's rules", COUNT, goRules],
-  ])('is required for an extra push/pull, so there is none with %s', (_, count, rules) => {
-    const { me, world } = crowd(count, rules)
-    world.run(20_000)
-    expect(exchanges(me)).toEqual([])
-  })
+  ])(
+    'is needed to trigger that extra push/pull, which does not happen with %s',
+    (_, count, rules) => {
+      const { me, world } = crowd(count, rules)
+      world.run(20_000)
+      expect(exchanges(me)).toEqual([])
+    },
+  )
 })
 
-describe('a duplicate of a queued alive message', () => {
-  it('counts as one of our transmissions while the queue is congested', () => {
+describe('receiving a duplicate of an alive message that we have queued for gossip', () => {
+  it('counts as one of our own transmissions of that message while the queue is congested', () => {
     const bench = crowd(COUNT, ourRules, 0)
     for (let time = 0; time < LIMIT / 2; time++) bench.me.hear([told(197)])
     const counts = tellings(bench, 60_000)
@@ -136,7 +139,7 @@ describe('a duplicate of a queued alive message', () => {
     expect(counts.get('member-198')).toBeGreaterThan(0)
   })
 
-  it('does not reduce our transmissions while the queue is short', () => {
+  it('does not reduce how often we transmit that message while the queue is short', () => {
     const bench = crowd(20)
     for (let time = 0; time < LIMIT; time++) bench.me.hear([told(7)])
     const counts = tellings(bench, 60_000)
@@ -144,7 +147,7 @@ describe('a duplicate of a queued alive message', () => {
     expect(counts.get('member-8')).toBe(8)
   })
 
-  it('counts as a quarter of our transmissions if it arrives in a push/pull', () => {
+  it('counts as a quarter of the retransmit limit if the duplicate arrives in a push/pull', () => {
     const bench = crowd(COUNT, ourRules, 0)
     bench.me.merge([entry(197)])
     expect(tellings(bench, 60_000).has('member-197')).toBe(true)
@@ -154,7 +157,7 @@ describe('a duplicate of a queued alive message', () => {
     expect(tellings(other, 60_000).has('member-197')).toBe(false)
   })
 
-  it('does not count if its incarnation is older, or if we have queued a suspicion instead', () => {
+  it('has no effect if the duplicate has an older incarnation, or if we have queued a suspicion instead', () => {
     const bench = crowd(COUNT, ourRules, 0)
     bench.me.hear([suspect('member-8', INCARNATION, 'x')])
     for (let time = 0; time < 2 * LIMIT; time++) {

@@ -32,8 +32,8 @@ describe.each([
   ['has refuted a suspicion', [suspect('b', 5, 'c'), aliveAt('b', 6)]],
   ['has refuted a dead message', [dead('b', 5, 'c'), aliveAt('b', 6)]],
   ['has refuted an accusation that we never received', [aliveAt('b', 6)]],
-])('a dead message from an accuser that %s', (_what, messages) => {
-  it('is neither applied nor gossiped if the accused member answers our ping', () => {
+])('a dead message that originates from a member that %s', (_what, messages) => {
+  it('is neither applied nor gossiped if the supposedly dead member answers our ping', () => {
     const { me, world } = verdictAfter(messages)
     me.hear([ack(pingOf(me).sequence)], at('a'))
     world.run(10 * CHECK_MS)
@@ -42,7 +42,7 @@ describe.each([
     expect(me.said().filter(({ type }) => type === 'dead')).toEqual([])
   })
 
-  it('is applied, with the original accuser, if the accused member does not answer', () => {
+  it('is applied, still attributed to its original sender, if the supposedly dead member does not answer', () => {
     const { me, world } = verdictAfter(messages)
     world.run(CHECK_MS - 1)
     expect(me.told()).toEqual([])
@@ -51,7 +51,7 @@ describe.each([
   })
 })
 
-it('a dead message is checked by ping if its accuser has failed and was already forgotten', () => {
+it('a dead message is verified with a ping if it originates from a member that has failed and been forgotten', () => {
   const world = new World()
   const [a, b, c] = world.cluster(['a', 'b', 'c'])
   world.partition([b], [a, c])
@@ -62,10 +62,10 @@ it('a dead message is checked by ping if its accuser has failed and was already 
   expect(c.told().filter((text) => text.startsWith('fail'))).toEqual([])
 })
 
-describe('a dead message that we are checking by ping', () => {
+describe('a dead message that we are verifying by pinging the supposedly dead member', () => {
   const doubted = [suspect('b', 5, 'c')]
 
-  it('is sent to the accused member once, however often it arrives', () => {
+  it('is forwarded to that member only once, however many copies arrive', () => {
     const { me } = verdictAfter(doubted)
     me.hear([dead('a', 5, 'b'), dead('a', 5, 'b')])
     expect(me.said()).toMatchObject([
@@ -81,7 +81,7 @@ describe('a dead message that we are checking by ping', () => {
     expect(me.state('a')).toBe('alive')
   })
 
-  it('makes the failure final at the same time as without the check, even if a suspicion starts meanwhile', () => {
+  it('makes the failure final no later than it would without the ping, even if a suspicion starts in the meantime', () => {
     const finalAt = ({ events }: WorldNode): number[] =>
       events.flatMap(({ at, event }) =>
         event.type === 'fail' && event.from === 'b' ? [at + event.provisionalMs] : [],
@@ -109,7 +109,7 @@ describe('a dead message that we are checking by ping', () => {
     expect(me.told()).toEqual(['update a'])
   })
 
-  it('does not delay a dead message from another accuser', () => {
+  it('does not delay a dead message that originates from another member', () => {
     const { me, world } = verdictAfter(doubted)
     me.hear([dead('a', 5, 'c')])
     expect(me.told()).toEqual(['fail a by c'])
@@ -129,11 +129,11 @@ describe('a dead message is applied without a ping', () => {
     ['has only changed its metadata', [alive('b', { host: at('b'), incarnation: 6, meta: 'new' })]],
     ['has left', [dead('b', 5, 'b')]],
     ['has left and joined again', [dead('b', 5, 'b'), aliveAt('b', 6)]],
-  ])('if its accuser %s', (_what, messages) => {
+  ])('if the member that it originates from %s', (_what, messages) => {
     expect(verdictAfter(messages).me.told()).toEqual(['fail a by b'])
   })
 
-  it('if its accuser has been back for longer than any suspicion can last', () => {
+  it('if the member that it originates from recovered longer ago than the maximum suspicion timeout', () => {
     expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS).me.told()).toEqual([])
     expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS + 1).me.told()).toEqual(['fail a by b'])
   })
@@ -169,7 +169,7 @@ describe('a partition of five members that heals', () => {
     [1, 26_000],
     [1, 45_000],
   ])(
-    'causes no failure within the majority after %i were cut off for %i ms',
+    'causes no member of the majority to be declared dead, after %i members were cut off for %i ms',
     { tags: 'slow' },
     (cutOff, durationMs) => {
       const seeds = Array.from({ length: 60 }, (_, index) => index + 1)

@@ -28,7 +28,7 @@ describe('a dead message about another member', () => {
     expect(me.queued()).toEqual([{ type: 'dead', node: 'a', incarnation: 5, from: 'a' }])
   })
 
-  it("updates the member's incarnation if its own is newer", () => {
+  it("updates the member's incarnation if the message has a newer one", () => {
     const { me } = withA()
     me.hear([dead('a', 8, 'b')])
     expect(me.incarnation('a')).toBe(8)
@@ -45,7 +45,7 @@ describe('a dead message about another member', () => {
     expect(me.queued()).toEqual([])
   })
 
-  it('is ignored if the member is already gone, so dead and left never turn into each other', () => {
+  it('is ignored if the member is already dead or has left, so neither state changes into the other', () => {
     const { me } = withA()
     me.hear([dead('a', 5, 'b'), dead('b', 5, 'b')])
     me.told()

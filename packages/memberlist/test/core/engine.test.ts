@@ -79,7 +79,7 @@ describe('starting the engine', () => {
 })
 
 describe('stopping the engine', () => {
-  it('releases all names, and reports unsent broadcasts as shed', () => {
+  it('releases all member names from the shared registry, and reports unsent broadcasts as dropped', () => {
     const { me, world } = solo()
     for (const name of ['a', 'b']) me.hear([alive(name), suspect(name, 1, 'x')])
     const outcomes: BroadcastOutcome[] = []
@@ -89,7 +89,7 @@ describe('stopping the engine', () => {
     expect(outcomes).toEqual(['shed'])
   })
 
-  it('keeps the names that other engines in the process still use', () => {
+  it('keeps the member names that other engines in the same process still use', () => {
     const world = new World()
     const [one, other] = world.cluster(['one', 'other'])
     one.crash()
@@ -118,7 +118,7 @@ describe('leaving', () => {
     expect(me.told()).toEqual(['leave me'])
   })
 
-  it('completes once its dead message was sent the full number of times', () => {
+  it('completes once the leave message has been sent as often as the retransmit limit requires', () => {
     const { me, world, outcomes } = leaving()
     world.run(200)
     expect(outcomes).toEqual([])

@@ -86,8 +86,8 @@ describe.each(cases)('a forged %s message with the highest plausible incarnation
   )
 })
 
-describe('a member whose incarnation was driven up by forgery', () => {
-  it('has its incarnation accepted from its own push/pull, although its gossip is rejected', () => {
+describe('when forged messages have forced a member to raise its incarnation very high,', () => {
+  it('other members reject the new incarnation in gossip, but accept it in a push/pull from the member itself', () => {
     const { world, nodes, victim, others } = cluster(4)
     victim.hear([suspect('c', BOUND, 'b')])
     expect(victim.incarnation()).toBe(BOUND + 1)
@@ -100,7 +100,7 @@ describe('a member whose incarnation was driven up by forgery', () => {
     expect(nodes[0].incarnation('c')).toBe(BOUND + 1)
   })
 
-  it("does not have its incarnation accepted from another member's push/pull or from a packet", () => {
+  it("members that already know it reject the new incarnation in a packet or in a third member's push/pull", () => {
     const { nodes, victim } = cluster(5)
     const claim = { name: 'c', host: victim.host, incarnation: BOUND + 1 }
     nodes[0].merge([claim], { host: nodes[1].host })
@@ -109,7 +109,7 @@ describe('a member whose incarnation was driven up by forgery', () => {
     expect(nodes[0].rejectedFor('incarnation-jump')).toBe(2)
   })
 
-  it("is learned from a third member's push/pull, unless its incarnation is near the maximum", () => {
+  it("members that do not know it yet accept it from a third member's push/pull, unless the incarnation is near the maximum", () => {
     const { nodes } = cluster(6, { trusting: true })
     nodes[0].hear([alive('x', { incarnation: BOUND + 1 })])
     expect(nodes[0].state('x')).toBe('unknown')
@@ -121,7 +121,7 @@ describe('a member whose incarnation was driven up by forgery', () => {
     expect(nodes[0].state('y')).toBe('alive')
   })
 
-  it('learns that incarnation from the reply to its join after a restart, and exceeds it', () => {
+  it('the member learns that incarnation from the reply to its join after a restart, and picks a higher one', () => {
     const { world, nodes, victim } = cluster(9)
     for (const node of nodes) node.hear([suspect('c', BOUND, 'b')])
     world.runUntil(() => world.agrees(nodes), MINUTE)
@@ -135,7 +135,7 @@ describe('a member whose incarnation was driven up by forgery', () => {
     expect(again.incarnation()).toBeGreaterThan(BOUND + 1)
   })
 
-  it('can rejoin after a restart even if its incarnation was driven to the highest that push/pulls accept', () => {
+  it('the member can rejoin after a restart, even if it had reached the highest incarnation that push/pulls accept', () => {
     const { world, nodes, victim } = cluster(11)
     const incarnation = MAX_STREAM_INCARNATION
     victim.merge([{ name: 'c', host: victim.host, incarnation, state: 2 }])
@@ -149,7 +149,7 @@ describe('a member whose incarnation was driven up by forgery', () => {
     expect(again.incarnation()).toBeGreaterThan(MAX_STREAM_INCARNATION + 1)
   })
 
-  it('does not adopt an incarnation above the limit for push/pulls', () => {
+  it('the member does not adopt an incarnation above the highest that push/pulls accept', () => {
     const { victim } = cluster(10)
     for (const incarnation of [HIGHEST, MAX_STREAM_INCARNATION + 2 ** 20 + 1]) {
       victim.merge([{ name: 'c', host: victim.host, incarnation, state: 2 }])
@@ -159,7 +159,7 @@ describe('a member whose incarnation was driven up by forgery', () => {
     expect(victim.rejectedFor('incarnation-jump')).toBe(4)
   })
 
-  it('stays in the cluster after a hundred forged increases, which leave its incarnation far below the maximum', () => {
+  it('the member stays in the cluster after a hundred forced increases, and its incarnation stays far below the maximum', () => {
     const { world, nodes, victim } = cluster(7)
     for (let step = 0; step < 100; step++) {
       for (const node of nodes) node.hear([suspect('c', victim.incarnation() + 2 ** 20, 'b')])
@@ -200,7 +200,7 @@ describe('a member whose incarnation is too high to accept from third parties', 
     expect(a.state('late')).toBe('alive')
   })
 
-  it('is contacted directly, in the next interval, by a member that missed one of the increases', () => {
+  it('is contacted directly in the next reconnect interval by a member that missed one of its incarnation increases', () => {
     const world = new World(3)
     const settings = { reconnectIntervalMs: 5_000, pushPullIntervalMs: 0 }
     const nodes = world.cluster(['a', 'b', 'c', 'd', 'e'], { settings })
@@ -222,8 +222,8 @@ describe('a member whose incarnation is too high to accept from third parties', 
   })
 })
 
-describe('forged metadata whose incarnation the real member later reaches by itself', () => {
-  it('is corrected in the next interval, after a push/pull has shown the contradiction', () => {
+describe('forged metadata with the same incarnation as a later, genuine update', () => {
+  it('is corrected in the next reconnect interval, after a push/pull has revealed the mismatch', () => {
     const world = new World(6)
     const settings = { reconnectIntervalMs: 5_000, pushPullIntervalMs: 0, probeIntervalMs: 0 }
     const nodes = world.cluster(['a', 'b', 'c'], { settings, meta: 'true' })

@@ -40,7 +40,7 @@ describe('gossipRoundsNeeded', () => {
     [75_000, 16, 3, 1_400, 285.7],
     [75_000, 16, 1, 1_400, 857.1],
   ])(
-    'for %d bytes, sent %d times each to %d members in packets of %d bytes, is %d',
+    'given %d bytes to send %d times, %d recipients per round and packets of %d bytes, returns %d',
     (...values) => {
       const [bytes, transmits, nodes, packet, expected] = values
       expect(gossipRoundsNeeded(bytes, transmits, nodes, packet)).toBeCloseTo(expected, 1)
@@ -103,7 +103,7 @@ describe('expectedConfirmations', () => {
     [1, 100, 0, 2],
     [1, 1, 0, 0],
   ])(
-    "with multiplier %i and %i members is %i by Go's rule and %i by ours",
+    "with multiplier %i and %i members, returns %i under Go's rules and %i under hearsay's",
     (multiplier, members, go, ours) => {
       expect(expectedConfirmations(multiplier, members, 0)).toBe(go)
       expect(expectedConfirmations(multiplier, members, 2)).toBe(ours)
@@ -180,7 +180,7 @@ describe('isPlausibleIncarnation', () => {
     [0xffffffff, 0xffffffff - 100, true],
     [0, 0xffffffff, true],
   ])(
-    'for a claim of %d, with %d known and a maximum jump of 100, is %s',
+    'given a claimed incarnation of %d, a known incarnation of %d and a maximum jump of 100, returns %s',
     (claimed, known, plausible) => {
       expect(isPlausibleIncarnation(claimed, known, 100)).toBe(plausible)
     },

@@ -125,7 +125,7 @@ describe('the gossip timer', () => {
     expect(gossipTimers(bench.me)).toBe(0)
   })
 
-  it('keeps its phase, as if it had never stopped', () => {
+  it('stays on its original schedule when it restarts, as if it had never stopped', () => {
     const bench = among(3)
     for (const wait of [1_000, 1_057, 3_333, 7_199]) {
       bench.world.run(wait)
@@ -208,7 +208,7 @@ describe('an outgoing packet', () => {
     expect([...bench.me.packets[0].bytes.subarray(CHECKSUM_LENGTH)]).toEqual([8, 120])
   })
 
-  it('with an ack carries queued gossip, which counts as a transmission', () => {
+  it("that contains an ack also carries queued gossip, which counts towards that gossip's retransmit limit", () => {
     const bench = among(3)
     say(bench, 'hello')
     for (let index = 0; index < 4; index++) bench.me.hear([ping(index, 'me')], host(0))
@@ -229,7 +229,7 @@ describe('an outgoing packet', () => {
   })
 })
 
-describe('the packet share for user messages', () => {
+describe('the share of each gossip packet that is set aside for user messages', () => {
   /** Kinds of the messages in the first packet, when there is much of both. */
   function firstPacket(userMessageShare: number): { users: number; others: number } {
     const bench = among(1, { settings: { userMessageShare } })
@@ -243,7 +243,7 @@ describe('the packet share for user messages', () => {
     return { users, others: messages.length - users }
   }
 
-  it('is reserved while both queues have messages, so churn cannot starve user messages', () => {
+  it('is reserved while both user and membership messages are queued, so membership changes cannot starve user messages', () => {
     const { users, others } = firstPacket(25)
     expect(users).toBeGreaterThanOrEqual(5)
     expect(others).toBeGreaterThan(2 * users)

@@ -167,7 +167,9 @@ describe('hostile push/pull messages', () => {
     check(me)
   })
 
-  it('can be listed for the merge hook without an exception', { tags: 'slow' }, () => {
+  it('can be decoded into a member list for the merge hook without throwing', {
+    tags: 'slow',
+  }, () => {
     const bits = bitsOf(4)
     const { me } = known()
     for (let round = 0; round < 1_000; round++) {
@@ -206,7 +208,7 @@ describe('a flood', () => {
     expect(me.core.registry.size).toBe(me.core.members.size)
   })
 
-  it('of accusers is stored only up to the expected number of confirmations', () => {
+  it('of suspicions from different members is stored only up to the expected number of confirmations', () => {
     const { me } = known()
     for (let index = 0; index < 6; index++) me.hear([alive(`m${index}`)])
     for (let index = 0; index < 5_000; index++) me.hear([suspect('a', 1, `accuser ${index}`)])

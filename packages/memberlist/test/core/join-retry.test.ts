@@ -57,7 +57,7 @@ describe('a join that finds no other member', () => {
     expect(leaving.tries).toEqual([])
   })
 
-  it('is retried with short pauses again after the last other member is gone', () => {
+  it('is retried at short intervals again once the last other member is gone', () => {
     const { world, me, tries } = joining()
     world.run(10_000)
     me.hear([alive('a')])
@@ -81,11 +81,14 @@ describe('a join that finds no other member', () => {
 it.each([
   ['has ended', false, 1],
   ['still waits for a slow seed', true, 0],
-])('a ping after a join that %s (stalled: %s) triggers %i further joins', (_, isStalled, joins) => {
-  const { world, me } = solo({ settings: { reconnectIntervalMs: 30_000 } })
-  const name = new Span()
-  name.set(Buffer.from('other'), 0, 5)
-  me.engine.joinTried(world.now, isStalled)
-  me.core.sync.pingedBy({ host: '10.0.0.9', port: 7946 }, name)
-  expect(me.streams.filter(({ request }) => request.kind === 'reconnect')).toHaveLength(joins)
-})
+])(
+  'if an unsuccessful join %s (stalled: %s), a ping from an unknown member triggers %i new join attempts',
+  (_, isStalled, joins) => {
+    const { world, me } = solo({ settings: { reconnectIntervalMs: 30_000 } })
+    const name = new Span()
+    name.set(Buffer.from('other'), 0, 5)
+    me.engine.joinTried(world.now, isStalled)
+    me.core.sync.pingedBy({ host: '10.0.0.9', port: 7946 }, name)
+    expect(me.streams.filter(({ request }) => request.kind === 'reconnect')).toHaveLength(joins)
+  },
+)

@@ -86,7 +86,7 @@ describe('the probe list', () => {
     expect(table.probes(3, table.add('a'))).toEqual(['', '', ''])
   })
 
-  it('lets members be forgotten at the end of a round, before the next one begins', () => {
+  it('removes dead members only between the end of one round and the start of the next', () => {
     const table = new Table(inOrder)
     for (const name of ['a', 'b', 'c']) table.add(name)
     table.probes(3)

@@ -36,7 +36,7 @@ function packetsAbout(count: number): Uint8Array[] {
 }
 
 describe('a member table', () => {
-  it('takes less than 64 bytes per member in its columns', () => {
+  it('uses less than 64 bytes per member in its typed arrays', () => {
     const registry = new Registry(1)
     const members = new Members(registry, seededRandom(1))
     const { me } = solo()

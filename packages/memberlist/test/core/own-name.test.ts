@@ -13,7 +13,7 @@ const hostsOf = (nodes: readonly WorldNode[], name: string): string[] =>
   nodes.map((node) => node.core.members.record(node.slot(name)).host)
 
 describe('a process that joins with a name that is already in use', () => {
-  it('learns who holds the name right after joining, and does not disturb the other members', () => {
+  it('learns which process has the name right after joining, and does not disturb the other members', () => {
     const world = new World(1)
     const nodes = world.cluster(names)
     for (const node of nodes) node.told()
@@ -30,7 +30,7 @@ describe('a process that joins with a name that is already in use', () => {
     expect(disturbed).toEqual([])
   })
 
-  it("sends no leave message, which the other members would apply to the name's holder", () => {
+  it('sends no leave message, because the other members would apply it to the original member', () => {
     const world = new World(1)
     const nodes = world.cluster(names)
     const second = world.node('c')
@@ -47,7 +47,7 @@ describe('a process that joins with a name that is already in use', () => {
     expect(news.filter((text) => /^(fail|leave|update|join)/.test(text))).toEqual([])
   })
 
-  it('takes over the name once its holder is gone', () => {
+  it('takes over the name once the original member is gone', () => {
     const world = new World(2)
     const nodes = world.cluster(names)
     const second = world.node('c')

@@ -36,7 +36,7 @@ describe('a member that was paused for 3 s', () => {
     }
   })
 
-  it('does not add the pause to a suspicion that arrived during it', () => {
+  it('does not extend a suspicion by the length of the pause if the suspicion arrived during the pause', () => {
     const { world, me } = solo()
     me.hear([alive('a', { host: '10.0.0.11' })])
     me.pause(10 * LONGEST_MS)
@@ -54,7 +54,7 @@ describe('a member that was paused for 3 s', () => {
     expect(accusations(nodes[0])).toContain('fail b by a')
   })
 
-  it('worsens its health by the number of missed probes, and emits pause', () => {
+  it('worsens its health score by the number of probes it missed, and emits a pause event', () => {
     const { nodes } = pausedAmongThree(true)
     const [a] = nodes
     expect(a.told()).toContain('pause 3000')
@@ -133,7 +133,7 @@ describe('Engine.stalled', () => {
     expect(me.state('a')).toBe('alive')
   })
 
-  it('discards a pending tick, so that it starts no extra probe', () => {
+  it('discards an overdue probe timer tick, so that no extra probe starts', () => {
     const { me, world, advance } = bench()
     me.core.changeHealth(7)
     advance(2_500)
@@ -172,7 +172,7 @@ describe('Engine.stalled', () => {
     expect(me.health).toBe(worse)
   })
 
-  it("lengthens the next probe's timeout, through the health score", () => {
+  it("lengthens the next probe's timeout, because it worsens the health score", () => {
     const { me, world, advance } = bench()
     me.engine.stalled(world.now, 3_000)
     advance(1_000)

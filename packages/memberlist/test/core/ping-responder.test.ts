@@ -57,13 +57,13 @@ describe('a ping', () => {
     expect(me.said()[0]).toEqual({ type: 'ack', sequence: 7, payload: 'here' })
   })
 
-  it("is answered at its stated reply address if that is its sender's known address", () => {
+  it("is answered at the reply address that it specifies, if that is the sender's known address", () => {
     const { me } = knowing()
     me.hear([ping(7, 'me', { sourceHost: A, sourcePort: 7_946, sourceNode: 'a' })], STRANGER, 55)
     expect(answers(me)).toEqual([`ack 7 to ${A}:7946 +`])
   })
 
-  it('is answered at its stated reply address if it came from there', () => {
+  it('is answered at the reply address that it specifies, if that is also its source address', () => {
     const { me } = knowing()
     const source = { sourceHost: STRANGER, sourcePort: 7_946, sourceNode: 'new' }
     me.hear([ping(7, 'me', source)], STRANGER)
@@ -89,12 +89,15 @@ describe("a ping whose reply address is neither its source nor a known member's"
     ['a member at another host', { ...forged, sourceNode: 'a' }],
     ['a member at another port', { sourceHost: A, sourcePort: 53, sourceNode: 'a' }],
     ['a name that is not known', { ...forged, sourceNode: 'z' }],
-  ])('gets an ack without gossip if it names as its sender %s', (_what, source) => {
-    const { me } = knowing()
-    me.hear([ping(7, 'me', source)], STRANGER)
-    const host = source.sourceHost
-    expect(answers(me)).toEqual([`ack 7 to ${host}:53`])
-  })
+  ])(
+    'gets an ack without piggybacked gossip if the sender that it names is %s',
+    (_what, source) => {
+      const { me } = knowing()
+      me.hear([ping(7, 'me', source)], STRANGER)
+      const host = source.sourceHost
+      expect(answers(me)).toEqual([`ack 7 to ${host}:53`])
+    },
+  )
 
   it('never gets a reply that is larger than the ping', () => {
     const { me } = knowing({ hooks: { ackPayload: () => new Uint8Array(300) } })
@@ -191,7 +194,7 @@ describe('an indirect ping request', () => {
     expect(me.sent()).toEqual([])
   })
 
-  it('is not answered because of a nack, or an ack with the wrong sequence number', () => {
+  it('is not acked when we receive only a nack, or an ack with the wrong sequence number', () => {
     const { me } = knowing({}, { gossip: false })
     me.hear([ask()], A)
     const sequence = relayed(me)
@@ -201,7 +204,7 @@ describe('an indirect ping request', () => {
     expect(me.rejectedFor('unexpected-ack')).toBe(1)
   })
 
-  it('gets an ack that came from another address of the target', () => {
+  it('is acked even if the target replies from a different address', () => {
     const { me } = knowing({}, { gossip: false })
     me.hear([ask()], A)
     me.hear([ack(relayed(me))], STRANGER)

@@ -20,7 +20,7 @@ describe('the local health score', () => {
     [1, 2],
     [2, 1],
     [3, 0],
-  ])('worsens after a failed probe with %d of 3 nacks by %d', (nacks, worse) => {
+  ])('after a failed probe that received %d of 3 expected nacks, worsens by %d', (nacks, worse) => {
     expect(after(nacks)).toBe(worse)
   })
 
@@ -49,7 +49,7 @@ describe('the local health score', () => {
     expect(Math.max(...me.events.map(({ event }) => ('score' in event ? event.score : 0)))).toBe(7)
   })
 
-  it('stretches a probe to score + 1 intervals, but not the wait for the direct ack', () => {
+  it('lengthens a probe to (score + 1) intervals, but does not lengthen the wait for the direct ack', () => {
     const { me, advance } = bench()
     me.core.changeHealth(2)
     advance(1_500)
@@ -62,7 +62,7 @@ describe('the local health score', () => {
   })
 })
 
-describe('a probe tick that comes while a probe is running', () => {
+describe('a tick of the probe timer that occurs while a probe is still running', () => {
   it('starts one more probe as soon as the running one ends, however many ticks were missed', () => {
     const { me, advance } = bench()
     me.core.changeHealth(2)

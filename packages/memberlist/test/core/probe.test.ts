@@ -61,7 +61,7 @@ describe('a probe', () => {
     expect(state(me)).toEqual(['alive', 'alive', 'alive', 'alive'])
   })
 
-  it('has timers that count as outdated only once the probe is over', () => {
+  it('has its pending timers marked as outdated only after the probe has ended', () => {
     const { me, advance } = bench()
     const outdated = (): string[] =>
       [...me.timers.keys()].filter(isOutdated).map(({ kind }) => kind)
@@ -162,7 +162,7 @@ describe('a probe whose ack does not arrive in time', () => {
     expect(me.core.counters.indirectProbes).toBe(2)
   })
 
-  it('requests indirectChecks indirect pings', () => {
+  it('asks as many members for an indirect ping as the indirectChecks setting specifies', () => {
     const { me, advance } = bench({ settings: { indirectChecks: 1 } })
     advance(1_000)
     me.sent()
@@ -219,7 +219,7 @@ describe('a probe whose ack does not arrive in time', () => {
     }
   })
 
-  it('succeeds if the TCP ping is answered, and reports udp-blocked the second time in a row', () => {
+  it('succeeds if the TCP ping is answered, and reports udp-blocked if that happens twice in a row', () => {
     const { me, world, advance } = bench({ names: ['a'] })
     const answerByStream = (at: number): string[] => {
       advance(at + 500)

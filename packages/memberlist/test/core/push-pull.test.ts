@@ -47,7 +47,7 @@ describe("merging a peer's push/pull", () => {
     ['dead', DEAD],
     ['suspect', SUSPECT],
   ])(
-    'turns a %s entry into a suspicion of our own, never directly into a death',
+    'treats a %s entry as a reason to suspect the member, and never declares it dead directly',
     (_what, state) => {
       const { me } = knowing()
       me.merge([entry('a', state)])
@@ -57,7 +57,7 @@ describe("merging a peer's push/pull", () => {
     },
   )
 
-  it('gives such a suspicion the maximum timeout if no member confirms it', () => {
+  it('gives a suspicion that results from a push/pull the maximum timeout if no member confirms it', () => {
     const { me, world } = knowing()
     me.merge([entry('a', DEAD)])
     expect(world.runUntil(() => me.state('a') === 'dead', 2 * LONGEST_MS, 1_000)).toBe(LONGEST_MS)
@@ -149,7 +149,7 @@ describe('a push/pull with incompatible protocol versions', () => {
     expect(me.merge([entry('new', ALIVE)]).failure).toBeUndefined()
   })
 
-  it('cannot be caused by a gossiped member without versions, which we omit', () => {
+  it('cannot be caused by a gossiped member without versions, because we leave that member out of push/pulls', () => {
     const { me } = knowing()
     me.hear([alive('z', { versions: undefined })])
     expect(me.state('z')).toBe('alive')
@@ -211,7 +211,7 @@ describe('a malformed push/pull', () => {
   })
 })
 
-describe('listing a push/pull for the merge hook', () => {
+describe('decoding a push/pull into a member list for the merge hook', () => {
   it("shows the peer's entries before any of them is applied", () => {
     const { me } = knowing()
     const bytes = pushPull([
@@ -249,7 +249,7 @@ describe('listing a push/pull for the merge hook', () => {
 })
 
 describe('a message that arrives between two steps of a merge', () => {
-  it('is respected, since each entry is compared with the current table', () => {
+  it('is not overwritten by the merge, because each entry is compared with the current member table', () => {
     const { me } = knowing()
     const bytes = pushPull([entry('a', ALIVE, 6), entry('b', ALIVE, 6), entry('c', DEAD, 5)])
     const merge = me.engine.beginMerge(bytes, 1, bytes.length, '10.0.0.9')

@@ -91,7 +91,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet({ limit: 3 })).toEqual([])
   })
 
-  it("counts other members' transmissions as its own, if asked to", () => {
+  it("can count other members' transmissions of a message towards its own limit", () => {
     const bench = new Bench()
     bench.add('a', 1, 'one')
     bench.add('b', 1, 'two')
@@ -103,7 +103,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.length).toBe(0)
   })
 
-  it('sends a message that other members also gossip after the rest, if asked to', () => {
+  it('can give the lowest priority to a message that other members are also gossiping', () => {
     const bench = new Bench()
     bench.add('a', 1, 'one')
     bench.add('b', 1, 'two')
@@ -128,7 +128,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet({ bytes: 1_000 })).toEqual(['a'])
   })
 
-  it('replaces a message with a newer one on the same subject, whose count starts at zero', () => {
+  it('replaces a queued message with a newer one on the same subject, and resets the transmission count', () => {
     const bench = new Bench()
     bench.add('old', 5, 'config')
     bench.add('other', 5, 'else')
@@ -140,7 +140,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.length).toBe(2)
   })
 
-  it('compares name subjects by identity, and never replaces a message without a subject', () => {
+  it('compares the member names used as subjects by object identity, and never replaces a message without a subject', () => {
     const registry = new Registry(1)
     const name = registry.intern(Buffer.from('a'), 0, 1)
     const queue = new TransmitLimitedQueue(MANY, MANY)
@@ -205,7 +205,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.bytes).toBe(50)
   })
 
-  it('reports all queued messages as shed when it is cleared', () => {
+  it('reports all queued messages as dropped when it is cleared', () => {
     const bench = new Bench()
     bench.add('a')
     bench.add('b')

@@ -68,7 +68,7 @@ describe('a failed member', () => {
     expect(result.me.core.sync.failedCount).toBe(0)
   })
 
-  it('does not reduce the push/pulls with live members, however many have failed', () => {
+  it('does not make push/pulls with live members less frequent, no matter how many members have failed', () => {
     const result = bench({ settings: { pushPullIntervalMs: INTERVAL } })
     const failed = Array.from({ length: 20 }, (_, index) => `m${index}`)
     result.me.hear(failed.flatMap((name) => [alive(name), dead(name, 1, 'b')]))
@@ -104,7 +104,7 @@ describe('a failed member', () => {
     expect(tried).toBeLessThan(35)
   })
 
-  it('is dropped, oldest first, if too many members have failed', () => {
+  it('is removed from the retry list, oldest first, if too many members have failed', () => {
     const result = bench()
     const count = limits.reconnectTargets + 10
     for (let index = 0; index < count; index++) {

@@ -7,7 +7,7 @@ const own = { host: '10.0.0.1', meta: 'mine' }
 /** `me` has incarnation 100 and says `mine`. */
 const refuting = () => solo({ meta: 'mine', settings: { maxIncarnationJump: 1_000 } })
 
-describe('an accusation against us', () => {
+describe('a message that declares the local member suspect or dead', () => {
   it.each([
     ['suspect', suspect('me', 100, 'b')],
     ['dead', dead('me', 100, 'b')],

@@ -19,7 +19,7 @@ function span(bytes: Uint8Array | undefined): Span {
   return result
 }
 
-describe('Registry', () => {
+describe('The registry of interned member names', () => {
   it('returns the same name for the same bytes, wherever they are in a packet', () => {
     const registry = new Registry(1)
     const name = intern(registry, 'web-1')

@@ -50,7 +50,7 @@ describe('a member that restarts', () => {
     }
   })
 
-  it('with new metadata has it accepted at once', () => {
+  it('with new metadata is immediately listed with that metadata by the other members', () => {
     const world = new World(3)
     const nodes = world.cluster(names, { meta: 'old' })
     nodes[3].crash()
@@ -98,8 +98,8 @@ describe('a member that restarts', () => {
   })
 })
 
-describe('when all members restart', () => {
-  it('at once, they form a cluster again within seconds', () => {
+describe('when the members of a cluster restart', () => {
+  it('all at once, they form a cluster again within seconds', () => {
     const world = new World(6)
     const nodes = world.cluster(names)
     for (const node of nodes) node.crash()
@@ -109,7 +109,7 @@ describe('when all members restart', () => {
     expect(world.runUntil(() => world.agrees(), 10_000)).toBeLessThan(2_000)
   })
 
-  it('except one, that member accepts them although it lists them as dead', () => {
+  it('and only one keeps running, that member accepts the others although it lists them as dead', () => {
     const world = new World(7)
     const nodes = world.cluster(names)
     for (const node of nodes.slice(1)) node.crash()

@@ -32,7 +32,7 @@ describe('a suspect message about another member', () => {
     expect(me.queued()).toEqual([{ type: 'suspect', node: 'a', incarnation: 5, from: 'b' }])
   })
 
-  it("updates the member's incarnation if its own is newer", () => {
+  it("updates the member's incarnation if the message has a newer one", () => {
     const { me } = among(3)
     me.hear([suspect('a', 9, 'b')])
     expect(me.incarnation('a')).toBe(9)
@@ -88,7 +88,7 @@ describe('the timeout of a suspicion', () => {
     expect(bench.me.core.counters.degradedTimeouts).toBe(0)
   })
 
-  it("lies in between with one of two confirmations, counted from the suspicion's start", () => {
+  it('is between the minimum and the maximum with one of two confirmations, measured from the start of the suspicion', () => {
     const bench = among(4)
     bench.me.hear([suspect('a', 5, 'b')])
     bench.world.run(100_000)
@@ -112,14 +112,14 @@ describe('the timeout of a suspicion', () => {
     expect(timeToFailure(bench)).toBe(SHORTEST_MS)
   })
 
-  it('expects the multiplier minus two confirmations', () => {
+  it('is based on an expected number of confirmations that equals the suspicion multiplier minus two', () => {
     const bench = solo({ settings: { suspicionMultiplier: 5 } })
     for (const name of others(6)) bench.me.hear([alive(name, { incarnation: 5 })])
     bench.me.hear([suspect('a', 5, 'b')])
     expect(bench.me.core.suspicions.get(bench.me.slot('a'))?.expected).toBe(3)
   })
 
-  it('expects two confirmations even with a smaller multiplier, so one accuser is not enough', () => {
+  it("is based on two expected confirmations even with a smaller multiplier, so that one member's suspicion is not enough", () => {
     const bench = solo({ settings: { suspicionMultiplier: 1 } })
     for (const name of others(6)) bench.me.hear([alive(name, { incarnation: 5 })])
     bench.me.hear([suspect('a', 5, 'b')])
@@ -191,7 +191,7 @@ describe('a confirmation of a suspicion', () => {
     expect(me.queued()).toMatchObject([{ from: 'd' }])
   })
 
-  it('can come from us if another member was the first accuser', () => {
+  it('can come from the local member if another member raised the suspicion first', () => {
     const { me } = among(4)
     me.hear([suspect('a', 5, 'b'), suspect('a', 5, 'me')])
     expect(confirmed(me)).toBe(1)

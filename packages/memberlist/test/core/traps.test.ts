@@ -133,7 +133,7 @@ describe('membership events', () => {
 describe('the maximum name length', () => {
   const long = 'n'.repeat(limits.nameBytes)
 
-  it('lets every message with such a name fit into a packet', () => {
+  it('is short enough that every message with a name of that length fits into a packet', () => {
     const world = new World(3)
     const one = world.node(`${long.slice(1)}1`, { recording: true, meta: 'm'.repeat(512) })
     const other = world.node(`${long.slice(1)}2`, { recording: true, meta: 'm'.repeat(512) })
@@ -189,7 +189,7 @@ describe('the suspicion timer of a forgotten member', () => {
     expect(me.state('a')).toBe('dead')
   })
 
-  it('does not pile up with others, however often a member is accused', {
+  it('does not accumulate with earlier timers, no matter how often a member is suspected', {
     tags: 'slow',
   }, () => {
     const { me, world } = solo()

@@ -71,7 +71,7 @@ const failures = (nodes: readonly WorldNode[]) =>
   nodes.flatMap(({ events }) => events.filter(({ event }) => event.type === 'fail'))
 
 describe('the crash watch, which keeps TCP connections open to notice crashes,', () => {
-  it('connects each member to four peers chosen by hash and to the next one by name, also after members come and go', () => {
+  it('connects each member to four peers chosen by hash and to the next peer in name order, even after members join and leave', () => {
     const ring = new Ring()
     const [a, b] = ring.start('abcdefghijk')
     ring.kill(b)
@@ -86,7 +86,7 @@ describe('the crash watch, which keeps TCP connections open to notice crashes,',
     }
   })
 
-  it('skips Go members, and does not redial a member that declines', {
+  it('does not connect to Go members, and does not retry a member that declines the connection', {
     tags: 'slow',
   }, () => {
     const ring = new Ring()
@@ -120,7 +120,7 @@ describe('the crash watch, which keeps TCP connections open to notice crashes,',
     expect(ring.dials.filter((each) => each === 'a>b')).toHaveLength(5)
   })
 
-  it('backs off behind a proxy that accepts and hangs up', () => {
+  it('backs off if a proxy accepts its connections and then closes them', () => {
     const ring = new Ring()
     ring.answers.set('b', 'failed')
     ring.start('ab')
@@ -144,7 +144,7 @@ describe('a crash', () => {
     },
   )
 
-  it('of seven members with neighbouring names is known to the other thirteen in a second', () => {
+  it('of seven members that are adjacent in name order is detected by the other thirteen within a second', () => {
     const ring = new Ring()
     const others = ring.start('abcdefghijklmnopqrst')
     for (const victim of others.splice(0, 7)) ring.kill(victim)
@@ -162,7 +162,7 @@ describe('a crash', () => {
     expect(failures([a]).map(({ event }) => event.provisionalMs)).toEqual([0])
   })
 
-  it('of both other members is detected only by probes, since no live peer can show that we are not cut off ourselves', () => {
+  it('of both other members is left to the probes to detect, because without a live peer the survivor cannot rule out that it is cut off', () => {
     const ring = new Ring()
     const [a, b, c] = ring.start('abc')
     for (const each of [b, c]) ring.kill(each)
@@ -171,7 +171,7 @@ describe('a crash', () => {
     ring.world.runUntil(() => a.present().length === 1, 20_000)
   })
 
-  it('is not declared by the crash watch while a toolkit member older than 0.5 is listed, even as failed', () => {
+  it('is not reported by the crash watch while the member list includes a toolkit member older than 0.5, even a failed one', () => {
     const ring = new Ring()
     const [a, b, c, d, old] = ring.start('abcde')
     const meta = joinMeta(new Uint8Array(), {
@@ -192,7 +192,7 @@ describe('a crash', () => {
   })
 })
 
-describe('the crash watch declares no failure', () => {
+describe('the crash watch does not declare a member failed', () => {
   it.each<[string, (ring: Ring, nodes: WorldNode[]) => void]>([
     ['while packets get through', (ring, [a]) => ring.closePort(a)],
     [
@@ -247,7 +247,7 @@ describe('the crash watch declares no failure', () => {
     expect(failures(nodes)).toEqual([])
   })
 
-  it('of a member that a firewall rejects while its neighbours crash', () => {
+  it('if a firewall rejects connections to it while the members adjacent to it in name order crash', () => {
     const ring = new Ring()
     const [walled, ...others] = ring.start('abcdefghijkl')
     ring.answers.set('a', 'refused')

@@ -31,7 +31,7 @@ function read(frame) {
 }
 
 describe('a batch frame of link version 3', () => {
-  it('decodes to the message groups that were encoded, and so does a frame with any subset of them', () => {
+  it('decodes to the groups of messages that were encoded, even if the frame includes only some of the groups', () => {
     fc.assert(
       fc.property(runs, fc.nat(), (messages, mask) => {
         const encoded = runsFrame(messages)
@@ -140,7 +140,7 @@ describe('batching within one turn of the event loop', () => {
     expect(b.requests.map(textOf)).toEqual(['r1'])
   })
 
-  it('sends a request once on the next link if the current one breaks before the write', () => {
+  it('sends a request exactly once over the next link if the current link breaks before the request is written', () => {
     const { network, a, b } = linked()
     a.ask('b', 'r1')
     for (const end of [...a.ends, ...b.ends]) end.reset()
@@ -148,7 +148,7 @@ describe('batching within one turn of the event loop', () => {
     expect([a.answers, b.requests.length]).toEqual([['r1, says b'], 1])
   })
 
-  it('sends a one-way message before the goodbye', () => {
+  it('sends a queued one-way message before the goodbye frame that closes the link', () => {
     const { network, a, b } = linked()
     a.send('b', 'm1')
     a.exit()
@@ -185,8 +185,8 @@ it('a one-way message is dropped if no link opens within a second', () => {
   expect([b.requests.length, c.requests.length]).toEqual([1, 0])
 })
 
-describe("the memory of the publisher's log", () => {
-  it('is reused', () => {
+describe("the buffer memory of a publisher's log of recent messages", () => {
+  it('is reused instead of being allocated anew for later messages', () => {
     const ring = new Ring(16_000)
     const frames = []
     const buffers = new Set()

@@ -4,7 +4,7 @@ import { Network } from './network.ts'
 
 const contentsOf = (process, topic) => process.heard.get(topic).map(({ text, gap }) => text ?? gap)
 
-describe('a publisher that has been gone for over half a minute', () => {
+describe('a publisher that has become unreachable', () => {
   function separated(absentMs) {
     const network = new Network()
     const [a, b] = network.meet('a', 'b')
@@ -19,13 +19,13 @@ describe('a publisher that has been gone for over half a minute', () => {
     return { network, a, b }
   }
 
-  it('is forgotten by its subscribers, although it is still remembered at 25 s', () => {
+  it('is still remembered by its subscribers after 25 s, and is forgotten after 32 s', () => {
     const kept = ({ a }) => [a.links.connector.peers.size, a.links.topics.subscriber.bytes > 0]
     expect(kept(separated(25_000))).toEqual([1, true])
     expect(kept(separated(32_000))).toEqual([0, false])
   })
 
-  it('does not deliver its last message again when it comes back', () => {
+  it('does not deliver its last message a second time when it comes back after a minute', () => {
     const { network, a, b } = separated(60_000)
     network.setCut('a', 'b', false)
     a.sees('b')
@@ -37,7 +37,7 @@ describe('a publisher that has been gone for over half a minute', () => {
   })
 })
 
-it('a publisher without memory for a subscription delivers its messages late, but in order', () => {
+it("a publisher that has no memory left to register a subscription delivers that topic's messages late, but in order", () => {
   const network = new Network()
   let used = () => 0
   const subscriptions = {

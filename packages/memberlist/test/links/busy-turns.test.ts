@@ -27,11 +27,11 @@ async function isWrittenAtOnce(turnsMs, { isOlder = false } = {}) {
   return write.mock.calls.length > 0
 }
 
-it('a SocketPipe writes without first reading its socket if every event loop turn during its handshake was long', async () => {
+it('a SocketPipe skips reading its socket before a write if the event loop was slow throughout its handshake', async () => {
   expect(await isWrittenAtOnce([2_000, 2_000, 2_000])).toBe(true)
 })
 
-it("an existing SocketPipe still reads before it writes, even if the event loop turns were long during a newer pipe's handshake", async () => {
+it("an established SocketPipe still reads its socket before a write, even if the event loop was slow during another pipe's handshake", async () => {
   expect(await isWrittenAtOnce([2_000, 2_000, 2_000], { isOlder: true })).toBe(false)
 })
 

@@ -36,7 +36,7 @@ it('the certificate handshake is used only if one side runs on Bun or Deno', () 
   expect(peers.map((each) => commonHandshake(bun, each))).toEqual([undefined, 2, 2])
 })
 
-it('a preamble is rejected if its handshake byte was changed in transit', () => {
+it("a link's preamble is rejected if the byte that selects the handshake type was changed in transit", () => {
   const preamble = writePreamble(secret, 1)
   expect(readPreamble(preamble, [secret])).toEqual({ secret, handshake: 1 })
   preamble[3] = 2

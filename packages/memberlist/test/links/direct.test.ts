@@ -27,7 +27,7 @@ describe('a direct frame', () => {
     expect(b.requests).toHaveLength(3)
   })
 
-  it('is not sent to a peer of version 3, to another instance id, or without a link', () => {
+  it('is not sent if the peer uses link version 3, has a different instance id, or has no open link', () => {
     expect(linked(3).send('frame')).toBe(false)
     const { network, b, send } = linked()
     expect(send('frame', idOf(2))).toBe(false)

@@ -70,8 +70,8 @@ it('a link never sends a frame that the peer rejects, whatever calls and argumen
   )
 })
 
-describe('a large number of subscriptions', () => {
-  it('is announced in batches that let a request through, and misses no message meanwhile', () => {
+describe('when a member subscribes to a large number of topics,', () => {
+  it('the subscriptions are sent in batches so that a request can get through, and no message is missed in the meantime', () => {
     const { network, a, b } = linked({ subscriptionsAtOnce: 10 })
     for (const name of names(500)) b.subscribe(name)
     for (const name of names(500)) a.publish(name, name)
@@ -83,7 +83,7 @@ describe('a large number of subscriptions', () => {
   })
 
   it.each([1, 2, 3])(
-    'gets each message or a gap if a publisher of version %i leaves while the subscriptions are still being sent',
+    'it gets either the message or a gap notification if a version %i publisher leaves while the subscriptions are still being sent',
     { tags: 'slow' },
     (version) => {
       for (let delayMs = 0; delayMs < 200; delayMs += 10) {
@@ -98,7 +98,7 @@ describe('a large number of subscriptions', () => {
     },
   )
 
-  it('gets its gaps over several event loop turns when the publisher fails', {
+  it('the gap notifications for a failed publisher are spread over several event loop turns', {
     tags: 'slow',
   }, () => {
     const { network, a, b } = linked({ waitingBytes: 1e6 })
@@ -115,7 +115,7 @@ describe('a large number of subscriptions', () => {
     expect(gaps).toBe(2_500)
   })
 
-  it('is refused at the call beyond the limit, and the existing subscriptions keep working', () => {
+  it('the call that exceeds the subscription limit is refused, and the existing subscriptions keep working', () => {
     const { network, a, b } = linked({ subscriptions: 2 })
     for (const name of names(2)) b.subscribe(name)
     expect(() => b.subscribe('more')).toThrow('may subscribe to 2 topics')
@@ -124,7 +124,7 @@ describe('a large number of subscriptions', () => {
     expect(b.log('t1')).toEqual(['one'])
   })
 
-  it('causes a warning with a version 1 peer, and each subscription over its limit starts when another ends, or gets a gap', () => {
+  it("exceeding a version 1 peer's limit causes a warning, and each excess subscription either starts when another ends or gets a gap notification", () => {
     const { network, a, b } = linked({ firstVersionSubscriptions: 2 }, 1)
     for (const name of names(4)) b.subscribe(name)
     for (const name of names(4)) a.publish(name, name)

@@ -108,7 +108,7 @@ describe('links on real sockets', () => {
     expect(b.heard).toHaveLength(3)
   })
 
-  it('count a large message as waiting until its last part is sent', async () => {
+  it('include a large message in waitingBytes until its last part has been sent', async () => {
     const [a] = await linked()
     a.publish('t', 'x'.repeat(900_000))
     expect(a.node.states[0].waitingBytes).toBeGreaterThan(900_000)
@@ -133,7 +133,7 @@ describe('links on real sockets', () => {
     expect(b.heard).toEqual(['t a first', 't a second'])
   })
 
-  it('reconnect with the next key when theirs is removed, and lose no message', async () => {
+  it('reconnect with another gossip key when the key in use is removed, and lose no message', async () => {
     const [a, b] = await linked()
     a.publish('t', 'x'.repeat(900_000))
     for (const { keyring } of [a, b]) {
@@ -152,7 +152,7 @@ describe('links on real sockets', () => {
   })
 })
 
-it('a link port that is in use falls back to one of the next hundred ports', async () => {
+it('if the link port is in use, a member falls back to one of the next hundred ports', async () => {
   const ports = []
   for (let count = 0; count < 12; count++) {
     ports.push((await start('a', linkPorts(undefined, 20_000))).node.port)

@@ -137,7 +137,7 @@ describe('two members on the same machine', () => {
     expect(await heard).toEqual(['near'])
   })
 
-  it("fall back to TCP if a process with another key holds the Unix socket's name", async () => {
+  it('fall back to TCP if a process with a different gossip key is listening on the Unix socket', async () => {
     const [a, b, stranger] = [await side([one]), await side([one]), await side([two])]
     stranger.port.listenNear(HOST, b.number)
     const link = await dial(a, b)
@@ -174,7 +174,7 @@ it('frames that are written with an await between them still share socket writes
   expect(write.mock.calls.length).toBeLessThan(20)
 })
 
-describe('the last frames of an encrypted connection, which an exiting process sends separately,', () => {
+describe('the final frames of an encrypted connection, which an exiting process delivers outside that connection,', () => {
   /** Frames "two" and "three" stay behind. */
   async function ending() {
     const [a, b] = [await side([one]), await side([one])]
@@ -261,7 +261,7 @@ describe('a connecting peer', () => {
     }
   })
 
-  it('without a key is rejected by a member that has one, unless that accepts plaintext', async () => {
+  it('without a key is rejected by a member that has a key, unless that member accepts plaintext', async () => {
     const clear = await side([])
     const strict = await side([one])
     const pipe = await dial(clear, strict)
@@ -290,7 +290,7 @@ describe('a connecting peer', () => {
 })
 
 describe('a client without the gossip key', () => {
-  it('that sends nothing is closed to make room, and does not block real members', async () => {
+  it('is disconnected to make room if it sends nothing, so that it does not block real members', async () => {
     const limits = { unproven: 3, preambleMs: 60_000 }
     const [a, b] = [await side([one]), await side([one], { limits })]
     const silent = Array.from({ length: 5 }, () => connect(b.number, HOST))

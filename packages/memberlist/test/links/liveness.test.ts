@@ -73,7 +73,7 @@ describe('a link', () => {
 })
 
 describe('a peer whose packets are dropped', () => {
-  it('counts as unreachable within 2.5 s, is lost within 4.5 s, is reported within 10 s, and recovers', {
+  it('is considered unreachable within 2.5 s and lost within 4.5 s, is reported within 10 s, and is reachable again once packets get through', {
     tags: 'slow',
   }, () => {
     for (const seed of seeds) {
@@ -93,7 +93,7 @@ describe('a peer whose packets are dropped', () => {
     }
   })
 
-  it('from the start is also detected, and is redialled after the request has ended', () => {
+  it('before a link was ever opened is also detected as unreachable, and is still redialled after the request to it has timed out', () => {
     const network = new Network()
     network.walled.add('b')
     const [a] = network.meet('a', 'b')

@@ -22,7 +22,7 @@ function linked(limits = {}, version = undefined) {
   return { network, a, b, confirm }
 }
 
-describe('a message that is published while its subscription is still in flight', () => {
+describe('a message that is published before the subscription to its topic has reached the publisher', () => {
   function overtaken({ network, a, b }) {
     a.publish('new', '1')
     a.publish('old', '2')
@@ -31,7 +31,7 @@ describe('a message that is published while its subscription is still in flight'
     return [textsOf(b), b.log('new')]
   }
 
-  it('is replaced by a gap if a later message on another topic has overtaken it', () => {
+  it('is reported as missed instead of being delivered if a later message on another topic has already arrived', () => {
     const pair = linked()
     pair.b.subscribe('new')
     expect(overtaken(pair)).toEqual([
@@ -40,20 +40,20 @@ describe('a message that is published while its subscription is still in flight'
     ])
   })
 
-  it('causes no gap if the subscriber is waiting for the confirmation', () => {
+  it('is not reported as missed if the subscriber is still waiting for the subscription to be confirmed', () => {
     const pair = linked()
     pair.b.subscribe('new')
     pair.confirm('new')
     expect(overtaken(pair)).toEqual([['2', '3'], ['3']])
   })
 
-  it('is still delivered late to a peer of an earlier release', () => {
+  it('is still delivered, out of order, to a peer that runs an earlier release', () => {
     const pair = linked({}, 4)
     pair.b.subscribe('new')
     expect(overtaken(pair)[0]).toEqual(['2', '1', '3'])
   })
 
-  it('is still delivered if only a message of an independent topic has overtaken it', () => {
+  it('is still delivered if the only later message that arrived first belongs to a topic that is exempt from ordering', () => {
     const { network, a, b } = linked()
     b.subscribe('new')
     a.publish('new', '1')
@@ -95,14 +95,17 @@ describe('a subscription is confirmed', () => {
   it.each([
     [1_500, 1_500],
     [10_000, 2_000],
-  ])('despite a peer that is blocked for %i ms, after %i ms', (blockedMs, expectedMs) => {
-    const { network, a, b, confirm } = linked()
-    a.block(blockedMs)
-    b.subscribe('new')
-    const tookMs = confirm('new')
-    network.run(3_000)
-    expect(tookMs()).toBeCloseTo(expectedMs, -2)
-  })
+  ])(
+    'even if a peer is blocked for %i ms, in which case the confirmation takes %i ms',
+    (blockedMs, expectedMs) => {
+      const { network, a, b, confirm } = linked()
+      a.block(blockedMs)
+      b.subscribe('new')
+      const tookMs = confirm('new')
+      network.run(3_000)
+      expect(tookMs()).toBeCloseTo(expectedMs, -2)
+    },
+  )
 
   it('promptly if the link closes, or if a later subscription has already ended', () => {
     const { network, a, b, confirm } = linked()
@@ -119,7 +122,7 @@ describe('a subscription is confirmed', () => {
   })
 })
 
-describe("the publisher's log", () => {
+describe("a publisher's log of recent messages", () => {
   const texts = range(100).map((number) => `${number}`.padEnd(100, '.'))
 
   it('keeps the entries that a linked peer still needs, and drops them once they are sent', () => {

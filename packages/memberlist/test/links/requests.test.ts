@@ -19,13 +19,13 @@ describe('a request', () => {
     expect([a.answers, b.answers]).toEqual([['one, says b', 'two, says b'], ['three, says a']])
   })
 
-  it('ends as unsent if no member has that name', () => {
+  it('fails as "unsent" if no member has the target name', () => {
     const { a } = pair()
     a.ask('c', 'one')
     expect(a.answers).toEqual(['(unsent)'])
   })
 
-  it('ends as lost if its connection breaks, and never runs twice', () => {
+  it('fails as "lost" if its connection breaks, and is never executed twice', () => {
     const { network, a, b } = pair()
     a.ask('b', 'keep waiting')
     network.run(1_000)
@@ -44,7 +44,7 @@ describe('a request', () => {
     expect(a.answers).toEqual(['one, says b'])
   })
 
-  it('ends as soon as the member is gone, and reports whether it was sent', () => {
+  it('fails as soon as the target member is gone, and reports whether it was sent', () => {
     const { network, a, b } = pair()
     a.ask('b', 'keep waiting')
     network.run(1_000)
@@ -57,7 +57,7 @@ describe('a request', () => {
     expect(a.answers).toEqual(['(lost)', '(unsent)'])
   })
 
-  it('ends when gossip reports its member as failed, unless that is retracted at once', () => {
+  it('fails when gossip reports the target member as failed, unless that report is retracted immediately', () => {
     const { network, a, b } = pair()
     a.ask('b', 'keep waiting')
     network.run(1_000)
@@ -117,7 +117,7 @@ describe('a request', () => {
     expect([a.answers, b.requests.length]).toEqual([['(late)', '(late, unsent)'], 1])
   })
 
-  it('ends as unsent if its process leaves before sending it', () => {
+  it('fails as "unsent" if the calling process leaves before sending it', () => {
     const { network, a } = pair()
     network.setCut('a', 'b', true)
     a.ask('b', 'one')
@@ -136,7 +136,7 @@ describe('a request', () => {
     expect(b.cancelled).toEqual(['keep waiting'])
   })
 
-  it("runs only once if it is sent from the gap listener for its member's restart", () => {
+  it("is executed only once if it is sent from a gap listener that was triggered by the target member's restart", () => {
     const { network, a, b } = pair()
     a.subscribe('t')
     b.publish('t', 'one')

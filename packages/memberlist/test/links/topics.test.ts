@@ -34,7 +34,7 @@ describe('a subscriber', () => {
     ])
   })
 
-  it('gets neither messages nor a gap for the time before it subscribed', () => {
+  it('gets neither messages nor a gap notification for the time before it subscribed', () => {
     const { network, a, b } = pair()
     b.subscribe('new')
     a.publish('new', 'after')
@@ -55,7 +55,7 @@ describe('a subscriber', () => {
     expect(b.log('t')).toEqual(['first', 'while it is broken'])
   })
 
-  it("gets a gap if more was published during an outage than the publisher's log keeps", () => {
+  it("is notified of a gap if more messages were published during an outage than the publisher's log can hold", () => {
     const { network, a, b } = pair({ logBytes: 1 })
     network.setCut('a', 'b', true)
     for (const end of [...a.ends, ...b.ends]) end.reset()
@@ -66,7 +66,7 @@ describe('a subscriber', () => {
     expect(b.log('t')).toEqual(['first', '(gap a: missed)', 'kept'])
   })
 
-  it('gets one gap when a publisher is silent, and no second one if it missed nothing', () => {
+  it('is notified of a gap once when a publisher becomes unreachable, and not again on reconnecting if it missed nothing', () => {
     const { network, b } = pair()
     network.setCut('a', 'b', true)
     network.run(14_000)
@@ -77,7 +77,7 @@ describe('a subscriber', () => {
     expect(b.log('t')).toEqual(['first', '(gap a: silent)'])
   })
 
-  it('gets a gap when a publisher fails, but not when it leaves', () => {
+  it('is notified of a gap when a publisher fails, but not when it leaves gracefully', () => {
     const crashed = pair()
     crashed.a.crash()
     crashed.b.misses('a')
@@ -96,7 +96,7 @@ describe('a subscriber', () => {
 })
 
 describe('a publisher that exits abruptly', () => {
-  it('delivers its last message or causes a gap, at any moment of a reconnect', {
+  it('either delivers its last message or causes a gap notification, no matter when during a reconnect it exits', {
     tags: 'slow',
   }, () => {
     for (let delayMs = 0; delayMs < 400; delayMs += 5) {
@@ -136,7 +136,7 @@ describe('a member', () => {
     expect([a, b, c].map(({ ends }) => ends.size)).toEqual([2, 1, 1])
   })
 
-  it('with more peers than it may have links warns once, and links to them in turn so that each gets every message within 10 s', () => {
+  it('that has more peers than its link limit warns once, and rotates its links so that every peer gets each message within 10 s', () => {
     const network = new Network(1, { links: 2 })
     const [a, ...others] = network.meet('a', 'b', 'c', 'd', 'e')
     for (const each of others) each.subscribe('t')
@@ -157,7 +157,7 @@ describe('a member', () => {
     expect([a, ...others].flatMap(({ unreachable }) => unreachable)).toEqual([])
   })
 
-  it('whose firewall blocks incoming connections is reached over the one that it opens', () => {
+  it('whose firewall blocks incoming connections is reached over a connection that it opens itself', () => {
     const network = new Network()
     network.walled.add('b')
     const [a, b] = network.meet('a', 'b')
@@ -220,7 +220,7 @@ describe('a publisher', () => {
     expect(a.settled).toMatchObject([{}, { afterMs: 0, receivers: 1 }])
   })
 
-  it('gets its result at once if it has no peers', () => {
+  it('learns immediately that its message has no receivers if it has no peers', () => {
     const alone = new Network().start('a')
     alone.publish('t', 'to nobody')
     expect(alone.settled).toEqual([{ afterMs: 0, receivers: 0 }])

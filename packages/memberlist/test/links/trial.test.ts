@@ -13,8 +13,8 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-describe('a subscriber, while processes crash, leave, restart or block, and connections break', () => {
-  it('receives every message in order, or gets a gap in time', () => {
+describe('while processes crash, leave, restart or block and connections break, a subscriber', () => {
+  it('either receives every message in order or is promptly notified of a gap', () => {
     for (const seed of seeds(18)) expect([seed, trial(seed).violations]).toEqual([seed, []])
   })
 
@@ -33,7 +33,7 @@ function isNoticed(): boolean {
   return seeds(40).some((seed) => trial(seed).violations.length > 0)
 }
 
-describe('the randomized link trials detect the bug if', () => {
+describe('the randomized link tests fail when a bug is injected so that', () => {
   it('no gap is reported for a lost publisher', () => {
     vi.spyOn(Subscriber.prototype, 'lost').mockReturnValue()
     expect(isNoticed()).toBe(true)
@@ -54,7 +54,7 @@ describe('the randomized link trials detect the bug if', () => {
     expect(isNoticed()).toBe(true)
   })
 
-  it('a new subscription gets messages that later ones have overtaken', () => {
+  it('a new subscription receives older messages after newer ones have already been delivered', () => {
     vi.spyOn(Link.prototype, 'keepsOrder', 'get').mockReturnValue(false)
     expect(isNoticed()).toBe(true)
   })

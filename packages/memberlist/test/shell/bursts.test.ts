@@ -161,7 +161,7 @@ describe('a burst of sendReliable messages', () => {
     expect((await sent).filter(({ status }) => status === 'rejected')).toEqual([])
   })
 
-  it('times out on a stuck stream after tcpTimeoutMs, although later messages succeed', async () => {
+  it('fails a message whose stream is stuck after tcpTimeoutMs, even though later messages succeed', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 100 })
     await using peer = await barePort(cluster)
@@ -241,7 +241,7 @@ describe('a steady flow of sendReliable messages', () => {
     expect(sender.seen).toEqual({ sent: 1_540, errors: [], mostStreams: 128 })
   })
 
-  it('uses more streams if the queue is full from the start', async () => {
+  it('opens more streams even if its send queue is already full at the start', async () => {
     await using cluster = new VirtualCluster()
     await using sender = await flow(cluster)
     await sender.run(1, limits.userStreams + 1)
@@ -315,7 +315,7 @@ describe('a single sendReliable message', () => {
     ['is from the only member on its host', ['10.9.0.1', '10.9.0.2', '10.9.0.3'], 'm1'],
     ['has no sender if two share that host', ['10.9.0.1', '10.9.0.2', '10.9.0.2'], undefined],
     ['has no sender if two share this machine', ['127.0.0.3', '127.0.0.1', '127.0.0.2'], undefined],
-  ])("without a sender's name %s", async (_what, hosts, sender) => {
+  ])("that does not include the sender's name %s", async (_what, hosts, sender) => {
     await using cluster = new VirtualCluster()
     for (const [index, host] of hosts.entries()) {
       const list = await cluster.start(`m${index}`, { ...quiet, at: { host, port: 7_000 + index } })

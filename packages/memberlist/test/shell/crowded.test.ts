@@ -19,8 +19,8 @@ async function sitIn(cluster: VirtualCluster, { local }: Memberlist, count: numb
 describe.each([
   ['in the clear', {}],
   ['with a key and a label', { secretKey: noise(32), label: 'blue' }],
-])('a member whose maxStreams is used up by idle streams, %s', (_how, security) => {
-  it('still accepts joins and large messages, and warns about the idle host', async () => {
+])('a member that has reached maxStreams with idle streams, %s', (_how, security) => {
+  it('still accepts joins and large messages, and warns about the host that opened the idle streams', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { maxStreams: 8, ...security, ...quiet })
     const warnings: (string | undefined)[] = []
@@ -39,7 +39,7 @@ describe.each([
   })
 })
 
-describe('a member whose maxStreams is used up by active streams', () => {
+describe('a member that has reached maxStreams with active streams', () => {
   it('refuses a join with an error that says so', async () => {
     await using cluster = new VirtualCluster()
     let answer = (): void => undefined

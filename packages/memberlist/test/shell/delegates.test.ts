@@ -248,7 +248,7 @@ describe('the alive delegate', () => {
     expect(view(a)).toEqual({ a: 'alive' })
   })
 
-  it('is not called while the maximum number of its answers is pending', async () => {
+  it('is not called again while the maximum number of earlier calls is still pending', async () => {
     await using cluster = new VirtualCluster()
     const answer = deferred<boolean>()
     const asked: string[] = []

@@ -8,7 +8,7 @@ function metaOf(event: MemberlistEvent | undefined): string | undefined {
 }
 
 describe('membership events', () => {
-  it('report a member from join to forget, in order, each with a snapshot from that time', {
+  it("are emitted in order from a member's join until it is forgotten, each with a snapshot of the member at that time", {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()

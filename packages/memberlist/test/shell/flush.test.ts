@@ -34,7 +34,7 @@ describe('leaving with queued broadcasts', () => {
     expect(warnings).toEqual([])
   })
 
-  it('keeps the timeout, still sends the leave message, and warns about unsent broadcasts', {
+  it('respects the timeout, still sends the leave message, and warns about unsent broadcasts', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -72,7 +72,7 @@ describe('flush()', () => {
     expect(b.member('a')?.state).toBe('alive')
   })
 
-  it('sends at the same rate for any number of callers, and returns the remaining count to each', async () => {
+  it('sends at the same rate however many callers are waiting, and returns the number of unsent broadcasts to each caller', async () => {
     await using cluster = new VirtualCluster()
     const { a, heard } = await withBacklog(cluster, 1_000)
     const calls = Array.from({ length: 10 }, () => a.flush({ timeoutMs: 100 }))
@@ -80,7 +80,7 @@ describe('flush()', () => {
     expect(heard.size).toBeLessThan(200)
   })
 
-  it('sends short messages in bursts that a Go member can queue', async () => {
+  it("sends short messages in bursts that are small enough for a Go member's receive queue", async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { gossipIntervalMs: 0, probeIntervalMs: 0 })
     let heard = 0

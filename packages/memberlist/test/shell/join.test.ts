@@ -71,7 +71,7 @@ describe('join()', () => {
     await cluster.until(() => [a, b, c].every((list) => list.members.length === 3))
   })
 
-  it('tries the next address without waiting for a silent address', async () => {
+  it('moves on to the next address without waiting for an unresponsive one', async () => {
     await using cluster = new VirtualCluster()
     await cluster.start('a')
     const b = await cluster.start('b', { tcpTimeoutMs: 5_000 })
@@ -90,7 +90,7 @@ describe('join()', () => {
     [64, 64],
     [500, 500],
   ])(
-    'finds a member at position %i among %i silent addresses within seconds',
+    'finds a member within seconds when it is at position %i in a list of %i unresponsive addresses',
     { tags: 'slow' },
     async (place, count) => {
       await using cluster = new VirtualCluster()
@@ -117,7 +117,7 @@ describe('join()', () => {
     },
   )
 
-  it('waits for at most 512 silent addresses at a time', { tags: 'slow' }, async () => {
+  it('waits for at most 512 unresponsive addresses at a time', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const silent = Array.from({ length: 600 }, (_, index) => `10.9.${index >> 8}.${index & 255}`)
     const a = await cluster.start('a', { resolver: tableResolver({ pods: silent }) })

@@ -32,7 +32,7 @@ async function seen(list: Memberlist, name: string): Promise<void> {
 }
 
 describe('MemberLinks', () => {
-  it('release their port if the metadata has no room for the link record', async () => {
+  it("release their port if the member's metadata has no room left to advertise it", async () => {
     const list = await member('a', { meta: new Uint8Array(512) })
     const probe = await MemberLinks.open(await member('b'))
     const { port } = probe
@@ -76,7 +76,7 @@ describe('MemberLinks', () => {
     expect(uncaught[0]).toThrow('of the application')
   })
 
-  it('carry sendReliable messages: thousands at once in order, and large ones', {
+  it('carry large sendReliable messages, and deliver thousands of concurrent ones in order', {
     tags: 'slow',
   }, async () => {
     const [a, b] = [await member('a'), await member('b')]

@@ -364,7 +364,7 @@ describe('disposing of a member with `await using`', () => {
     expect(cluster.network.at(b.bound.host, b.bound.port)).toBeUndefined()
   })
 
-  it('also notifies a member that it is just joining', async () => {
+  it('also notifies a member that it is in the middle of joining', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const b = await cluster.start('b')

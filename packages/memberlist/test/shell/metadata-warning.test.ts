@@ -11,7 +11,7 @@ it.each([
   ['never among members that all have links', { meta }, 3, 0],
   ['never if the peers run Serf', { meta, ...serf }, 1, 0],
 ])(
-  'the warning about the link record in the metadata is given %s',
+  'the warning that the metadata includes a record advertising the link port is emitted %s',
   { tags: 'slow' },
   async (_when, options, withRecord, expected) => {
     const cluster = new VirtualCluster()

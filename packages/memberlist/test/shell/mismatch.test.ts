@@ -39,7 +39,7 @@ it.each([
 })
 
 it.each([{ label: 'b' }, {}])(
-  "findMismatch detects a seed's label, for a member with %j, only after the seed has connected",
+  'for a member with the options %j, findMismatch detects that a seed has a different label only after that seed has connected to the member',
   async (ours) => {
     const [seed, list] = [await member({ ...one, label: 'a' }), await member({ ...one, ...ours })]
     const outcome = await failedJoin(list, seed.local)

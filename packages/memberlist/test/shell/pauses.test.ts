@@ -48,7 +48,7 @@ describe.concurrent.each([
   ['whose loop was blocked', 'block'],
   ['that was stopped by SIGSTOP and woken by SIGCONT', 'stop'],
 ] as const)('a process %s for three seconds', (_what, how) => {
-  it('accuses no other member when it resumes, and worsens its own health score', async ({
+  it('suspects no other member when it resumes, and worsens its own health score', async ({
     expect,
     skip,
   }) => {

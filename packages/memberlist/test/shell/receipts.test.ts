@@ -25,7 +25,7 @@ function open({ host, port }, bytes?: Uint8Array) {
   return { socket, received, ended }
 }
 
-describe('a stream whose message is not delivered is reset', () => {
+describe('an incoming TCP stream is reset, so that the sender knows that its message was not delivered,', () => {
   beforeEach(() => needs('TCP resets'))
 
   it('if the receiver shuts down', async () => {
@@ -36,7 +36,7 @@ describe('a stream whose message is not delivered is reset', () => {
     expect(await ended).toBe('ECONNRESET')
   })
 
-  it('if it arrives while the receiver is closing its crash watch connections', async () => {
+  it('if the stream arrives while the receiver is closing its crash watch connections during shutdown', async () => {
     await using list = await Memberlist.create({ bind })
     const { ended } = open(list.bound)
     vi.spyOn(list['node'].watches, 'end').mockReturnValue(ended)
@@ -49,7 +49,7 @@ describe('a stream whose message is not delivered is reset', () => {
     expect(await open(list.bound, UNFINISHED).ended).toBe('ECONNRESET')
   })
 
-  it('if a TCP transport closes before its first byte', async () => {
+  it("if the TCP transport closes before the stream's first byte has arrived", async () => {
     await using transport = await openTcpTransport(bind)
     const { ended } = open(transport.local)
     await expect.poll(() => transport['inbound'].connections.size).toBe(1)
@@ -66,7 +66,7 @@ describe('a receiver that shuts down', () => {
     await expect(sender.sendReliable(list.bound, Uint8Array.of(1))).resolves.toBeUndefined()
   })
 
-  it("releases a peer's crash watch, and closes its stream without a reset", async () => {
+  it('tells a peer that is watching it for crashes to stop, and closes that connection without a reset', async () => {
     await using list = await Memberlist.create({ name: 'watched', bind })
     const { socket, received, ended } = open(list.bound, encodeWatch(Buffer.from('watched')))
     await once(socket, 'data')

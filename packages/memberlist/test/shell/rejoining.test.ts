@@ -31,7 +31,7 @@ async function crash(cluster: VirtualCluster, gone: Memberlist, others: Memberli
 }
 
 describe('a retried join', () => {
-  it('is refused by the merge delegates each time', async () => {
+  it('is checked by the merge delegates on every attempt, and stays refused', async () => {
     await using cluster = new VirtualCluster()
     const shop = await cluster.startAll(['shop-1', 'shop-2'], {
       ...hasty,
@@ -44,7 +44,7 @@ describe('a retried join', () => {
     expect([names(shop[0]), names(billing)]).toEqual([['shop-1', 'shop-2'], ['billing']])
   })
 
-  it('exchanges user state as a join, even if the member is no longer alone', async () => {
+  it('exchanges user state with the join flag set, even if the member is no longer alone', async () => {
     await using cluster = new VirtualCluster()
     const [here, there] = [[], []]
     const a = await cluster.start('a')
@@ -56,13 +56,13 @@ describe('a retried join', () => {
   })
 })
 
-describe('the address of a failed member', () => {
+describe('reconnecting to the address of a failed member', () => {
   it.each([
     ['an ordinary member', 2, ['billing-1']],
     ['an ordinary member', 2, ['billing-1', 'billing-2']],
     ['the seed', 0, ['billing-1', 'billing-2']],
   ])(
-    'that was %s (number %i) is not joined once the cluster %j has taken it over',
+    'that was %s (index %i) does not merge with the unrelated cluster %j that now uses the address',
     async (_, index, strangers) => {
       await using cluster = new VirtualCluster()
       const [here, there] = [[], []]
@@ -86,7 +86,7 @@ describe('the address of a failed member', () => {
     },
   )
 
-  it('causes a warning if it is a seed that another cluster took over, and can be joined explicitly', async () => {
+  it('causes a warning if the member was a seed and another cluster now uses the address, but an explicit join still works', async () => {
     await using cluster = new VirtualCluster()
     const [seed, ...rest] = await cluster.startAll(['seed', 'a', 'b'], hasty)
     const warnings: string[] = []
@@ -101,7 +101,7 @@ describe('the address of a failed member', () => {
     expect(names(rest[0])).toEqual(['a', 'b', 'heir', 'other'])
   })
 
-  it('is not joined if that member has restarted there in another cluster, which the merge delegate refuses', async () => {
+  it('does not rejoin that member if it has restarted in another cluster that the merge delegate refuses', async () => {
     await using cluster = new VirtualCluster()
     const of = (owner: string) => ({
       ...hasty,
@@ -115,7 +115,7 @@ describe('the address of a failed member', () => {
     expect([names(a), names(again)]).toEqual([['a'], ['b']])
   })
 
-  it('is no longer retried, but a partition still heals through the seed', async () => {
+  it('stops after reconnectTimeoutMs, but a partition still heals through the seed', async () => {
     await using cluster = new VirtualCluster()
     const options = { ...hasty, reconnectTimeoutMs: 0 }
     const lists = await cluster.startAll(['seed', 'a', 'b', 'c'], options)
@@ -163,7 +163,7 @@ describe('seeds that are re-created under new names', () => {
     await cluster.until(() => worker.members.length === 5, 5_000)
   })
 
-  it('are treated as another cluster if they know a member at an unlisted address', async () => {
+  it('are treated as another cluster if they know a member whose address is not one of our join addresses', async () => {
     await using cluster = new VirtualCluster()
     const worker = await recreate(cluster, hasty, ['c'])
     const warning = await cluster.finish(new Promise((resolve) => worker.on('warning', resolve)))

@@ -9,7 +9,7 @@ it.each([
   ['its former address', '10.0.0.5'],
   ['a new address', '10.0.0.6'],
 ])(
-  "a member that follows its machine's address changes moves to %s, even if a member on another machine joins first",
+  "when its machine is back on the network, a member that tracks the machine's address moves to %s, even if a member on another machine joins first",
   async (_which, address) => {
     const interfaces = vi.spyOn(os, 'networkInterfaces')
     const connect = (...addresses: string[]): void => {

@@ -23,7 +23,7 @@ async function atAddressOfB(cluster, [first, ...others]) {
   return list
 }
 
-describe('a cluster whose members all restart from saved addresses forms again', () => {
+describe("a cluster whose members all restart with their peers' saved addresses forms again", () => {
   it.each([
     ['as it was', ['a', 'b', 'c'], [0, 1, 2]],
     ['at swapped addresses', ['a', 'b', 'c'], [1, 2, 0]],
@@ -43,7 +43,7 @@ describe('a cluster whose members all restart from saved addresses forms again',
   })
 })
 
-describe('a member that restarts from saved addresses', () => {
+describe("a member that restarts with its peers' saved addresses", () => {
   it('joins its cluster, which has grown meanwhile', async () => {
     await using cluster = new VirtualCluster()
     await atAddressOfB(cluster, ['b', 'x'])
@@ -67,7 +67,7 @@ describe('a member that restarts from saved addresses', () => {
     ['renamed', ['x']],
     ['a', ['c', 'x']],
   ])(
-    'under the name %s does not join %j at a saved address if a join address reaches its cluster',
+    'and is now named %s does not join the members %j at a saved address if it reaches its cluster through a join address',
     { tags: 'slow' },
     async (name, others) => {
       await using cluster = new VirtualCluster()
@@ -86,7 +86,7 @@ describe('a member that restarts from saved addresses', () => {
   })
 })
 
-describe('a member that starts from a copy of the addresses that member a saved', () => {
+describe('a member that starts with a copy of the peer addresses that member "a" saved', () => {
   async function running(cluster) {
     const b = await atAddressOfB(cluster, ['b'])
     const a = await cluster.start('a', { at: place(0) })
@@ -94,16 +94,22 @@ describe('a member that starts from a copy of the addresses that member a saved'
     return { a, b }
   }
 
-  it.each(['copy', 'a'])('stays alone under the name %s, even after a has left', async (name) => {
-    await using cluster = new VirtualCluster()
-    const { a, b } = await running(cluster)
-    const originals = []
-    const copy = await restart(cluster, 0, name, { at: 9, onCopy: (each) => originals.push(each) })
-    await cluster.finish(a.leave())
-    await cluster.elapse(5_000)
-    await cluster.finish(copy.internal.search())
-    expect([names(copy), names(b), originals]).toEqual([[name], ['b'], ['a at 10.0.7.0:7946']])
-  })
+  it.each(['copy', 'a'])(
+    'does not join the cluster under the name %s if "a" was running at startup, even after "a" has left',
+    async (name) => {
+      await using cluster = new VirtualCluster()
+      const { a, b } = await running(cluster)
+      const originals = []
+      const copy = await restart(cluster, 0, name, {
+        at: 9,
+        onCopy: (each) => originals.push(each),
+      })
+      await cluster.finish(a.leave())
+      await cluster.elapse(5_000)
+      await cluster.finish(copy.internal.search())
+      expect([names(copy), names(b), originals]).toEqual([[name], ['b'], ['a at 10.0.7.0:7946']])
+    },
+  )
 
   it('still joins through a join address', async () => {
     await using cluster = new VirtualCluster()
@@ -112,7 +118,7 @@ describe('a member that starts from a copy of the addresses that member a saved'
     expect(names(copy)).toEqual(['a', 'b', 'copy'])
   })
 
-  it('joins if it has the name of another saved member', async () => {
+  it('joins the cluster if it has the name of one of the other saved members', async () => {
     await using cluster = new VirtualCluster()
     await running(cluster)
     expect(names(await restart(cluster, 0, 'c', { at: 2 }))).toEqual(['a', 'b', 'c'])
@@ -123,9 +129,12 @@ describe('a member that starts from a copy of the addresses that member a saved'
     ['renamed', 9],
     ['a', 0],
     ['a', 9],
-  ])('joins under the name %s at address number %i if a has just been killed', async (name, at) => {
-    await using cluster = new VirtualCluster()
-    await (await running(cluster)).a.shutdown()
-    expect(names(await restart(cluster, 0, name, { at }))).toContain('b')
-  })
+  ])(
+    'joins the cluster under the name %s from address index %i if "a" has just been killed',
+    async (name, at) => {
+      await using cluster = new VirtualCluster()
+      await (await running(cluster)).a.shutdown()
+      expect(names(await restart(cluster, 0, name, { at }))).toContain('b')
+    },
+  )
 })

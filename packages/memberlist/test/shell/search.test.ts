@@ -35,7 +35,7 @@ describe.each([{}, { label: 'shop' }])('a search for members, with the options %
   )
 
   it.each([[['x']], [['x', 'y']], [['b', 'x']], [['c', 'b']], [['b', 'c', 'x']]])(
-    'does not join the cluster %j that has taken over the addresses of b and c',
+    'does not join the different cluster %j that now uses the addresses of two former peers',
     { tags: 'slow' },
     async (heirs) => {
       await using cluster = new VirtualCluster()
@@ -56,7 +56,7 @@ describe.each([{}, { label: 'shop' }])('a search for members, with the options %
 })
 
 describe('a search for members', () => {
-  it('does not join an unrelated member at an address that is no longer listed', async () => {
+  it('does not join an unrelated member at an address that discovery no longer lists', async () => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, ['x'])
     a.internal.addSeeds(await a.internal.resolve([addressOf(heir)]), 100)
@@ -92,7 +92,7 @@ describe('a search for members', () => {
     ['b', ['a', 'b']],
     ['x', ['x']],
   ])(
-    'joins %s at the address of the crashed member b only if it has the same name',
+    'finds a member named %s at the address of the crashed member "b", and joins it only if the names match',
     async (name, expected) => {
       await using cluster = new VirtualCluster()
       const options = { ...passive, crashWatch: false, probeIntervalMs: 60_000 }
@@ -107,7 +107,7 @@ describe('a search for members', () => {
     },
   )
 
-  it('joins a renamed member at an address that was joined without retries', async () => {
+  it('joins a member with a new name at an address that was originally joined without retries', async () => {
     await using cluster = new VirtualCluster()
     const [seed, a] = await cluster.startAll(['seed', 'a'], passive)
     const at = placeOf(seed)
@@ -117,7 +117,7 @@ describe('a search for members', () => {
     expect(names(a)).toEqual(['a', 'x'])
   })
 
-  it('ends after a second if an address is silent', async () => {
+  it('ends after one second if an address does not respond', async () => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, ['b'])
     cluster.network.partition([a.local], [heir.local])
@@ -127,12 +127,12 @@ describe('a search for members', () => {
   })
 })
 
-describe('reconnecting to the address of the former member b', () => {
+describe('reconnecting to the address of the former member "b"', () => {
   it.each([
     [['b'], true],
     [['x'], false],
     [['x', 'y'], false],
-  ])('with %j running there, resolves with %s', async (heirs, isJoined) => {
+  ])('when the members %j are running there resolves with %s', async (heirs, isJoined) => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, heirs)
     expect(await cluster.finish(a.internal.reconnect({ name: 'b', ...placeOf(heir) }, 1_000))).toBe(

@@ -24,7 +24,7 @@ describe.each([
     { how: 'crashed', end: kill, downMs: 100, name: 'seed', others: ['a', 'b'], withinMs: 2_500 },
     { how: 'crashed', end: kill, downMs: 12_000, name: 'seed', others: ['a'], withinMs: 1_000 },
   ])(
-    'rejoins within $withinMs ms as $name when it starts $downMs ms after it $how',
+    'is back in the cluster within $withinMs ms under the name $name, if it starts $downMs ms after it $how',
     async (given) => {
       await using cluster = new VirtualCluster()
       const [seed] = await cluster.startAll(['seed', ...given.others], rare)
@@ -113,7 +113,7 @@ it('a cluster of any size dials a departed seed about six times a second in tota
   expect(opened() - before).toBeLessThan(90)
 })
 
-it('a member stops dialling a departed seed that is no longer listed', async () => {
+it('a member stops dialling a seed that has left once discovery no longer lists it', async () => {
   await using cluster = new VirtualCluster()
   const [seed, a] = [await cluster.start('seed', rare), await cluster.start('a', rare)]
   const { outcomes } = await cluster.finish(a.join([addressOf(seed)], { retry: false }))
