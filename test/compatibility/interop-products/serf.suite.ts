@@ -62,7 +62,7 @@ clusterTest(
     cluster.expectLine(/protocol version \(0\) is incompatible/)
     const agent = await Agent.start(cluster, 'agent')
     const node = await cluster.node('node')
-    await assert.rejects(node.join(agent), /delegate protocol 2 to 0/)
+    await assert.rejects(node.join(agent), /delegate protocol versions 2 to 0/)
     await agent.printed(/delegate protocol version \(0\) is incompatible/)
   },
 )

@@ -115,7 +115,7 @@ describe('randomly generated deployment simulations', () => {
   })
 
   it('fail when a member is declared crashed although its link is still open', async () => {
-    vi.spyOn(Membership.prototype, 'hearEarlyVerdict').mockImplementation(function (name) {
+    vi.spyOn(Membership.prototype, 'onProvisionalFailure').mockImplementation(function (name) {
       this.failEarly(name)
     })
     const episodes = Array(3).fill({ faults: ['gossip proxy restarts'] })

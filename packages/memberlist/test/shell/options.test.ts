@@ -91,7 +91,12 @@ describe('validating options in Memberlist.create', () => {
     ['a name that is no text', { name: 7 }, 'ERR_CONFIG', 'name is 7; it must be 1 to 255'],
     ['a label of 256 bytes', { label: 'x'.repeat(256) }, 'ERR_CONFIG', 'at most 255 bytes'],
     ['a label that is no text', { label: 7 }, 'ERR_CONFIG', 'label is 7; it must be at most 255'],
-    ['metadata of 513 bytes', { meta: new Uint8Array(513) }, 'ERR_TOO_LARGE', '513 bytes; the maximum is 512'],
+    [
+      'metadata of 513 bytes',
+      { meta: new Uint8Array(513) },
+      'ERR_TOO_LARGE',
+      '513 bytes; the maximum is 512',
+    ],
     ['metadata that is a number', { meta: 7 }, 'ERR_CONFIG', 'meta is 7; it must be'],
     ['a key of 15 bytes', { secretKey: new Uint8Array(15) }, 'ERR_KEY', 'A key of 15 bytes'],
     ['a key of 33 bytes', { secretKey: new Uint8Array(33) }, 'ERR_KEY', 'A key of 33 bytes'],
