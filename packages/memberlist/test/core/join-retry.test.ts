@@ -82,7 +82,7 @@ it.each([
   ['has ended', false, 1],
   ['still waits for a slow seed', true, 0],
 ])(
-  'if an unsuccessful join %s (stalled: %s), a ping from an unknown member triggers %i new join attempts',
+  'when an unsuccessful join %s (stalled: %s), a member makes %i new join attempts if an unknown member pings it',
   (_, isStalled, joins) => {
     const { world, me } = solo({ settings: { reconnectIntervalMs: 30_000 } })
     const name = new Span()

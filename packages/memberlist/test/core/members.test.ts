@@ -86,7 +86,7 @@ describe('the probe list', () => {
     expect(table.probes(3, table.add('a'))).toEqual(['', '', ''])
   })
 
-  it('removes dead members only between the end of one round and the start of the next', () => {
+  it('lets dead members be removed between two rounds, and continues with the remaining members', () => {
     const table = new Table(inOrder)
     for (const name of ['a', 'b', 'c']) table.add(name)
     table.probes(3)

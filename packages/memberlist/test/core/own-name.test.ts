@@ -13,7 +13,7 @@ const hostsOf = (nodes: readonly WorldNode[], name: string): string[] =>
   nodes.map((node) => node.core.members.record(node.slot(name)).host)
 
 describe('a process that joins with a name that is already in use', () => {
-  it('learns which process has the name right after joining, and does not disturb the other members', () => {
+  it('learns right after the join which process has the name, and does not disturb the other members', () => {
     const world = new World(1)
     const nodes = world.cluster(names)
     for (const node of nodes) node.told()
@@ -95,7 +95,7 @@ describe('a member whose name was taken by another process while it was paused',
 })
 
 describe('two merging clusters that each have a member with the same name', () => {
-  it('keep one of the two members, and the other one learns of the conflict', () => {
+  it('keep only one of those two members, and inform the other of the name conflict', () => {
     const world = new World(5)
     const one = world.cluster(['a', 'b', 'x'])
     const other = world.cluster(['c', 'd', 'x'])

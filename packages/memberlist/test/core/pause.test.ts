@@ -36,7 +36,7 @@ describe('a member that was paused for 3 s', () => {
     }
   })
 
-  it('does not extend a suspicion by the length of the pause if the suspicion arrived during the pause', () => {
+  it("does not extend a suspicion's timeout if the suspect message arrived during the pause", () => {
     const { world, me } = solo()
     me.hear([alive('a', { host: '10.0.0.11' })])
     me.pause(10 * LONGEST_MS)
@@ -76,7 +76,7 @@ describe('a member that was paused for 3 s', () => {
     }
   })
 
-  it('suspects no other member, at whatever point the pause began', () => {
+  it('suspects no other member, no matter when the pause began', () => {
     for (let seed = 1; seed <= 15; seed++) {
       const world = new World(seed)
       const nodes = world.cluster(['a', 'b', 'c', 'd'])
@@ -166,7 +166,7 @@ describe('Engine.stalled', () => {
     [1_000, 1],
     [2_500, 3],
     [60_000, 7],
-  ])('with a pause of %d ms worsens the health score by %d', (pausedMs, worse) => {
+  ])('reacts to a pause of %d ms by worsening the health score by %d', (pausedMs, worse) => {
     const { me, world } = bench()
     me.engine.stalled(world.now, pausedMs)
     expect(me.health).toBe(worse)

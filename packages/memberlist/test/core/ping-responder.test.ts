@@ -32,7 +32,7 @@ function answers(me: WorldNode): string[] {
 }
 
 describe('a ping', () => {
-  it('is acked to its source address, with its sequence number and piggybacked gossip', () => {
+  it('gets an ack at its source address, with the same sequence number and with piggybacked gossip', () => {
     const { me } = knowing()
     me.hear([ping(7, 'me')], STRANGER, 1_234)
     expect(answers(me)).toEqual([`ack 7 to ${STRANGER}:1234 +`])
@@ -44,7 +44,7 @@ describe('a ping', () => {
     expect(answers(me)).toHaveLength(1)
   })
 
-  it("for another member's name is counted and not answered", () => {
+  it("is counted but not answered if it is addressed to another member's name", () => {
     const { me } = knowing()
     me.hear([ping(7, 'you')], STRANGER)
     expect(answers(me)).toEqual([])
@@ -74,30 +74,27 @@ describe('a ping', () => {
     ['only the address', { sourceHost: A }],
     ['only the port', { sourcePort: 7_946 }],
     ['only the name', { sourceNode: 'a' }],
-  ])('that states %s of its sender is answered at its source address', (_what, source) => {
+  ])('is answered at its source address if it includes %s of its sender', (_what, source) => {
     const { me } = knowing()
     me.hear([ping(7, 'me', source)], STRANGER, 55)
     expect(answers(me)).toEqual([`ack 7 to ${STRANGER}:55 +`])
   })
 })
 
-describe("a ping whose reply address is neither its source nor a known member's", () => {
+describe('a ping whose reply address is neither its source address nor the address of a known member', () => {
   const forged = { sourceHost: '10.9.9.9', sourcePort: 53 }
 
   it.each([
-    ['no member', { ...forged }],
+    ['an unnamed sender', { ...forged }],
     ['a member at another host', { ...forged, sourceNode: 'a' }],
     ['a member at another port', { sourceHost: A, sourcePort: 53, sourceNode: 'a' }],
     ['a name that is not known', { ...forged, sourceNode: 'z' }],
-  ])(
-    'gets an ack without piggybacked gossip if the sender that it names is %s',
-    (_what, source) => {
-      const { me } = knowing()
-      me.hear([ping(7, 'me', source)], STRANGER)
-      const host = source.sourceHost
-      expect(answers(me)).toEqual([`ack 7 to ${host}:53`])
-    },
-  )
+  ])('gets an ack without piggybacked gossip if it claims to come from %s', (_what, source) => {
+    const { me } = knowing()
+    me.hear([ping(7, 'me', source)], STRANGER)
+    const host = source.sourceHost
+    expect(answers(me)).toEqual([`ack 7 to ${host}:53`])
+  })
 
   it('never gets a reply that is larger than the ping', () => {
     const { me } = knowing({ hooks: { ackPayload: () => new Uint8Array(300) } })
@@ -164,7 +161,7 @@ describe('an indirect ping request', () => {
     ])
   })
 
-  it('gets a nack, if it asked for one, after 80% of the probe timeout without an ack', () => {
+  it('gets a nack if it asked for one and the target has not replied within 80% of the probe timeout', () => {
     for (const wanted of [true, false]) {
       const { me, world } = knowing({}, { gossip: false })
       me.hear([ask({ nack: wanted })], A)
@@ -175,7 +172,7 @@ describe('an indirect ping request', () => {
     }
   })
 
-  it('still gets the ack if that arrives after the nack', () => {
+  it('still gets an ack if the target replies after we have sent the nack', () => {
     const { me, world } = knowing({}, { gossip: false })
     me.hear([ask()], A)
     const sequence = relayed(me)
@@ -229,13 +226,13 @@ describe('an indirect ping request', () => {
     expect(answers(me).at(-1)).toBe(`nack 7 to ${STRANGER}:55`)
   })
 
-  it("uses our own bind port if it omits the target's port", () => {
+  it("makes us ping the target at our own bind port number if the request omits the target's port", () => {
     const { me } = knowing({ port: 7_777 }, { gossip: false })
     me.hear([ask({ port: 0 })], A)
     expect(me.sent()[0].to).toBe(`${B}:7777`)
   })
 
-  it('always uses our own bind port under protocol version 1', () => {
+  it('always makes us ping the target at our own bind port number under protocol version 1', () => {
     const { me } = knowing({ port: 7_777, settings: { protocolVersion: 1 } }, { gossip: false })
     me.hear([ask({ port: 1_234 })], A)
     expect(me.sent()[0].to).toBe(`${B}:7777`)
@@ -248,7 +245,7 @@ describe('an indirect ping request', () => {
     expect(me.sent()).toEqual([])
   })
 
-  it('causes gossip to be piggybacked only on packets to known members', () => {
+  it('makes us piggyback gossip on the resulting packets only if they go to known members', () => {
     const { me, world } = knowing()
     me.hear([ask()], A)
     world.run(500)
@@ -258,7 +255,7 @@ describe('an indirect ping request', () => {
     expect(answers(me).map((text) => text.endsWith('+'))).toEqual([false, false])
   })
 
-  it('is rejected while the maximum number is pending, and accepted again later', {
+  it('is rejected while too many other requests are pending, and accepted again later', {
     tags: 'slow',
   }, () => {
     const { me, world } = knowing({ settings: { probeIntervalMs: 1_000 } }, { gossip: false })
@@ -274,7 +271,7 @@ describe('an indirect ping request', () => {
     expect(me.rejectedFor('overload')).toBe(5)
   })
 
-  it('stops counting against the limit once it is answered or has expired', {
+  it('stops counting towards the limit of pending requests once it is answered or has expired', {
     tags: 'slow',
   }, () => {
     const { me, world } = knowing({ settings: { probeIntervalMs: 1_000 } }, { gossip: false })
@@ -299,7 +296,7 @@ describe('a TCP ping', () => {
     expect(answer).toEqual(ack(7))
   })
 
-  it("for another member's name gets no reply", () => {
+  it("gets no reply if it is addressed to another member's name", () => {
     const { me } = knowing()
     expect(
       me.engine.answerStreamPing(inStream(ping(7, 'you')), { host: A, port: 1 }),
@@ -307,7 +304,7 @@ describe('a TCP ping', () => {
     expect(me.rejectedFor('wrong-name')).toBe(1)
   })
 
-  it('that is malformed gets no reply', () => {
+  it('gets no reply if it is malformed', () => {
     const { me } = knowing()
     expect(
       me.engine.answerStreamPing(inStream(user('nonsense')), { host: A, port: 1 }),

@@ -20,11 +20,14 @@ describe('the local health score', () => {
     [1, 2],
     [2, 1],
     [3, 0],
-  ])('after a failed probe that received %d of 3 expected nacks, worsens by %d', (nacks, worse) => {
-    expect(after(nacks)).toBe(worse)
-  })
+  ])(
+    'reflects missing nacks: if a failed probe gets %d of 3 expected nacks, the score worsens by %d',
+    (nacks, worse) => {
+      expect(after(nacks)).toBe(worse)
+    },
+  )
 
-  it('counts no more nacks than were requested', () => {
+  it('does not improve when a failed probe gets more nacks than it requested', () => {
     expect(after(5, ['b', 'b', 'c', 'd', 'd'])).toBe(0)
   })
 
@@ -74,7 +77,7 @@ describe('a tick of the probe timer that occurs while a probe is still running',
     expect(pingsIn(me.said())).toEqual([])
   })
 
-  it('is not lost when the ack ends the probe early', () => {
+  it('still starts the next probe if an ack ends the running probe early', () => {
     const { me, advance } = bench()
     me.core.changeHealth(2)
     advance(1_000)
@@ -89,11 +92,11 @@ describe('a tick of the probe timer that occurs while a probe is still running',
   })
 })
 
-describe('forgetting a member', () => {
+describe("the member table's cleanup of dead members", () => {
   const forgetful = (): ReturnType<typeof bench> =>
     bench({ names: ['a', 'b'], settings: { gossipToTheDeadMs: 3_000 } })
 
-  it('happens at the end of a probe round, once it has been gone for gossipToTheDeadMs', () => {
+  it('removes a member at the end of a probe round if it has been dead for gossipToTheDeadMs', () => {
     const { me, advance } = forgetful()
     me.hear([dead('a', 5, 'b')])
     advance(3_000)
@@ -104,7 +107,7 @@ describe('forgetting a member', () => {
     expect(me.core.registry.size).toBe(2)
   })
 
-  it('does not happen if the member has only just died', () => {
+  it('keeps a member that has only just died', () => {
     const { me, advance } = forgetful()
     advance(2_500)
     me.hear([dead('a', 5, 'b')])
@@ -120,7 +123,7 @@ describe('forgetting a member', () => {
     expect(me.core.selfRecord.name.text).toBe('me')
   })
 
-  it('during its probe does not affect the member that reuses its slot', () => {
+  it('does not cause a new member to be suspected if it reuses the slot of a member that was removed in mid-probe', () => {
     const { me, world, advance } = forgetful()
     advance(1_000)
     expect(pingOf(me).node).toBe('a')

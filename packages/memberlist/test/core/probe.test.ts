@@ -61,7 +61,7 @@ describe('a probe', () => {
     expect(state(me)).toEqual(['alive', 'alive', 'alive', 'alive'])
   })
 
-  it('has its pending timers marked as outdated only after the probe has ended', () => {
+  it('marks its timers as outdated when an ack or a local stall ends it, and not before', () => {
     const { me, advance } = bench()
     const outdated = (): string[] =>
       [...me.timers.keys()].filter(isOutdated).map(({ kind }) => kind)
@@ -104,7 +104,7 @@ describe('a probe', () => {
     }
   })
 
-  it('of a suspected member includes the suspect message, with a checksum if supported', () => {
+  it('includes the suspect message if its target is suspected, and adds a checksum if the target supports checksums', () => {
     for (const [versions, first] of [
       [[1, 5, 2, 0, 0, 0], HAS_CRC],
       [[1, 4, 2, 0, 0, 0], 7],
@@ -184,7 +184,7 @@ describe('a probe whose ack does not arrive in time', () => {
     expect(me.health).toBe(1)
   })
 
-  it("pings over TCP at once, with the rest of the probe's time as the timeout", () => {
+  it("pings the target over TCP at once, and uses the probe's remaining time as the timeout", () => {
     const { me, advance } = bench()
     advance(1_500)
     expect(me.streams.map(({ at, request }) => [at, request.kind])).toEqual([[1_500, 'ping']])
@@ -250,7 +250,7 @@ describe('a probe whose ack does not arrive in time', () => {
     expect(me.state('a')).toBe('suspect')
   })
 
-  it('ends in a suspicion at the end of the interval, not before', () => {
+  it('suspects its target at the end of the probe interval, and not before', () => {
     const { me, advance } = bench()
     advance(1_999)
     expect(me.state('a')).toBe('alive')
@@ -292,7 +292,7 @@ describe('a probe whose ping could not be sent', () => {
     expect(me.streams[0].request).toMatchObject({ kind: 'ping', timeoutMs: 1_000 })
   })
 
-  it('ends in a suspicion at the end of the interval', () => {
+  it('suspects its target at the end of the probe interval', () => {
     const { me, advance } = bench()
     me.unreachable.add('10.0.0.11')
     advance(1_999)

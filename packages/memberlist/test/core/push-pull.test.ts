@@ -57,7 +57,7 @@ describe("merging a peer's push/pull", () => {
     },
   )
 
-  it('gives a suspicion that results from a push/pull the maximum timeout if no member confirms it', () => {
+  it('uses the maximum timeout for a suspicion that the merge started, if no other member confirms it', () => {
     const { me, world } = knowing()
     me.merge([entry('a', DEAD)])
     expect(world.runUntil(() => me.state('a') === 'dead', 2 * LONGEST_MS, 1_000)).toBe(LONGEST_MS)
@@ -125,7 +125,7 @@ describe('a push/pull with incompatible protocol versions', () => {
     expect(me.merge([{ name: 'z', versions: [] }]).failure).toBe('version')
   })
 
-  it('is rejected if it is incompatible with a member that only we know', () => {
+  it('is rejected even if the conflict is with a member that we know and the peer does not', () => {
     const { me } = knowing()
     me.hear([alive('z', { versions: [2, 2, 2, 0, 0, 0] })])
     expect(me.state('z')).toBe('alive')
@@ -133,7 +133,7 @@ describe('a push/pull with incompatible protocol versions', () => {
     expect(merge.failure).toBe('version')
   })
 
-  it('cannot be caused by gossip, because incompatible alive messages are rejected', () => {
+  it('never results from gossip, because we reject alive messages with incompatible versions', () => {
     const { me } = knowing()
     for (const versions of [
       [3, 5, 3, 0, 0, 0],
@@ -149,7 +149,7 @@ describe('a push/pull with incompatible protocol versions', () => {
     expect(me.merge([entry('new', ALIVE)]).failure).toBeUndefined()
   })
 
-  it('cannot be caused by a gossiped member without versions, because we leave that member out of push/pulls', () => {
+  it('never results from a member that was gossiped without versions, because we leave that member out of push/pulls', () => {
     const { me } = knowing()
     me.hear([alive('z', { versions: undefined })])
     expect(me.state('z')).toBe('alive')
@@ -162,7 +162,7 @@ describe('a push/pull with incompatible protocol versions', () => {
     expect(other.state('z')).toBe('unknown')
   })
 
-  it('cannot be caused by a forged alive message about us, which we refute', () => {
+  it('never results from a forged alive message about us, because we refute that message', () => {
     const { me } = knowing()
     const before = me.incarnation()
     me.hear([alive('me', { incarnation: before + 5, versions: [3, 5, 3, 0, 0, 0], host: me.host })])

@@ -48,7 +48,7 @@ class Bench {
 }
 
 describe('TransmitLimitedQueue', () => {
-  it('sends the newest first among messages of the same length', () => {
+  it('sends the newest message first if several have the same length', () => {
     const bench = new Bench()
     for (const tag of ['a', 'b', 'c']) bench.add(tag)
     expect(bench.packet()).toEqual(['c', 'b', 'a'])
@@ -81,7 +81,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet({ bytes: 60 })).toEqual(['long'])
   })
 
-  it('counts each transmission, and removes a message at the limit', () => {
+  it('counts how often each message is sent, and removes a message when it reaches the retransmit limit', () => {
     const bench = new Bench()
     bench.add('a')
     for (let time = 0; time < 3; time++) expect(bench.packet({ limit: 3 })).toEqual(['a'])
@@ -91,7 +91,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet({ limit: 3 })).toEqual([])
   })
 
-  it("can count other members' transmissions of a message towards its own limit", () => {
+  it("can count duplicates received from other members towards a message's retransmit limit", () => {
     const bench = new Bench()
     bench.add('a', 1, 'one')
     bench.add('b', 1, 'two')
@@ -140,7 +140,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.length).toBe(2)
   })
 
-  it('compares the member names used as subjects by object identity, and never replaces a message without a subject', () => {
+  it('replaces a message about a member only if the new message has the same name object as its subject, and never replaces a message without a subject', () => {
     const registry = new Registry(1)
     const name = registry.intern(Buffer.from('a'), 0, 1)
     const queue = new TransmitLimitedQueue(MANY, MANY)
@@ -153,7 +153,7 @@ describe('TransmitLimitedQueue', () => {
     expect(queue.length).toBe(4)
   })
 
-  it('forgets a subject once its message is sent, so the next one replaces nothing', () => {
+  it('does not replace a message that has finished sending when a new one with the same subject is added', () => {
     const bench = new Bench()
     bench.add('a', 1, 'subject')
     bench.packet({ limit: 1 })
@@ -195,7 +195,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.length).toBe(0)
   })
 
-  it('drops only the messages above a given length with shedLongerThan', () => {
+  it('drops only the messages that exceed the length passed to shedLongerThan()', () => {
     const bench = new Bench()
     bench.add('a', 50)
     bench.add('b', 51)

@@ -23,7 +23,7 @@ const attempts = ({ me }: ReturnType<typeof bench>): string[] =>
   })
 
 describe('a failed member', () => {
-  it('is retried at its last address, with a backoff of up to 8 intervals', () => {
+  it('is retried at its last address, with a delay that grows to at most 8 reconnect intervals', () => {
     const result = bench()
     result.me.hear([dead('a', 1, 'b')])
     result.world.run(40 * INTERVAL)
@@ -89,7 +89,7 @@ describe('a failed member', () => {
     expect(attempts(result).slice(-2)).toEqual(['13 reconnect 10.0.0.11', '14 reconnect 10.0.0.11'])
   })
 
-  it("is retried by about one member per interval, whatever the cluster's size", () => {
+  it("is retried about once per interval by the cluster as a whole, whatever the cluster's size", () => {
     let tried = 0
     const rounds = 400
     const result = bench({
@@ -104,7 +104,7 @@ describe('a failed member', () => {
     expect(tried).toBeLessThan(35)
   })
 
-  it('is removed from the retry list, oldest first, if too many members have failed', () => {
+  it('is removed from the retry list if the list overflows and it is the oldest entry', () => {
     const result = bench()
     const count = limits.reconnectTargets + 10
     for (let index = 0; index < count; index++) {
@@ -136,7 +136,7 @@ describe('the join addresses', () => {
     expect(attempts(result)).toEqual(['1 rejoin', '1 reconnect 10.0.0.11'])
   })
 
-  it('are retried by about one member per interval if no member has failed', () => {
+  it('are retried about once per interval by the cluster as a whole if no member has failed', () => {
     const result = bench()
     for (let index = 0; index < 19; index++) result.me.hear([alive(`m${index}`)])
     result.me.join('10.0.0.50:7946')

@@ -12,26 +12,29 @@ describe('a message that declares the local member suspect or dead', () => {
     ['suspect', suspect('me', 100, 'b')],
     ['dead', dead('me', 100, 'b')],
     ['dead, in our own name', dead('me', 100, 'me')],
-  ])('(%s) is refuted by gossiping our alive message with the next incarnation', (_, m) => {
-    const { me } = refuting()
-    me.hear([m])
-    expect(me.state('me')).toBe('alive')
-    expect(me.incarnation()).toBe(101)
-    expect(me.queued()).toEqual([
-      {
-        type: 'alive',
-        node: 'me',
-        incarnation: 101,
-        host: '10.0.0.1',
-        port: 7_946,
-        meta: 'mine',
-        versions: [...VERSIONS],
-      },
-    ])
-    expect(me.core.counters.refutations).toBe(1)
-  })
+  ])(
+    'is refuted by gossiping our alive message with the next incarnation (message type: %s)',
+    (_, m) => {
+      const { me } = refuting()
+      me.hear([m])
+      expect(me.state('me')).toBe('alive')
+      expect(me.incarnation()).toBe(101)
+      expect(me.queued()).toEqual([
+        {
+          type: 'alive',
+          node: 'me',
+          incarnation: 101,
+          host: '10.0.0.1',
+          port: 7_946,
+          meta: 'mine',
+          versions: [...VERSIONS],
+        },
+      ])
+      expect(me.core.counters.refutations).toBe(1)
+    },
+  )
 
-  it('with a higher incarnation than ours is refuted with that incarnation plus one', () => {
+  it('makes us refute it with its incarnation plus one if its incarnation is higher than ours', () => {
     const { me } = refuting()
     me.hear([suspect('me', 250, 'b')])
     expect(me.incarnation()).toBe(251)
@@ -44,7 +47,7 @@ describe('a message that declares the local member suspect or dead', () => {
     expect(me.core.counters.refutations).toBe(1)
   })
 
-  it('that was already refuted makes us gossip the refutation again, unless it is still queued', () => {
+  it('makes us gossip our refutation again if we have already refuted it, unless the refutation is still queued', () => {
     for (const outdated of [suspect('me', 100, 'c'), dead('me', 99, 'c'), suspect('me', 0, 'c')]) {
       const { me } = refuting()
       const { membership } = me.core
@@ -57,7 +60,7 @@ describe('a message that declares the local member suspect or dead', () => {
     }
   })
 
-  it('that is outdated is ignored once we are leaving', () => {
+  it('is ignored if it is outdated and we are leaving', () => {
     const { me } = refuting()
     me.engine.leave(0, () => undefined)
     me.core.membership.clear()
@@ -111,7 +114,7 @@ describe('an alive message about us', () => {
     expect(me.incarnation()).toBe(501)
   })
 
-  it('with another address is reported as a conflict, and not refuted', () => {
+  it('is reported as a conflict instead of being refuted if it has another address', () => {
     const { me } = refuting()
     me.hear([alive('me', { host: '10.0.0.77', incarnation: 500 })])
     expect(me.incarnation()).toBe(100)
@@ -127,17 +130,20 @@ describe('a message about us with an extremely high incarnation', () => {
     ['suspect', (incarnation: number) => suspect('me', incarnation, 'b')],
     ['dead', (incarnation: number) => dead('me', incarnation, 'b')],
     ['alive', (incarnation: number) => alive('me', { ...own, incarnation })],
-  ])('(%s) raises our incarnation only if it is within the plausible range', (_what, message) => {
-    const { me } = refuting()
-    me.hear([message(bound + 1)])
-    expect(me.incarnation()).toBe(101)
-    expect(me.rejectedFor('incarnation-jump')).toBe(1)
-    me.hear([message(bound)])
-    expect(me.incarnation()).toBe(bound + 1)
-    expect(me.rejectedFor('incarnation-jump')).toBe(1)
-  })
+  ])(
+    'makes us jump past that incarnation only if the value is plausible (message type: %s)',
+    (_what, message) => {
+      const { me } = refuting()
+      me.hear([message(bound + 1)])
+      expect(me.incarnation()).toBe(101)
+      expect(me.rejectedFor('incarnation-jump')).toBe(1)
+      me.hear([message(bound)])
+      expect(me.incarnation()).toBe(bound + 1)
+      expect(me.rejectedFor('incarnation-jump')).toBe(1)
+    },
+  )
 
-  it('raises our incarnation by only one each time if it is implausible', () => {
+  it('raises our incarnation by only one per message if the value is implausible', () => {
     const { me } = refuting()
     for (let step = 0; step < 5_000; step++) me.hear([suspect('me', 0xffffffff, 'b')])
     expect(me.incarnation()).toBe(100 + 5_000)

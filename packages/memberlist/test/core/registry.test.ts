@@ -159,7 +159,7 @@ describe('recordOf', () => {
     expect(mapped.address).toHaveLength(16)
   })
 
-  it('has no versions to forward if the message had incomplete ones', () => {
+  it("stores no protocol versions for forwarding if the message's version list is incomplete", () => {
     expect(record({ versions: Uint8Array.of(1, 5) }).versionsOnWire).toBeUndefined()
     expect(record({}).versionsOnWire).toEqual(versions)
   })

@@ -27,7 +27,7 @@ describe('a member that restarts', () => {
     expect(again.core.counters.refutations).toBe(0)
   })
 
-  it('with incarnation 1, as in Go, has to refute its death first', () => {
+  it('has to refute its death first if it starts again at incarnation 1, as Go members do', () => {
     const world = new World(1)
     const nodes = world.cluster(names)
     nodes[3].crash()
@@ -38,7 +38,7 @@ describe('a member that restarts', () => {
     expect(again.core.counters.refutations).toBeGreaterThan(0)
   })
 
-  it('within the same second, or with its clock set back, is still accepted', () => {
+  it('is accepted even if it restarts within the same second or its clock was set back', () => {
     for (const incarnation of [0, -5]) {
       const world = new World(2)
       const nodes = world.cluster(names)
@@ -63,7 +63,7 @@ describe('a member that restarts', () => {
     }
   })
 
-  it('after leaving is accepted even at another address', () => {
+  it('is accepted even at another address if it left before the restart', () => {
     const world = new World(4)
     const nodes = world.cluster(names)
     nodes[3].engine.leave(world.now, () => undefined)
@@ -74,7 +74,7 @@ describe('a member that restarts', () => {
   })
 
   it.each([8, 60])(
-    'at another address after a crash is listed by all %i members within 5 s',
+    'is listed by all %i members within 5 s if it crashed and came back at another address',
     { tags: 'slow' },
     (size) => {
       const world = new World(9)
@@ -86,7 +86,7 @@ describe('a member that restarts', () => {
     },
   )
 
-  it('at another address after its death is accepted at once if deadNodeReclaimMs is set', () => {
+  it('is accepted at once at another address if it was declared dead and deadNodeReclaimMs is set', () => {
     const world = new World(5)
     const nodes = world.cluster(names, { settings: { deadNodeReclaimMs: 3_600_000 } })
     nodes[3].crash()
@@ -98,8 +98,8 @@ describe('a member that restarts', () => {
   })
 })
 
-describe('when the members of a cluster restart', () => {
-  it('all at once, they form a cluster again within seconds', () => {
+describe('a cluster whose members restart', () => {
+  it('forms again within seconds if they all restart at once', () => {
     const world = new World(6)
     const nodes = world.cluster(names)
     for (const node of nodes) node.crash()
@@ -109,7 +109,7 @@ describe('when the members of a cluster restart', () => {
     expect(world.runUntil(() => world.agrees(), 10_000)).toBeLessThan(2_000)
   })
 
-  it('and only one keeps running, that member accepts the others although it lists them as dead', () => {
+  it('forms again if all but one restart, although the remaining member lists them as dead', () => {
     const world = new World(7)
     const nodes = world.cluster(names)
     for (const node of nodes.slice(1)) node.crash()
@@ -123,7 +123,7 @@ describe('when the members of a cluster restart', () => {
     }
   })
 
-  it('one by one, as in a rolling update, no member is reported as failed', () => {
+  it('reports no member as failed if they restart one by one, as in a rolling update', () => {
     const world = new World(8)
     const nodes = world.cluster(names)
     for (const node of nodes) {

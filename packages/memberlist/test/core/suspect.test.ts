@@ -88,7 +88,7 @@ describe('the timeout of a suspicion', () => {
     expect(bench.me.core.counters.degradedTimeouts).toBe(0)
   })
 
-  it('is between the minimum and the maximum with one of two confirmations, measured from the start of the suspicion', () => {
+  it('is between the minimum and the maximum after one of two expected confirmations, and still counts from the start of the suspicion', () => {
     const bench = among(4)
     bench.me.hear([suspect('a', 5, 'b')])
     bench.world.run(100_000)
@@ -112,14 +112,14 @@ describe('the timeout of a suspicion', () => {
     expect(timeToFailure(bench)).toBe(SHORTEST_MS)
   })
 
-  it('is based on an expected number of confirmations that equals the suspicion multiplier minus two', () => {
+  it('is calculated for three expected confirmations if suspicionMultiplier is 5 (the multiplier minus two)', () => {
     const bench = solo({ settings: { suspicionMultiplier: 5 } })
     for (const name of others(6)) bench.me.hear([alive(name, { incarnation: 5 })])
     bench.me.hear([suspect('a', 5, 'b')])
     expect(bench.me.core.suspicions.get(bench.me.slot('a'))?.expected).toBe(3)
   })
 
-  it("is based on two expected confirmations even with a smaller multiplier, so that one member's suspicion is not enough", () => {
+  it("is calculated for two expected confirmations even if suspicionMultiplier is 1, so that one member's suspicion is not enough", () => {
     const bench = solo({ settings: { suspicionMultiplier: 1 } })
     for (const name of others(6)) bench.me.hear([alive(name, { incarnation: 5 })])
     bench.me.hear([suspect('a', 5, 'b')])
@@ -127,7 +127,7 @@ describe('the timeout of a suspicion', () => {
     expect(timeToFailure(bench)).toBe(6 * 60_000)
   })
 
-  it("expects no confirmation with a small multiplier under Go's rules", () => {
+  it("is the minimum from the start if suspicionMultiplier is 1 and Go's rules apply", () => {
     const bench = solo({ rules: goRules, settings: { suspicionMultiplier: 1 } })
     for (const name of others(6)) bench.me.hear([alive(name, { incarnation: 5 })])
     bench.me.hear([suspect('a', 5, 'b')])
@@ -145,14 +145,17 @@ describe('the timeout of a suspicion', () => {
   it.each([
     ['left', (name: string) => dead(name, 5, name)],
     ['failed', (name: string) => dead(name, 5, 'b')],
-  ])('expects no confirmations from members that have just %s', (_how, gone) => {
-    const bench = among(20)
-    for (const name of others(20).slice(2)) bench.me.hear([gone(name)])
-    bench.me.hear([suspect('a', 5, 'b')])
-    expect(timeToFailure(bench)).toBe(SHORTEST_MS)
-  })
+  ])(
+    'is the minimum from the start if the members that could confirm it have just %s',
+    (_how, gone) => {
+      const bench = among(20)
+      for (const name of others(20).slice(2)) bench.me.hear([gone(name)])
+      bench.me.hear([suspect('a', 5, 'b')])
+      expect(timeToFailure(bench)).toBe(SHORTEST_MS)
+    },
+  )
 
-  it("still expects confirmations from departed members under Go's rules", () => {
+  it("is the maximum under Go's rules even if the members that could confirm it have left", () => {
     const bench = solo({ rules: goRules })
     for (const name of others(4)) bench.me.hear([alive(name, { incarnation: 5 })])
     for (const name of ['c', 'd']) bench.me.hear([dead(name, 5, name)])
@@ -165,7 +168,7 @@ describe('a confirmation of a suspicion', () => {
   const confirmed = (me: WorldNode): number =>
     me.core.suspicions.get(me.slot('a'))?.confirmations ?? -1
 
-  it('is gossiped on, and emits no event', () => {
+  it('is forwarded by gossip, and emits no event', () => {
     const { me } = among(4)
     me.hear([suspect('a', 5, 'b')])
     me.told()
@@ -184,7 +187,7 @@ describe('a confirmation of a suspicion', () => {
     expect(me.queued()).toEqual([])
   })
 
-  it('is not counted beyond the expected number', () => {
+  it('is not counted if the expected number of confirmations has already been reached', () => {
     const { me } = among(6)
     me.hear(['b', 'c', 'd', 'e'].map((from) => suspect('a', 5, from)))
     expect(confirmed(me)).toBe(2)

@@ -86,7 +86,7 @@ describe('an old leave message', () => {
     world.runUntil(() => world.agrees(), 5_000)
   })
 
-  it('that arrives late does not remove the restarted member', () => {
+  it('does not remove the member if it arrives after the member has restarted', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 }), dead('a', 5, 'a')])
     me.hear([alive('a', { host: '10.0.0.3', incarnation: 200 })])
@@ -122,7 +122,7 @@ describe('membership events', () => {
     ])
   })
 
-  it("include forget, which still carries the member's record", () => {
+  it("include a forget event, which still carries the forgotten member's record", () => {
     const { me, advance } = bench({ names: ['a', 'b'], settings: { gossipToTheDeadMs: 1_000 } })
     me.hear([dead('a', 5, 'x')])
     advance(10_000)
@@ -189,7 +189,7 @@ describe('the suspicion timer of a forgotten member', () => {
     expect(me.state('a')).toBe('dead')
   })
 
-  it('does not accumulate with earlier timers, no matter how often a member is suspected', {
+  it('is cleaned up, so that timers do not pile up however often a member is suspected', {
     tags: 'slow',
   }, () => {
     const { me, world } = solo()
@@ -225,7 +225,7 @@ describe('when forgetting dead members shrinks the table', () => {
     expect(me.state('m0')).toBe('dead')
   })
 
-  it('a broadcast that has reached the new, lower retransmit limit completes', () => {
+  it('a broadcast finishes if it has already been sent as often as the new, lower retransmit limit requires', () => {
     const { me, world } = solo()
     for (let index = 0; index < 99; index++) me.hear([alive(`m${index}`)])
     me.core.membership.clear()

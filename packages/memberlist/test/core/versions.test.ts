@@ -34,7 +34,7 @@ describe('VersionOverlap', () => {
     expect(overlap({ versions: [1, 9, 6, 0, 0, 0] })).toBe(false)
   })
 
-  it('checks the version that a member that is not alive uses, but ignores the range that it supports', () => {
+  it('checks which version a dead or suspected member uses, but ignores which versions it supports', () => {
     expect(overlap({ state: DEAD, versions: [5, 5, 2, 0, 0, 0] })).toBe(true)
     expect(overlap({ state: SUSPECT, versions: [5, 5, 2, 0, 0, 0] })).toBe(true)
     expect(overlap({ state: DEAD, versions: [1, 5, 6, 0, 0, 0] })).toBe(false)

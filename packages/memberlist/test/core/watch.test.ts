@@ -103,13 +103,13 @@ describe('the crash watch, which keeps TCP connections open to notice crashes,',
     { settings: { probeIntervalMs: 0 } },
     { rules: goRules },
     { hooks: { disableTcpPingsFor: () => true } },
-  ])('is off with %j', (options) => {
+  ])('is disabled if the member is configured with %j', (options) => {
     const ring = new Ring()
     ring.start('abc', () => options)
     expect(ring.dials).toEqual([])
   })
 
-  it('reconnects every three minutes, and soon after a host restarts without closing the connection', () => {
+  it("renews each connection every three minutes, and sooner if the peer's host restarts without closing it", () => {
     const ring = new Ring()
     const [a, b] = ring.start('ab')
     ring.world.run(600_000)
@@ -129,9 +129,9 @@ describe('the crash watch, which keeps TCP connections open to notice crashes,',
   })
 })
 
-describe('a crash', () => {
+describe('crash detection', () => {
   it.each(['ab', 'abc', 'abcde', 'abcdefghijklmnopqrst'])(
-    'is known to all members of %s within 0.2 s, as a provisional failure',
+    'reports a crash as a provisional failure to every member within 0.2 s (one letter per member: %s)',
     (names) => {
       const ring = new Ring()
       const [victim, ...others] = ring.start(names)
@@ -144,7 +144,7 @@ describe('a crash', () => {
     },
   )
 
-  it('of seven members that are adjacent in name order is detected by the other thirteen within a second', () => {
+  it('informs the thirteen survivors within a second when seven members that are adjacent in name order crash', () => {
     const ring = new Ring()
     const others = ring.start('abcdefghijklmnopqrst')
     for (const victim of others.splice(0, 7)) ring.kill(victim)
@@ -153,7 +153,7 @@ describe('a crash', () => {
     expect(failures(others)).toHaveLength(7 * 13)
   })
 
-  it('of a whole host is detected by probes, and that failure is final', () => {
+  it('relies on probes when a whole host crashes, and reports that failure as final', () => {
     const ring = new Ring()
     const [a, b] = ring.start('ab')
     b.crash()
@@ -162,7 +162,7 @@ describe('a crash', () => {
     expect(failures([a]).map(({ event }) => event.provisionalMs)).toEqual([0])
   })
 
-  it('of both other members is left to the probes to detect, because without a live peer the survivor cannot rule out that it is cut off', () => {
+  it('relies on probes when two of three members crash, because the survivor cannot rule out that it is cut off itself', () => {
     const ring = new Ring()
     const [a, b, c] = ring.start('abc')
     for (const each of [b, c]) ring.kill(each)
@@ -171,7 +171,7 @@ describe('a crash', () => {
     ring.world.runUntil(() => a.present().length === 1, 20_000)
   })
 
-  it('is not reported by the crash watch while the member list includes a toolkit member older than 0.5, even a failed one', () => {
+  it('does not use the crash watch while any listed member, even a failed one, runs a toolkit version older than 0.5', () => {
     const ring = new Ring()
     const [a, b, c, d, old] = ring.start('abcde')
     const meta = joinMeta(new Uint8Array(), {
@@ -192,7 +192,7 @@ describe('a crash', () => {
   })
 })
 
-describe('the crash watch does not declare a member failed', () => {
+describe('the crash watch reports no failure', () => {
   it.each<[string, (ring: Ring, nodes: WorldNode[]) => void]>([
     ['while packets get through', (ring, [a]) => ring.closePort(a)],
     [
@@ -247,7 +247,7 @@ describe('the crash watch does not declare a member failed', () => {
     expect(failures(nodes)).toEqual([])
   })
 
-  it('if a firewall rejects connections to it while the members adjacent to it in name order crash', () => {
+  it('of a member whose firewall rejects connections, even when its neighbours in name order crash', () => {
     const ring = new Ring()
     const [walled, ...others] = ring.start('abcdefghijkl')
     ring.answers.set('a', 'refused')
@@ -270,7 +270,7 @@ describe('the crash watch does not declare a member failed', () => {
 
 describe('after the crash watch has wrongly declared a member dead', () => {
   it.each(['ab', 'abc', 'abcdefghijklmnopqrst'])(
-    'all members of %s list it as alive again within a second, even without gossip',
+    'every member lists it as alive again within a second, even without gossip (one letter per member: %s)',
     (names) => {
       const ring = new Ring()
       const [victim, ...others] = ring.start(names)

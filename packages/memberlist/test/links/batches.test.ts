@@ -160,18 +160,21 @@ describe('batching within one turn of the event loop', () => {
     [1, undefined],
     [2, undefined],
     [3, 'trace'],
-  ])('works with a peer of version %i, which receives the headers as %s', (version, expected) => {
-    const { network, a, b } = linked(version)
-    b.subscribe('t')
-    const sent = { headers: 'trace', settle: () => undefined }
-    a.links.publish(network.now, [{ ...sent, topic: 't', count: 1, form: 0, data: '["m1"]' }])
-    const request = { ...sent, ...contentOf('r1'), handler: 'h', timeoutMs: 100 }
-    a.links.requests.request(network.now, 'b', request)
-    a.send('b', 'm2')
-    network.run(100)
-    expect([b.log('t'), b.requests.map(textOf)]).toEqual([['m1'], ['r1', 'm2']])
-    expect([b.heard.get('t')[0].headers, b.requests[0].headers]).toEqual([expected, expected])
-  })
+  ])(
+    'works with a peer of link version %i (headers that the peer receives: %s)',
+    (version, expected) => {
+      const { network, a, b } = linked(version)
+      b.subscribe('t')
+      const sent = { headers: 'trace', settle: () => undefined }
+      a.links.publish(network.now, [{ ...sent, topic: 't', count: 1, form: 0, data: '["m1"]' }])
+      const request = { ...sent, ...contentOf('r1'), handler: 'h', timeoutMs: 100 }
+      a.links.requests.request(network.now, 'b', request)
+      a.send('b', 'm2')
+      network.run(100)
+      expect([b.log('t'), b.requests.map(textOf)]).toEqual([['m1'], ['r1', 'm2']])
+      expect([b.heard.get('t')[0].headers, b.requests[0].headers]).toEqual([expected, expected])
+    },
+  )
 })
 
 it('a one-way message is dropped if no link opens within a second', () => {
@@ -185,8 +188,8 @@ it('a one-way message is dropped if no link opens within a second', () => {
   expect([b.requests.length, c.requests.length]).toEqual([1, 0])
 })
 
-describe("the buffer memory of a publisher's log of recent messages", () => {
-  it('is reused instead of being allocated anew for later messages', () => {
+describe('the buffer in which a publisher keeps its recent messages', () => {
+  it('is reused for later messages instead of being allocated again', () => {
     const ring = new Ring(16_000)
     const frames = []
     const buffers = new Set()
@@ -200,7 +203,7 @@ describe("the buffer memory of a publisher's log of recent messages", () => {
   })
 
   it.each([false, true])(
-    'is not overwritten while a socket still needs it (closed: %s)',
+    'is not overwritten while a socket still has to send its contents (link closed: %s)',
     (isClosed) => {
       const { network, a, b } = linked(3, { logBytes: 4_000, waitingBytes: 1_000 })
       b.subscribe('t')

@@ -50,7 +50,7 @@ it.each([
   [{ deno: '2.10.0+abc' }, undefined],
   [{ node: '20.19.0' }, undefined],
 ])(
-  'outdatedRuntime reports only runtimes that are too old for encrypted links: %j',
+  'outdatedRuntime reports the runtime %j only if it is too old for encrypted links',
   (versions, text) => {
     expect(outdatedRuntime(versions)).toEqual(text && expect.stringContaining(text))
   },

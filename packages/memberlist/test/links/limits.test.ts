@@ -71,7 +71,7 @@ it('a link never sends a frame that the peer rejects, whatever calls and argumen
 })
 
 describe('when a member subscribes to a large number of topics,', () => {
-  it('the subscriptions are sent in batches so that a request can get through, and no message is missed in the meantime', () => {
+  it('it sends the subscriptions in batches so that a request can get through, and misses no message in the meantime', () => {
     const { network, a, b } = linked({ subscriptionsAtOnce: 10 })
     for (const name of names(500)) b.subscribe(name)
     for (const name of names(500)) a.publish(name, name)
@@ -83,7 +83,7 @@ describe('when a member subscribes to a large number of topics,', () => {
   })
 
   it.each([1, 2, 3])(
-    'it gets either the message or a gap notification if a version %i publisher leaves while the subscriptions are still being sent',
+    'it gets either the message or a gap notification if a publisher of link version %i leaves before all subscriptions are sent',
     { tags: 'slow' },
     (version) => {
       for (let delayMs = 0; delayMs < 200; delayMs += 10) {
@@ -124,7 +124,7 @@ describe('when a member subscribes to a large number of topics,', () => {
     expect(b.log('t1')).toEqual(['one'])
   })
 
-  it("exceeding a version 1 peer's limit causes a warning, and each excess subscription either starts when another ends or gets a gap notification", () => {
+  it('it warns if they exceed the limit of a peer of link version 1, and each excess subscription either starts when another ends or gets a gap notification', () => {
     const { network, a, b } = linked({ firstVersionSubscriptions: 2 }, 1)
     for (const name of names(4)) b.subscribe(name)
     for (const name of names(4)) a.publish(name, name)

@@ -108,7 +108,7 @@ describe('links on real sockets', () => {
     expect(b.heard).toHaveLength(3)
   })
 
-  it('include a large message in waitingBytes until its last part has been sent', async () => {
+  it('count a large message in waitingBytes until its last part has been sent', async () => {
     const [a] = await linked()
     a.publish('t', 'x'.repeat(900_000))
     expect(a.node.states[0].waitingBytes).toBeGreaterThan(900_000)

@@ -161,7 +161,7 @@ it('a pipe closes only once, even if its socket has just failed', () => {
   expect(socket.listenerCount('close') - listeners).toBe(1)
 })
 
-it('frames that are written with an await between them still share socket writes', async () => {
+it('a SocketPipe combines several frames into one socket write even if the caller awaits between them', async () => {
   const socket = new Socket()
   const write = vi.spyOn(socket, '_write').mockImplementation((_bytes, _encoding, done) => done())
   const pipe = new SocketPipe(socket, '')
@@ -174,7 +174,7 @@ it('frames that are written with an await between them still share socket writes
   expect(write.mock.calls.length).toBeLessThan(20)
 })
 
-describe('the final frames of an encrypted connection, which an exiting process delivers outside that connection,', () => {
+describe('the last encrypted frames of an exiting process, which it sends separately from their connection,', () => {
   /** Frames "two" and "three" stay behind. */
   async function ending() {
     const [a, b] = [await side([one]), await side([one])]
@@ -189,7 +189,7 @@ describe('the final frames of an encrypted connection, which an exiting process 
     return { theirs, rest }
   }
 
-  it('are read once and in order, even if they arrive before the earlier bytes', async () => {
+  it("are read once and in order, even if they arrive before the connection's earlier bytes", async () => {
     const { theirs, rest } = await ending()
     const heard = frames(theirs, 9)
     theirs.append(rest)
@@ -197,13 +197,13 @@ describe('the final frames of an encrypted connection, which an exiting process 
     expect(await heard).toEqual(['one', 'two', 'three'])
   })
 
-  it('are not read if earlier bytes are missing', async () => {
+  it("are discarded if some of the connection's earlier bytes are missing", async () => {
     const { theirs, rest } = await ending()
     theirs.append({ ...rest, offset: rest.offset + 1 })
     expect(await frames(theirs, 9)).toEqual(['one'])
   })
 
-  it('are not read on another connection with the same key', async () => {
+  it('are discarded if they are passed to a different connection that uses the same key', async () => {
     const [{ rest }, { theirs }] = [await ending(), await ending()]
     theirs.append(rest)
     expect(await frames(theirs, 9)).toEqual(['one'])
@@ -244,7 +244,7 @@ describe('a connecting peer', () => {
   it.each([
     ['with a key', one],
     ['without a key', undefined],
-  ])('that disconnects in the middle of its preamble is rejected, %s', async (_what, key) => {
+  ])('is rejected if it disconnects in the middle of its preamble (%s)', async (_what, key) => {
     const b = await side(key ? [key] : [])
     const socket = connect({ host: HOST, port: b.number })
     socket.end(writePreamble(linkSecret(key, new Uint8Array(0))).subarray(0, 20))
@@ -290,7 +290,7 @@ describe('a connecting peer', () => {
 })
 
 describe('a client without the gossip key', () => {
-  it('is disconnected to make room if it sends nothing, so that it does not block real members', async () => {
+  it('is disconnected if it sends nothing and its connection slot is needed, so that it cannot block real members', async () => {
     const limits = { unproven: 3, preambleMs: 60_000 }
     const [a, b] = [await side([one]), await side([one], { limits })]
     const silent = Array.from({ length: 5 }, () => connect(b.number, HOST))

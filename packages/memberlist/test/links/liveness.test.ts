@@ -15,7 +15,7 @@ function linked(seed) {
 }
 
 describe('a link', () => {
-  it('that a firewall silently drops is replaced within 3 s, and no message is lost', () => {
+  it('is replaced within 3 s if a firewall silently drops its packets, and loses no message', () => {
     for (const seed of seeds) {
       const { network, a, b } = linked(seed)
       for (const end of [...a.ends, ...b.ends]) end.abandon(true)
@@ -38,28 +38,31 @@ describe('a link', () => {
     expect([a.answers, b.cancelled]).toEqual([[], []])
   })
 
-  it.each([1, 2])('of version %i stays open while a slow network drains its buffers', (version) => {
-    const network = new Network()
-    network.versions.set('b', version)
-    const [a, b] = network.meet('a', 'b')
-    b.subscribe('t')
-    a.publish('t', 'first')
-    network.run(1_000)
-    const [end] = a.ends
-    const write = end.write.bind(end)
-    let freeAt = 0
-    // 100 kB a second.
-    end.write = (frame) => {
-      freeAt = Math.max(freeAt, network.now) + frame.length / 100
-      network.after(freeAt - network.now, () => write(frame))
-    }
-    for (let count = 0; count < 100; count++) a.publish('t', 'x'.repeat(10_000))
-    network.run(11_000)
-    expect([b.log('t').length, end.isOpen]).toEqual([101, true])
-  })
+  it.each([1, 2])(
+    'to a peer of version %i stays open while a slow network is still delivering its buffered data',
+    (version) => {
+      const network = new Network()
+      network.versions.set('b', version)
+      const [a, b] = network.meet('a', 'b')
+      b.subscribe('t')
+      a.publish('t', 'first')
+      network.run(1_000)
+      const [end] = a.ends
+      const write = end.write.bind(end)
+      let freeAt = 0
+      // 100 kB a second.
+      end.write = (frame) => {
+        freeAt = Math.max(freeAt, network.now) + frame.length / 100
+        network.after(freeAt - network.now, () => write(frame))
+      }
+      for (let count = 0; count < 100; count++) a.publish('t', 'x'.repeat(10_000))
+      network.run(11_000)
+      expect([b.log('t').length, end.isOpen]).toEqual([101, true])
+    },
+  )
 
   it.each(['a', 'b'])(
-    'stays open, and keeps its requests, while the thread of %s is blocked',
+    'stays open and keeps its pending requests while the event loop of member "%s" is blocked',
     (name) => {
       for (const seed of seeds) {
         const { network, a, b, state } = linked(seed)
@@ -73,7 +76,7 @@ describe('a link', () => {
 })
 
 describe('a peer whose packets are dropped', () => {
-  it('is considered unreachable within 2.5 s and lost within 4.5 s, is reported within 10 s, and is reachable again once packets get through', {
+  it('counts as unreachable within 2.5 s and as lost within 4.5 s, is reported as unreachable within 10 s, and recovers once packets get through', {
     tags: 'slow',
   }, () => {
     for (const seed of seeds) {
@@ -93,7 +96,7 @@ describe('a peer whose packets are dropped', () => {
     }
   })
 
-  it('before a link was ever opened is also detected as unreachable, and is still redialled after the request to it has timed out', () => {
+  it('is detected as unreachable even if no link to it was ever open, and is still redialled after the request to it has timed out', () => {
     const network = new Network()
     network.walled.add('b')
     const [a] = network.meet('a', 'b')

@@ -22,7 +22,7 @@ function linked(limits = {}, version = undefined) {
   return { network, a, b, confirm }
 }
 
-describe('a message that is published before the subscription to its topic has reached the publisher', () => {
+describe('a message that is published while a subscription to its topic is still on its way to the publisher', () => {
   function overtaken({ network, a, b }) {
     a.publish('new', '1')
     a.publish('old', '2')
@@ -53,7 +53,7 @@ describe('a message that is published before the subscription to its topic has r
     expect(overtaken(pair)[0]).toEqual(['2', '1', '3'])
   })
 
-  it('is still delivered if the only later message that arrived first belongs to a topic that is exempt from ordering', () => {
+  it('is still delivered if it was overtaken only by a message that is exempt from ordering', () => {
     const { network, a, b } = linked()
     b.subscribe('new')
     a.publish('new', '1')
@@ -63,13 +63,16 @@ describe('a message that is published before the subscription to its topic has r
     expect(b.log('new')).toEqual(['1'])
   })
 
-  it.each([2, 9])('arrives in order on %i topics that were subscribed to together', (count) => {
-    const { network, a, b } = linked({ subscriptionsAtOnce: 2 })
-    for (const topic of range(count)) b.subscribe(`t${topic}`)
-    for (const number of range(30)) a.publish(`t${number % count}`, `${number}`)
-    network.run(1_000)
-    expect(textsOf(b)).toEqual(range(30).map(String))
-  })
+  it.each([2, 9])(
+    'is delivered in order if the subscriber subscribed to all %i topics at once',
+    (count) => {
+      const { network, a, b } = linked({ subscriptionsAtOnce: 2 })
+      for (const topic of range(count)) b.subscribe(`t${topic}`)
+      for (const number of range(30)) a.publish(`t${number % count}`, `${number}`)
+      network.run(1_000)
+      expect(textsOf(b)).toEqual(range(30).map(String))
+    },
+  )
 })
 
 it('messages are resent in order after a reconnect, however many subscriptions there are', () => {
@@ -82,21 +85,24 @@ it('messages are resent in order after a reconnect, however many subscriptions t
   expect(textsOf(b)).toEqual(range(30).map(String))
 })
 
-describe('a subscription is confirmed', () => {
-  it.each([1, 2, 3, 4, 5])('once a peer of version %i has registered it', (version) => {
-    const { network, a, b } = linked({ subscriptionsAtOnce: 2 }, version)
-    for (const topic of range(9)) b.subscribe(`t${topic}`)
-    b.links.confirm(network.now, 't8', () => a.publish('t8', 'later'))
-    network.run(1_000)
-    expect(a.settled.at(-1)).toEqual({ afterMs: 0, receivers: 1 })
-    expect(b.log('t8')).toEqual(['later'])
-  })
+describe('the confirmation of a subscription', () => {
+  it.each([1, 2, 3, 4, 5])(
+    'arrives once a peer of link version %i has registered the subscription',
+    (version) => {
+      const { network, a, b } = linked({ subscriptionsAtOnce: 2 }, version)
+      for (const topic of range(9)) b.subscribe(`t${topic}`)
+      b.links.confirm(network.now, 't8', () => a.publish('t8', 'later'))
+      network.run(1_000)
+      expect(a.settled.at(-1)).toEqual({ afterMs: 0, receivers: 1 })
+      expect(b.log('t8')).toEqual(['later'])
+    },
+  )
 
   it.each([
     [1_500, 1_500],
     [10_000, 2_000],
   ])(
-    'even if a peer is blocked for %i ms, in which case the confirmation takes %i ms',
+    'does not wait indefinitely: if a peer is blocked for %i ms, it arrives after %i ms',
     (blockedMs, expectedMs) => {
       const { network, a, b, confirm } = linked()
       a.block(blockedMs)
@@ -107,7 +113,7 @@ describe('a subscription is confirmed', () => {
     },
   )
 
-  it('promptly if the link closes, or if a later subscription has already ended', () => {
+  it('arrives promptly even if the link closes or a later subscription has already ended', () => {
     const { network, a, b, confirm } = linked()
     b.subscribe('new')
     b.subscribe('brief')
@@ -134,7 +140,7 @@ describe("a publisher's log of recent messages", () => {
     expect(a.links.topics.publisher.log.hasOldEntries).toBe(false)
   })
 
-  it('does not grow beyond its limit for a peer without a link', () => {
+  it('does not grow beyond its limit while it holds messages for a disconnected peer', () => {
     const { network, a, b } = linked({ logBytes: 600 })
     for (const end of [...a.ends, ...b.ends]) end.reset()
     network.run(1)

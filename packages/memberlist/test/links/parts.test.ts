@@ -48,7 +48,7 @@ describe('a large request', () => {
     expect(b.requests.at(-1)?.value).toHaveLength(LARGE.length)
   })
 
-  it('is resent on the next link if it was only partly sent, since it cannot have run', () => {
+  it('is resent on the next link if it was only partly sent, since the peer cannot have executed it', () => {
     const { network, a, b } = meet()
     a.ask('b', LARGE)
     for (const end of [...a.ends]) end.reset()
@@ -56,7 +56,7 @@ describe('a large request', () => {
     expect([answered(a), b.requests.length]).toEqual([['large'], 2])
   })
 
-  it('does not run if it is cancelled in transit, and the next request still does', () => {
+  it('is not executed if it is cancelled in transit, and does not affect the next request', () => {
     const { network, a, b } = meet()
     const giveUps = [1, 2, 3, 4].map(() => a.ask('b', LARGE))
     for (const giveUp of giveUps) giveUp()

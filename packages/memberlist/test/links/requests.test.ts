@@ -34,7 +34,7 @@ describe('a request', () => {
     expect([a.answers, b.requests.length]).toEqual([['(lost)'], 1])
   })
 
-  it('that was not sent yet goes out on the next connection', () => {
+  it('waits while no connection can be opened, and is sent once the network recovers', () => {
     const { network, a } = pair()
     network.setCut('a', 'b', true)
     a.ask('b', 'one')
@@ -73,7 +73,7 @@ describe('a request', () => {
     expect(a.links.isIdle).toBe(true)
   })
 
-  it("still gets its response if gossip reports the member's leave first", () => {
+  it('still gets its response if gossip reports that the target has left before the response arrives', () => {
     const { network, a, b } = pair()
     a.ask('b', 'one')
     network.run(1_000)
@@ -84,7 +84,7 @@ describe('a request', () => {
     expect(a.answers).toEqual(['one, says b', 'two, says b'])
   })
 
-  it('that is cancelled is cancelled at the peer, and a late response is ignored', () => {
+  it('is cancelled at the peer too when the caller cancels it, and a late response is ignored', () => {
     const { network, a, b } = pair()
     const giveUp = a.ask('b', 'keep waiting')
     network.run(1_000)
@@ -136,7 +136,7 @@ describe('a request', () => {
     expect(b.cancelled).toEqual(['keep waiting'])
   })
 
-  it("is executed only once if it is sent from a gap listener that was triggered by the target member's restart", () => {
+  it("is executed only once if a gap listener sends it in reaction to the target member's restart", () => {
     const { network, a, b } = pair()
     a.subscribe('t')
     b.publish('t', 'one')
@@ -164,7 +164,7 @@ describe('a request', () => {
     expect([answers, a.answers]).toEqual([texts.map((text) => [`${text}, says b`]), []])
   })
 
-  it('with a short timeout does not trigger the periodic check of all peers', () => {
+  it('does not make the periodic check of all peers run more often, even if its timeout is short', () => {
     const { network, a } = pair()
     a.ask('b', 'one')
     network.run(10_500)

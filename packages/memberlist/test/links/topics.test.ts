@@ -66,7 +66,7 @@ describe('a subscriber', () => {
     expect(b.log('t')).toEqual(['first', '(gap a: missed)', 'kept'])
   })
 
-  it('is notified of a gap once when a publisher becomes unreachable, and not again on reconnecting if it missed nothing', () => {
+  it('gets one gap notification when a publisher becomes unreachable, and no second one after reconnecting if it missed nothing', () => {
     const { network, b } = pair()
     network.setCut('a', 'b', true)
     network.run(14_000)
@@ -96,7 +96,7 @@ describe('a subscriber', () => {
 })
 
 describe('a publisher that exits abruptly', () => {
-  it('either delivers its last message or causes a gap notification, no matter when during a reconnect it exits', {
+  it('either delivers its last message or causes a gap notification, even if it exits at any point during a reconnect', {
     tags: 'slow',
   }, () => {
     for (let delayMs = 0; delayMs < 400; delayMs += 5) {
@@ -136,7 +136,7 @@ describe('a member', () => {
     expect([a, b, c].map(({ ends }) => ends.size)).toEqual([2, 1, 1])
   })
 
-  it('that has more peers than its link limit warns once, and rotates its links so that every peer gets each message within 10 s', () => {
+  it('warns once if it has more peers than its link limit allows, and rotates its links so that every peer gets each message within 10 s', () => {
     const network = new Network(1, { links: 2 })
     const [a, ...others] = network.meet('a', 'b', 'c', 'd', 'e')
     for (const each of others) each.subscribe('t')
@@ -157,7 +157,7 @@ describe('a member', () => {
     expect([a, ...others].flatMap(({ unreachable }) => unreachable)).toEqual([])
   })
 
-  it('whose firewall blocks incoming connections is reached over a connection that it opens itself', () => {
+  it('is reached over a connection that it opens itself if its firewall blocks incoming connections', () => {
     const network = new Network()
     network.walled.add('b')
     const [a, b] = network.meet('a', 'b')

@@ -13,8 +13,8 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-describe('while processes crash, leave, restart or block and connections break, a subscriber', () => {
-  it('either receives every message in order or is promptly notified of a gap', () => {
+describe('in randomized link tests, a subscriber', () => {
+  it('either receives every message in order or is promptly notified of a gap while processes crash, leave, restart or block and connections break', () => {
     for (const seed of seeds(18)) expect([seed, trial(seed).violations]).toEqual([seed, []])
   })
 
@@ -33,7 +33,7 @@ function isNoticed(): boolean {
   return seeds(40).some((seed) => trial(seed).violations.length > 0)
 }
 
-describe('the randomized link tests fail when a bug is injected so that', () => {
+describe('the randomized link tests catch an injected bug where', () => {
   it('no gap is reported for a lost publisher', () => {
     vi.spyOn(Subscriber.prototype, 'lost').mockReturnValue()
     expect(isNoticed()).toBe(true)

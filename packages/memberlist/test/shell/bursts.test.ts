@@ -74,7 +74,7 @@ describe('a burst of sendReliable messages', () => {
     [1, 1_000],
     [200, 5_000],
   ])(
-    'of %i messages to a frozen peer still lets the sender leave within %i ms',
+    'does not hold up leave(): with %i messages pending to a frozen peer, the sender leaves within %i ms',
     async (count, ms) => {
       await using cluster = new VirtualCluster()
       const [a] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 10_000 })
@@ -102,7 +102,7 @@ describe('a burst of sendReliable messages', () => {
   it.each([
     ['more streams than maxStreams', 300, 1],
     ['more bytes than all streams may hold', 600, 300_000],
-  ])('from a Go sender arrives completely, even with %s', async (_what, count, length) => {
+  ])('arrives completely from a Go sender, even if it needs %s', async (_what, count, length) => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 10_000 })
     const heard = sendersAt(a)
@@ -121,7 +121,7 @@ describe('a burst of sendReliable messages', () => {
     expect(heard.indexOf('c')).toBeLessThan(50)
   })
 
-  it('to a frozen peer opens few streams, delays no other peer, and times out', async () => {
+  it('opens only a few streams and times out if the peer is frozen, without delaying messages to other peers', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 200 })
     await using frozen = await barePort(cluster)
@@ -161,7 +161,7 @@ describe('a burst of sendReliable messages', () => {
     expect((await sent).filter(({ status }) => status === 'rejected')).toEqual([])
   })
 
-  it('fails a message whose stream is stuck after tcpTimeoutMs, even though later messages succeed', async () => {
+  it('fails only the message whose stream is stuck, once tcpTimeoutMs has passed, while later messages succeed', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 100 })
     await using peer = await barePort(cluster)
@@ -312,9 +312,21 @@ describe('a single sendReliable message', () => {
   })
 
   it.each([
-    ['is from the only member on its host', ['10.9.0.1', '10.9.0.2', '10.9.0.3'], 'm1'],
-    ['has no sender if two share that host', ['10.9.0.1', '10.9.0.2', '10.9.0.2'], undefined],
-    ['has no sender if two share this machine', ['127.0.0.3', '127.0.0.1', '127.0.0.2'], undefined],
+    [
+      'is attributed to the only member on the sending host',
+      ['10.9.0.1', '10.9.0.2', '10.9.0.3'],
+      'm1',
+    ],
+    [
+      'has no sender if two members share the sending host',
+      ['10.9.0.1', '10.9.0.2', '10.9.0.2'],
+      undefined,
+    ],
+    [
+      'has no sender if two other members share this machine',
+      ['127.0.0.3', '127.0.0.1', '127.0.0.2'],
+      undefined,
+    ],
   ])("that does not include the sender's name %s", async (_what, hosts, sender) => {
     await using cluster = new VirtualCluster()
     for (const [index, host] of hosts.entries()) {

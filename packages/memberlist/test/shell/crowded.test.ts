@@ -19,7 +19,7 @@ async function sitIn(cluster: VirtualCluster, { local }: Memberlist, count: numb
 describe.each([
   ['in the clear', {}],
   ['with a key and a label', { secretKey: noise(32), label: 'blue' }],
-])('a member that has reached maxStreams with idle streams, %s', (_how, security) => {
+])('a member whose maxStreams limit is used up by idle streams (traffic %s)', (_how, security) => {
   it('still accepts joins and large messages, and warns about the host that opened the idle streams', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { maxStreams: 8, ...security, ...quiet })
@@ -39,8 +39,8 @@ describe.each([
   })
 })
 
-describe('a member that has reached maxStreams with active streams', () => {
-  it('refuses a join with an error that says so', async () => {
+describe('a member whose maxStreams limit is used up by active streams', () => {
+  it('refuses a join with an error that explains that it is overloaded', async () => {
     await using cluster = new VirtualCluster()
     let answer = (): void => undefined
     const localState = () =>

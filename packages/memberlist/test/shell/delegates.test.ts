@@ -26,7 +26,7 @@ function warningsOf(list: Memberlist): string[] {
 }
 
 describe("the delegate's user state", () => {
-  it('is exchanged both ways when a member joins, and in every push/pull after', async () => {
+  it('is exchanged in both directions when a member joins, and in every later push/pull', async () => {
     await using cluster = new VirtualCluster()
     const got: string[] = []
     const delegate = (name: string, wait: boolean): Delegate => ({
@@ -248,7 +248,7 @@ describe('the alive delegate', () => {
     expect(view(a)).toEqual({ a: 'alive' })
   })
 
-  it('is not called again while the maximum number of earlier calls is still pending', async () => {
+  it('is not called for a new member while too many earlier calls are still pending', async () => {
     await using cluster = new VirtualCluster()
     const answer = deferred<boolean>()
     const asked: string[] = []

@@ -55,10 +55,10 @@ class NamedCluster extends VirtualCluster {
 describe.each([
   ['IPv4', '10.0.0.'],
   ['IPv6 alone', 'fd00::'],
-])('members that join by a DNS name, on %s', (_, network) => {
+])('members that join through a DNS name, using %s,', (_, network) => {
   const [first, second, third] = ['1', '2', '3'].map((end) => network + end)
 
-  it('find each other while addresses are added to and removed from the name', async () => {
+  it("find each other while the name's DNS records are being added and removed", async () => {
     await using cluster = new NamedCluster()
     const answer: string[] = []
     await cluster.serve(answer)

@@ -141,7 +141,7 @@ describe('an event listener', () => {
     expect(warnings).toEqual(['A listener for "update" failed: later. The member goes on.'])
   })
 
-  it('that keeps throwing causes one warning per interval, not one per event', {
+  it('causes one warning per interval, not one per event, if it keeps throwing', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -160,7 +160,7 @@ describe('an event listener', () => {
     expect(warnings).toHaveLength(2)
   })
 
-  it('that throws on warning events does not cause an endless loop', async () => {
+  it('does not cause an endless loop if it throws while handling a warning event', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     let calls = 0

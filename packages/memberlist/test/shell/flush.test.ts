@@ -34,7 +34,7 @@ describe('leaving with queued broadcasts', () => {
     expect(warnings).toEqual([])
   })
 
-  it('respects the timeout, still sends the leave message, and warns about unsent broadcasts', {
+  it('finishes within the timeout even if broadcasts remain, still sends the leave message, and warns about the unsent broadcasts', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()

@@ -172,7 +172,7 @@ describe('join()', () => {
     expect(a.stats().streams.opened).toBe(0)
   })
 
-  it('succeeds for the first member to start when all share one address list', async () => {
+  it('succeeds for the first member that starts, although no other address in the shared list answers yet', async () => {
     await using cluster = new VirtualCluster()
     const seeds = ['10.0.0.1', '10.0.0.2']
     const a = await cluster.start('a')
@@ -265,7 +265,7 @@ describe('DNS names in join addresses', () => {
 })
 
 describe('retrying a join in the background', () => {
-  it('connects two members whose DNS name at first resolved only to themselves', async () => {
+  it('connects two members even if the DNS name at first gave each of them only its own address', async () => {
     await using cluster = new VirtualCluster()
     const start = async (name: string, host: string) => {
       const table: Record<string, string[]> = { pods: [host] }
@@ -304,7 +304,7 @@ describe('retrying a join in the background', () => {
     expect(told[1]).toEqual([1, undefined])
   })
 
-  it('does not happen with retry: false', { tags: 'slow' }, async () => {
+  it('does not happen if the retry option is false', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     await failure('ERR_JOIN', cluster.finish(a.join(['10.0.0.9'], { retry: false })))
@@ -313,7 +313,7 @@ describe('retrying a join in the background', () => {
     expect(a.stats().streams.opened).toBe(opened)
   })
 
-  it('continues until a member is reached with retry: true', async () => {
+  it('continues until it reaches a member if the retry option is true', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     await failure('ERR_JOIN', cluster.finish(a.join(['10.0.0.9'], { retry: true })))
@@ -343,7 +343,7 @@ describe('retrying a join in the background', () => {
 })
 
 describe('joining under a name that another process has', () => {
-  it("fails with that process's address, and succeeds once the process is gone", async () => {
+  it("fails with an error that gives that process's address, and succeeds once the process is gone", async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const other = await cluster.start('b')

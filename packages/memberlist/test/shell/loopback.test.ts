@@ -124,7 +124,7 @@ describe('on real sockets', () => {
     expect((await a.ping('b')).roundTripMs).toBeGreaterThan(0)
   })
 
-  it('a member can reply from a different address of its host than the one contacted', async () => {
+  it('a ping succeeds even if the peer replies from a different IP address than the one that was pinged', async () => {
     needs('Linux routing')
     const a = await start('a', { bind: { host: '127.0.0.2', port: 0 } })
     // To 127.0.0.2 the kernel sends from 127.0.0.1.
@@ -135,7 +135,7 @@ describe('on real sockets', () => {
     expect(a.stats().rejected['unexpected-ack']).toBe(0)
   })
 
-  it('a DNS name with several addresses is joined at all of them', async () => {
+  it('a join contacts every address that a DNS name resolves to', async () => {
     needs('loopback addresses')
     const a = await start('a')
     const resolver = {

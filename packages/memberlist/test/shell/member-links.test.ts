@@ -109,7 +109,7 @@ describe('MemberLinks', () => {
     expect(await heard).toBe('hello')
   })
 
-  it('get no response from a member that has no links or is gone', async () => {
+  it('get no response from a member that does not support links or is gone', async () => {
     const [a, b] = [await member('a'), await member('b')]
     const fromA = await linked(a)
     await a.join([`127.0.0.1:${b.bound.port}`])

@@ -25,7 +25,7 @@ describe('a cluster', () => {
     expect((await cluster.finish(a.ping('b'))).payload).toHaveLength(0)
   })
 
-  it('reports a member that stops without leaving as failed, at every member', async () => {
+  it('reports a member as failed on all other members if it stops without leaving', async () => {
     await using cluster = new VirtualCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'])
     await c.shutdown()
@@ -46,7 +46,7 @@ describe('a cluster', () => {
     expect(a.stats().streams.blocked).toBe(0)
   })
 
-  it('warns with advice about a member that answers over UDP but not TCP', async () => {
+  it('emits a warning with advice if a member answers over UDP but not over TCP', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const warnings: string[] = []
@@ -125,7 +125,7 @@ describe('a cluster', () => {
     expect([a.members.length, b.members.length]).toEqual([1, 1])
   })
 
-  it('finds a seed again whose DNS name now resolves to a new address', async () => {
+  it("finds a seed again after the seed's DNS name has changed to a new address", async () => {
     await using cluster = new VirtualCluster()
     let seed = '10.0.0.1'
     const resolver = { addresses: async () => [seed], services: async () => [] }
@@ -335,7 +335,7 @@ describe('leave()', () => {
     expect(view(b).a).toBe('left')
   })
 
-  it('waits to notify members that are suspected', async () => {
+  it('waits until even a suspected member has been notified', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     cluster.network.partition([a.local], [b.local])
@@ -364,7 +364,7 @@ describe('disposing of a member with `await using`', () => {
     expect(cluster.network.at(b.bound.host, b.bound.port)).toBeUndefined()
   })
 
-  it('also notifies a member that it is in the middle of joining', async () => {
+  it('tells the seed that the member has left, even if the join is still in progress', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const b = await cluster.start('b')

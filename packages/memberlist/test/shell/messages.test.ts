@@ -48,7 +48,7 @@ describe('a broadcast', () => {
     expect(copies).toBe(lists[0].settings.retransmitMultiplier)
   })
 
-  it('dropped from a full queue causes one warning per interval, with the number dropped', async () => {
+  it('causes at most one warning per interval when it is dropped from a full queue, and the warning counts the dropped broadcasts', async () => {
     await using cluster = new VirtualCluster()
     const queueCheckIntervalMs = 5_000
     const [a] = await cluster.startAll(['a', 'b'], {
@@ -144,7 +144,7 @@ describe('a broadcast', () => {
 })
 
 describe('a message to one member', () => {
-  it('is sent in a packet to a Member, a name or an address', async () => {
+  it('is sent in a packet, whether the recipient is given as a Member, a name or an address', async () => {
     await using cluster = new VirtualCluster()
     const quiet = { pushPullIntervalMs: 0, reconnectIntervalMs: 0 }
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], quiet)
@@ -203,7 +203,7 @@ describe('a message to one member', () => {
     expect(error.data).toEqual({ bytes: more.length, limit: limits.userMessageBytes })
   })
 
-  it('is refused while the maximum number of messages is unfinished', {
+  it('is refused while too many earlier messages are still being sent', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -249,7 +249,7 @@ describe('a message to one member', () => {
     expect(error.data).toEqual({ host: '::1', port: 1 })
   })
 
-  it('fails on a stream if the connection is refused or times out', async () => {
+  it('fails if it is sent on a stream and the connection is refused or times out', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { tcpTimeoutMs: 500 })
     const to = { host: '10.0.0.9', port: 7946 }
@@ -279,7 +279,7 @@ describe('a message to one member', () => {
     await silent.close()
   })
 
-  it('sent with send() is aborted by the signal, whether it uses a packet or a stream', async () => {
+  it('is aborted when the signal passed to send() fires, whether it uses a packet or a stream', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const silent = await cluster.network.transport({ host: '10.0.0.9', port: 7946 })
@@ -375,7 +375,7 @@ describe('ping()', () => {
     await failure('ERR_CLOSED', () => a.ping('b'))
   })
 
-  it('is refused while the maximum number of pings is unanswered', { tags: 'slow' }, async () => {
+  it('is refused while too many earlier pings are unanswered', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     cluster.network.partition([a.local], [b.local])

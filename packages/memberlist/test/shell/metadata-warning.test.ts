@@ -5,13 +5,13 @@ const meta = Buffer.from('{"role":"db"}')
 const serf = { delegateProtocolMin: 2, delegateProtocolMax: 5, delegateProtocolVersion: 5 }
 
 it.each([
-  ['once if peers lack the record', { meta }, 1, 1],
-  ['never without metadata', {}, 1, 0],
-  ['never without the record', { meta }, 0, 0],
-  ['never among members that all have links', { meta }, 3, 0],
-  ['never if the peers run Serf', { meta, ...serf }, 1, 0],
+  ['warns once if its peers have no such record', { meta }, 1, 1],
+  ['does not warn if the application sets no metadata', {}, 1, 0],
+  ['does not warn before it has appended the record', { meta }, 0, 0],
+  ['does not warn if all its peers have such a record too', { meta }, 3, 0],
+  ['does not warn if its peers run Serf', { meta, ...serf }, 1, 0],
 ])(
-  'the warning that the metadata includes a record advertising the link port is emitted %s',
+  'a member that appends a capability record to its metadata %s',
   { tags: 'slow' },
   async (_when, options, withRecord, expected) => {
     const cluster = new VirtualCluster()

@@ -25,21 +25,24 @@ it.each([
   ['no label', {}, { label: 'a' }, 'label'],
   ['our key and no label', one, { ...one, label: 'a' }, 'label'],
   ['another key and no label', one, { ...two, label: 'a' }, 'label'],
-])('findMismatch reports a seed with %s until that seed stops', async (_, theirs, ours, kind) => {
-  const [seed, list] = [await member(theirs), await member(ours)]
-  const outcome = await failedJoin(list, seed.local)
-  expect(wasTurnedAway(outcome)).toBe(true)
-  const mismatch = await list.internal.findMismatch(outcome)
-  expect(mismatch).toMatchObject({ kind, address: `127.0.0.1:${seed.local.port}` })
-  expect(await mismatch.persists()).toBe(true)
-  expect([seed.allMembers.length, list.allMembers.length]).toEqual([1, 1])
-  await seed.shutdown()
-  expect(await mismatch.persists()).toBe(false)
-  expect(wasTurnedAway(await failedJoin(list, outcome.resolved))).toBe(false)
-})
+])(
+  'findMismatch reports a mismatch if a seed has %s, and the mismatch ends when that seed stops',
+  async (_, theirs, ours, kind) => {
+    const [seed, list] = [await member(theirs), await member(ours)]
+    const outcome = await failedJoin(list, seed.local)
+    expect(wasTurnedAway(outcome)).toBe(true)
+    const mismatch = await list.internal.findMismatch(outcome)
+    expect(mismatch).toMatchObject({ kind, address: `127.0.0.1:${seed.local.port}` })
+    expect(await mismatch.persists()).toBe(true)
+    expect([seed.allMembers.length, list.allMembers.length]).toEqual([1, 1])
+    await seed.shutdown()
+    expect(await mismatch.persists()).toBe(false)
+    expect(wasTurnedAway(await failedJoin(list, outcome.resolved))).toBe(false)
+  },
+)
 
 it.each([{ label: 'b' }, {}])(
-  'for a member with the options %j, findMismatch detects that a seed has a different label only after that seed has connected to the member',
+  "findMismatch detects a seed's different label only after that seed has connected to us (our options: %j)",
   async (ours) => {
     const [seed, list] = [await member({ ...one, label: 'a' }), await member({ ...one, ...ours })]
     const outcome = await failedJoin(list, seed.local)

@@ -73,7 +73,7 @@ describe('validating settings in Memberlist.create', () => {
     expect(error.message).toContain('delegateProtocolMin (2) and delegateProtocolMax (3)')
   })
 
-  it('refuses a packet size too small for an alive message with this label and key', async () => {
+  it('refuses a packet size that cannot hold an alive message with the configured label and key', async () => {
     const label = 'x'.repeat(255)
     const error = await refusal({ udpBufferSize: 900, label, secretKey: new Uint8Array(16) })
     expect(error.data).toMatchObject({ name: 'udpBufferSize', value: 900 })

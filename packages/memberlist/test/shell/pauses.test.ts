@@ -47,7 +47,7 @@ async function wakeAfterPause(program: Program): Promise<void> {
 describe.concurrent.each([
   ['whose loop was blocked', 'block'],
   ['that was stopped by SIGSTOP and woken by SIGCONT', 'stop'],
-] as const)('a process %s for three seconds', (_what, how) => {
+] as const)('after a three-second pause, a process %s', (_what, how) => {
   it('suspects no other member when it resumes, and worsens its own health score', async ({
     expect,
     skip,

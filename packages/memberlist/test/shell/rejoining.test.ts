@@ -31,7 +31,7 @@ async function crash(cluster: VirtualCluster, gone: Memberlist, others: Memberli
 }
 
 describe('a retried join', () => {
-  it('is checked by the merge delegates on every attempt, and stays refused', async () => {
+  it('is refused by the merge delegates on every attempt if they refused the first one', async () => {
     await using cluster = new VirtualCluster()
     const shop = await cluster.startAll(['shop-1', 'shop-2'], {
       ...hasty,
@@ -62,7 +62,7 @@ describe('reconnecting to the address of a failed member', () => {
     ['an ordinary member', 2, ['billing-1', 'billing-2']],
     ['the seed', 0, ['billing-1', 'billing-2']],
   ])(
-    'that was %s (index %i) does not merge with the unrelated cluster %j that now uses the address',
+    'does not merge two clusters if the member was %s (index %i) and the unrelated cluster %j now uses its address',
     async (_, index, strangers) => {
       await using cluster = new VirtualCluster()
       const [here, there] = [[], []]
@@ -101,7 +101,7 @@ describe('reconnecting to the address of a failed member', () => {
     expect(names(rest[0])).toEqual(['a', 'b', 'heir', 'other'])
   })
 
-  it('does not rejoin that member if it has restarted in another cluster that the merge delegate refuses', async () => {
+  it('does not bring the member back if it has restarted in another cluster that the merge delegate refuses', async () => {
     await using cluster = new VirtualCluster()
     const of = (owner: string) => ({
       ...hasty,
@@ -157,7 +157,7 @@ describe('seeds that are re-created under new names', () => {
     return workers[0]
   }
 
-  it('are joined if they are all at our join addresses', async () => {
+  it('are joined if each of them is at one of our join addresses', async () => {
     await using cluster = new VirtualCluster()
     const worker = await recreate(cluster, hasty, [])
     await cluster.until(() => worker.members.length === 5, 5_000)
@@ -190,18 +190,21 @@ describe('a join address that never answers', () => {
   it.each([
     ['that drops connections', silent.host],
     ['whose lookup hangs', 'slow.internal'],
-  ])('%s does not delay the join of a seed that starts late', async (_, address) => {
-    await using cluster = new VirtualCluster()
-    const worker = await cluster.start('worker', { ...rare, resolver: hanging })
-    cluster.network.partition([silent], [worker.local])
-    const joining = worker.join([seedAt.host, address])
-    await cluster.elapse(500)
-    await cluster.start('seed', { ...rare, at: seedAt })
-    await cluster.until(() => worker.members.length === 2, 2_000)
-    expect((await cluster.finish(joining)).joined).toBe(1)
-  })
+  ])(
+    'does not delay joining a seed that starts late (tested with an address %s)',
+    async (_, address) => {
+      await using cluster = new VirtualCluster()
+      const worker = await cluster.start('worker', { ...rare, resolver: hanging })
+      cluster.network.partition([silent], [worker.local])
+      const joining = worker.join([seedAt.host, address])
+      await cluster.elapse(500)
+      await cluster.start('seed', { ...rare, at: seedAt })
+      await cluster.until(() => worker.members.length === 2, 2_000)
+      expect((await cluster.finish(joining)).joined).toBe(1)
+    },
+  )
 
-  it('is dialled only once at a time, while another address is retried', async () => {
+  it('has only one connection attempt open at a time, while retries of another address continue', async () => {
     await using cluster = new VirtualCluster()
     const worker = await cluster.start('worker', rare)
     const transport = await cluster.network.transport(silent)

@@ -9,7 +9,7 @@ it.each([
   ['its former address', '10.0.0.5'],
   ['a new address', '10.0.0.6'],
 ])(
-  "when its machine is back on the network, a member that tracks the machine's address moves to %s, even if a member on another machine joins first",
+  "a member that tracks its machine's address moves to %s when the network returns, even if it joins a member on another host before the move",
   async (_which, address) => {
     const interfaces = vi.spyOn(os, 'networkInterfaces')
     const connect = (...addresses: string[]): void => {

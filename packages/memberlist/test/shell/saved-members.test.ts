@@ -23,24 +23,28 @@ async function atAddressOfB(cluster, [first, ...others]) {
   return list
 }
 
-describe("a cluster whose members all restart with their peers' saved addresses forms again", () => {
+describe("a cluster whose members all restart with their peers' saved addresses", () => {
   it.each([
     ['as it was', ['a', 'b', 'c'], [0, 1, 2]],
     ['at swapped addresses', ['a', 'b', 'c'], [1, 2, 0]],
-    ['with one address left', ['a', 'b', 'c'], [7, 8, 2]],
+    ['when only one member keeps its address', ['a', 'b', 'c'], [7, 8, 2]],
     ['under new names', ['x', 'y', 'z'], [0, 1, 2]],
-    ['under new names, with one address left', ['x', 'y', 'z'], [7, 8, 2]],
+    ['under new names when only one member keeps its address', ['x', 'y', 'z'], [7, 8, 2]],
     ['under swapped names', ['b', 'c', 'a'], [1, 2, 0]],
-    ['with one name left', ['a', 'y', 'z'], [0, 1, 2]],
-  ])('%s, although its join address is dead', { tags: 'slow' }, async (_, after, places) => {
-    await using cluster = new VirtualCluster()
-    const lists = []
-    for (const [index, name] of after.entries()) {
-      lists.push(await restart(cluster, index, name, { at: places[index], join: ['10.0.7.99'] }))
-    }
-    await cluster.until(() => lists.every(({ members }) => members.length === 3), 10_000)
-    expect(names(lists[0])).toEqual(after.toSorted())
-  })
+    ['when only one member keeps its name', ['a', 'y', 'z'], [0, 1, 2]],
+  ])(
+    'forms again %s, although its join address does not answer',
+    { tags: 'slow' },
+    async (_, after, places) => {
+      await using cluster = new VirtualCluster()
+      const lists = []
+      for (const [index, name] of after.entries()) {
+        lists.push(await restart(cluster, index, name, { at: places[index], join: ['10.0.7.99'] }))
+      }
+      await cluster.until(() => lists.every(({ members }) => members.length === 3), 10_000)
+      expect(names(lists[0])).toEqual(after.toSorted())
+    },
+  )
 })
 
 describe("a member that restarts with its peers' saved addresses", () => {
@@ -67,7 +71,7 @@ describe("a member that restarts with its peers' saved addresses", () => {
     ['renamed', ['x']],
     ['a', ['c', 'x']],
   ])(
-    'and is now named %s does not join the members %j at a saved address if it reaches its cluster through a join address',
+    'uses only its join address if that one answers: under the name %s, it does not join the members %j at a saved address',
     { tags: 'slow' },
     async (name, others) => {
       await using cluster = new VirtualCluster()
@@ -95,7 +99,7 @@ describe('a member that starts with a copy of the peer addresses that member "a"
   }
 
   it.each(['copy', 'a'])(
-    'does not join the cluster under the name %s if "a" was running at startup, even after "a" has left',
+    'stays out of the cluster if "a" was running when it started, even after "a" has left (own name: %s)',
     async (name) => {
       await using cluster = new VirtualCluster()
       const { a, b } = await running(cluster)
@@ -130,7 +134,7 @@ describe('a member that starts with a copy of the peer addresses that member "a"
     ['a', 0],
     ['a', 9],
   ])(
-    'joins the cluster under the name %s from address index %i if "a" has just been killed',
+    'joins the cluster if "a" has just been killed (own name: %s, address index: %i)',
     async (name, at) => {
       await using cluster = new VirtualCluster()
       await (await running(cluster)).a.shutdown()

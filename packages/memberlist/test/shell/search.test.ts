@@ -46,7 +46,7 @@ describe.each([{}, { label: 'shop' }])('a search for members, with the options %
     },
   )
 
-  it('joins any member at a join address', async () => {
+  it('joins whichever member is running at a join address', async () => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, ['x', 'y'], options)
     a.internal.addSeeds(await a.internal.resolve([addressOf(heir)]), 1_000)
@@ -65,7 +65,7 @@ describe('a search for members', () => {
     expect(names(a)).toEqual(['a'])
   })
 
-  it('looks up a join address that has never resolved', async () => {
+  it('resolves the DNS name of a join address again if it has never resolved before', async () => {
     await using cluster = new VirtualCluster()
     let hosts: string[] = []
     const resolver = { addresses: async () => hosts, services: async () => [] }
@@ -76,7 +76,7 @@ describe('a search for members', () => {
     expect(names(a)).toEqual(['a', 'seed'])
   })
 
-  it('does not merge two clusters through a join address', async () => {
+  it('does not merge our cluster with another cluster that has taken over a join address', async () => {
     await using cluster = new VirtualCluster()
     const [seed, a] = await cluster.startAll(['seed', 'a', 'b'], passive)
     a.internal.addSeeds(await a.internal.resolve([addressOf(seed)]), 60_000)
@@ -92,7 +92,7 @@ describe('a search for members', () => {
     ['b', ['a', 'b']],
     ['x', ['x']],
   ])(
-    'finds a member named %s at the address of the crashed member "b", and joins it only if the names match',
+    'joins the process at the address of the crashed member "b" only if it is also named "b" (actual name: %s)',
     async (name, expected) => {
       await using cluster = new VirtualCluster()
       const options = { ...passive, crashWatch: false, probeIntervalMs: 60_000 }
@@ -107,7 +107,7 @@ describe('a search for members', () => {
     },
   )
 
-  it('joins a member with a new name at an address that was originally joined without retries', async () => {
+  it('joins a member that has replaced the seed under a new name, even if the original join had retries turned off', async () => {
     await using cluster = new VirtualCluster()
     const [seed, a] = await cluster.startAll(['seed', 'a'], passive)
     const at = placeOf(seed)
@@ -132,14 +132,17 @@ describe('reconnecting to the address of the former member "b"', () => {
     [['b'], true],
     [['x'], false],
     [['x', 'y'], false],
-  ])('when the members %j are running there resolves with %s', async (heirs, isJoined) => {
-    await using cluster = new VirtualCluster()
-    const { a, heir } = await replaced(cluster, heirs)
-    expect(await cluster.finish(a.internal.reconnect({ name: 'b', ...placeOf(heir) }, 1_000))).toBe(
-      isJoined,
-    )
-    expect(names(a)).toEqual(isJoined ? ['a', 'b'] : ['a'])
-  })
+  ])(
+    'succeeds only if "b" is still there (members at that address: %j, result: %s)',
+    async (heirs, isJoined) => {
+      await using cluster = new VirtualCluster()
+      const { a, heir } = await replaced(cluster, heirs)
+      expect(
+        await cluster.finish(a.internal.reconnect({ name: 'b', ...placeOf(heir) }, 1_000)),
+      ).toBe(isJoined)
+      expect(names(a)).toEqual(isJoined ? ['a', 'b'] : ['a'])
+    },
+  )
 })
 
 it('a member does not join another cluster that has taken over an address which discovery still lists', async () => {

@@ -77,7 +77,7 @@ describe('encryption', () => {
     expect((await cluster.startAll(['c']))[0].keyring).toBeUndefined()
   })
 
-  it('warns about a wrong key once per peer and interval, and counts each packet', {
+  it('warns at most once per interval about each peer that uses a wrong key, and counts each of its packets', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -178,7 +178,7 @@ describe('labels', () => {
     expect(Object.values(a.stats().rejected).every((count) => count === 0)).toBe(true)
   })
 
-  it('may be missing from incoming messages with skipInboundLabelCheck', async () => {
+  it('are optional on incoming messages if skipInboundLabelCheck is set', async () => {
     await using cluster = new VirtualCluster()
     const relaxed = { label: 'blue', skipInboundLabelCheck: true, ...quiet }
     const a = await cluster.start('a', relaxed)
@@ -251,7 +251,7 @@ describe('hostile packets', () => {
     await evil.close()
   })
 
-  it('cannot evict a member permanently with a suspicion at the highest incarnation', async () => {
+  it('cannot evict a member permanently by accusing it with the highest possible incarnation', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const evil = await cluster.network.transport({ host: '10.6.6.6', port: 666 })
@@ -269,7 +269,7 @@ describe('hostile packets', () => {
     await evil.close()
   })
 
-  it('from very many hosts cause only a bounded number of warnings', async () => {
+  it('cause only a bounded number of warnings, even if they come from very many hosts', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { secretKey: key(1), ...quiet })
     const warnings = warningsOf(a)

@@ -24,7 +24,7 @@ describe.each([
     { how: 'crashed', end: kill, downMs: 100, name: 'seed', others: ['a', 'b'], withinMs: 2_500 },
     { how: 'crashed', end: kill, downMs: 12_000, name: 'seed', others: ['a'], withinMs: 1_000 },
   ])(
-    'is back in the cluster within $withinMs ms under the name $name, if it starts $downMs ms after it $how',
+    'rejoins the cluster within $withinMs ms as $name when it starts $downMs ms after it $how',
     async (given) => {
       await using cluster = new VirtualCluster()
       const [seed] = await cluster.startAll(['seed', ...given.others], rare)
@@ -52,7 +52,7 @@ describe('a seed that restarts before its failure is detected', () => {
     return { at, others }
   }
 
-  it('finds the other members, and replaces its old metadata that has a higher incarnation', async () => {
+  it('finds the other members, and replaces its old metadata even though the old entry has a higher incarnation', async () => {
     await using cluster = new VirtualCluster()
     const { at, others } = await crashed(cluster)
     const again = await cluster.start('seed', { ...unwatched, at, meta: bytes('new') })
@@ -100,7 +100,7 @@ it('members do not rejoin a seed that has left but is still running', async () =
   expect(merges).toBe(0)
 })
 
-it('a cluster of any size dials a departed seed about six times a second in total', async () => {
+it("the members of a cluster together dial a departed seed about six times a second, whatever the cluster's size", async () => {
   await using cluster = new VirtualCluster()
   const workers = Array.from({ length: 15 }, (_, index) => `worker-${index}`)
   const options = { ...rare, crashWatch: false, retransmitMultiplier: 8 }

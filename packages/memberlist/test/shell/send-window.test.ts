@@ -3,7 +3,7 @@ import { MemberlistError } from '../../src/errors.ts'
 import { SendWindow } from '../../src/shell/streams/send-window.ts'
 import { refusals } from '../../src/wire/stream-refusal.ts'
 
-it('a sender opens at most twelve streams at a time for 30 s after the peer has refused a stream', async () => {
+it('when a peer refuses a stream, the sender limits itself to twelve concurrent streams for the next 30 s', async () => {
   let now = 0
   const window = new SendWindow({ now: () => now, defer: () => undefined }, 10_000)
   const flood = async () => {
