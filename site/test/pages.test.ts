@@ -75,15 +75,18 @@ describe('The demo cluster on the home page', () => {
 it.each([
   ['English', ''],
   ['Chinese', 'zh/'],
-])('The home page, the top bar and the menu link to the library first in %s', async (_, folder) => {
-  const page = await pages.open(`${origin}/${folder}index.html`)
-  const firstLink = (part: string) => page.locator(`${part} a`).first()
-  const library = `/${folder}packages/memberlist.html`
-  expect(await firstLink('.VPNavBarMenu').getAttribute('href')).toBe(library)
-  await firstLink('.promise p').click()
-  await page.waitForURL(origin + library)
-  expect(await firstLink('.VPSidebar').getAttribute('href')).toBe(library)
-})
+])(
+  'In %s, the first link on the home page, in the top bar and in the sidebar leads to the membership library',
+  async (_, folder) => {
+    const page = await pages.open(`${origin}/${folder}index.html`)
+    const firstLink = (part: string) => page.locator(`${part} a`).first()
+    const library = `/${folder}packages/memberlist.html`
+    expect(await firstLink('.VPNavBarMenu').getAttribute('href')).toBe(library)
+    await firstLink('.promise p').click()
+    await page.waitForURL(origin + library)
+    expect(await firstLink('.VPSidebar').getAttribute('href')).toBe(library)
+  },
+)
 
 it.each([
   ['index', 'limit requests', 'Limit requests'],
@@ -113,11 +116,16 @@ describe.each(['light', 'dark'] as const)('In the %s theme', (colorScheme) => {
     'internals/failure-detection',
     'api/hearsay',
   ]
-  it.each(shown)('%s fits a phone, and has no accessibility violation', async (name) => {
-    const viewport = { width: 390, height: 844 }
-    const page = await pages.open(`${origin}/${name}.html`, { colorScheme, viewport })
-    await page.getByRole('heading', { level: 1 }).waitFor()
-    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390)
-    expect(await violations(page)).toEqual([])
-  })
+  it.each(shown)(
+    'the page %s fits a phone screen, and has no accessibility violations',
+    async (name) => {
+      const viewport = { width: 390, height: 844 }
+      const page = await pages.open(`${origin}/${name}.html`, { colorScheme, viewport })
+      await page.getByRole('heading', { level: 1 }).waitFor()
+      expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(
+        390,
+      )
+      expect(await violations(page)).toEqual([])
+    },
+  )
 })

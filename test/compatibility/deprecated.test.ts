@@ -23,7 +23,7 @@ function warnings() {
 }
 
 describe('a program written for the first release', () => {
-  it('keeps keys in a MemoryStorage and reads the old counters', async () => {
+  it('can store keys in a MemoryStorage, and read the deprecated counters in stats()', async () => {
     const storage = new MemoryStorage()
     await using first = await openNativeStore({ storage })
     await first.put('colour', Uint8Array.of(7))
@@ -44,7 +44,7 @@ describe('a program written for the first release', () => {
     expect(storage.pending).toEqual({ writes: 0, bytes: 0 })
   })
 
-  it('can distinguish its own messages from those of an old store', () => {
+  it("can use isKvMessage() to tell the store's messages from its own", () => {
     expect(isKvMessage(Uint8Array.of(0xf5, 0x68, 0x6b, 0x76, 1))).toBe(true)
     expect(isKvMessage(Buffer.from('hello'))).toBe(false)
   })
@@ -71,7 +71,7 @@ describe('a program written for the first release', () => {
     expect(calls).toHaveLength(1)
   })
 
-  it("follows an agent's activity, in bounded batches", async () => {
+  it("can stream an agent's activity from /v1/activity, in batches of limited size", async () => {
     const api = apiOf()
     const { frame, cancel } = await open(api, {}, '/v1/activity')
     await frame()

@@ -185,7 +185,7 @@ it.each(checkedCalls)(
   },
 )
 
-it('the list of calls exempt from argument checks names only existing calls', () => {
+it('every call that is listed as exempt from argument checks exists', () => {
   expect(exemptions.filter((each) => !publicCalls.some((call) => each.test(call)))).toEqual([])
   expect(checkedCalls.length).toBeGreaterThan(130)
 })

@@ -188,7 +188,7 @@ it('no command prints a secret from any of its flags or environment variables', 
   expectNoSecret()
 })
 
-it('the agent never prints a secret given as a file name, in a file or with an unknown flag', async () => {
+it('the agent never prints a secret that is passed as a file name, in a config file, or as the value of an unknown flag', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-secrets-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const file = join(folder, 'agent.json')

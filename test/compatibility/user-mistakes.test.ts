@@ -45,7 +45,7 @@ async function joinPeer(list, options) {
   return peer
 }
 
-describe('a listener that throws', () => {
+describe('when a listener throws,', () => {
   /** Each returns an emitter, the name of an event, and a function that causes one. */
   const sources = Object.entries({
     memberlist: async () => {
@@ -64,7 +64,7 @@ describe('a listener that throws', () => {
   })
 
   it.each(sources)(
-    'has its error printed once by %s, and other listeners still get the event',
+    '%s prints the error once, and still calls the other listeners',
     async (_, open) => {
       const [source, event, cause] = await open()
       const other = vi.fn()
@@ -79,7 +79,7 @@ describe('a listener that throws', () => {
   )
 
   it.each(sources)(
-    'does not have its error printed by %s if there is a `warning` listener',
+    '%s does not print the error if there is a `warning` listener',
     async (_, open) => {
       const [source, event, cause] = await open()
       const codes = []
@@ -90,7 +90,7 @@ describe('a listener that throws', () => {
   )
 
   it.each(sources)(
-    'has its error printed by %s if it is itself the `warning` listener',
+    '%s prints the error if it came from the `warning` listener itself',
     async (_, open) => {
       const [source] = await open()
       source.on('warning', buggy).on('unknown', buggy)
@@ -99,14 +99,14 @@ describe('a listener that throws', () => {
     },
   )
 
-  it('has its error reported to the logger', async () => {
+  it('the error goes to the logger', async () => {
     const logger = { warn: vi.fn() }
     await joinPeer((await start({ logger })).on('join', buggy))
     expect(logger.warn.mock.calls[0][0].err.stack).toMatch(WITH_STACK)
     expectPrinted()
   })
 
-  it('does not prevent other toolkit listeners from getting messages, even if the logger fails too', async () => {
+  it('the other toolkit listeners still get their messages, even if the logger fails too', async () => {
     await using test = createTestNetwork()
     const topic = (await test.join({ logger: { info() {}, warn: buggy } })).topic('a')
     const other = vi.fn()
@@ -117,9 +117,9 @@ describe('a listener that throws', () => {
   })
 })
 
-describe('a user-supplied hook', () => {
+describe('user-supplied hooks:', () => {
   it.each(['localState', 'mergeRemoteState', 'merge', 'alive'])(
-    'named %s has its error printed if it throws',
+    'when the %s hook throws, its error is printed',
     async (hook) => {
       await joinPeer(await start({ delegate: { [hook]: buggy } }), {
         delegate: { localState: () => bytes },
@@ -132,15 +132,18 @@ describe('a user-supplied hook', () => {
     ['text', '{"a":1}', []],
     ['a list of entries', [['a', 1]], []],
     ['a list of bytes', [1, 2], [1, 2]],
-  ])('that returns %s has its result sent either intact or not at all', async (_, result, sent) => {
-    const list = await start({ delegate: { localState: () => result, ackPayload: () => result } })
-    const state = []
-    const peer = await joinPeer(list, {
-      delegate: { mergeRemoteState: (got) => state.push(...got) },
-    })
-    expect([state, [...(await peer.ping(list.local)).payload]]).toEqual([sent, sent])
-    expectPrinted(...(sent.length > 0 ? [] : [/localState.*nothing was sent/, /ackPayload/]))
-  })
+  ])(
+    'when a hook returns %s, the result is sent either intact or not at all',
+    async (_, result, sent) => {
+      const list = await start({ delegate: { localState: () => result, ackPayload: () => result } })
+      const state = []
+      const peer = await joinPeer(list, {
+        delegate: { mergeRemoteState: (got) => state.push(...got) },
+      })
+      expect([state, [...(await peer.ping(list.local)).payload]]).toEqual([sent, sent])
+      expectPrinted(...(sent.length > 0 ? [] : [/localState.*nothing was sent/, /ackPayload/]))
+    },
+  )
 
   it.each([
     ['merge', 'refused', () => undefined],
@@ -149,7 +152,7 @@ describe('a user-supplied hook', () => {
     ['alive', 'refused', () => Promise.resolve()],
     ['alive', 'refused', () => 1],
   ])(
-    'named %s that does not return a boolean causes one warning, which says that the peer is %s',
+    'when the %s hook returns a non-boolean, one warning says that the peer is %s',
     async (hook, result, answer) => {
       const list = await start({ delegate: { [hook]: answer } })
       // A merge veto does not cover gossip, by which a refused peer would announce itself.
@@ -160,7 +163,7 @@ describe('a user-supplied hook', () => {
     },
   )
 
-  it('that answers link requests cannot send a promise, and a request cannot send plain text', async () => {
+  it('MemberLinks sends nothing and warns when a handler returns a promise or a request contains plain text', async () => {
     const [one, two] = [await start(), await start()]
     await using asker = await MemberLinks.open(one, { port: 0 })
     await using answerer = await MemberLinks.open(two, { port: 0 })
@@ -201,7 +204,7 @@ describe('a mistake in the arguments', () => {
     },
   )
 
-  it('of a store causes one warning that names the right option and the consequence', async () => {
+  it('of a store causes one warning, which suggests the correct option and explains the consequence', async () => {
     await using store = await openNativeStore({ dir: 'data' })
     await store.put('a', bytes, 50)
     await store.put('a', bytes, { ifAbsent: 'true' })
@@ -218,7 +221,7 @@ describe('a mistake in the arguments', () => {
     )
   })
 
-  it("is reported to the toolkit's logger, unless the call itself rejects it", async () => {
+  it("is reported to the toolkit's logger, unless the call already fails with an error", async () => {
     await using test = createTestNetwork()
     const logger = { info() {}, warn: vi.fn() }
     const map = (await test.join({ logger })).map('a')
@@ -230,7 +233,7 @@ describe('a mistake in the arguments', () => {
     expectPrinted()
   })
 
-  it('is reported for a signal passed as the options, and for a misnamed key in a class instance', async () => {
+  it('is reported when an AbortSignal is passed as the options, or when a class instance has a misnamed option', async () => {
     const list = await start()
     list.events(new AbortController().signal)
     class Options {
@@ -241,7 +244,7 @@ describe('a mistake in the arguments', () => {
     expectPrinted(/{ signal }/, /secretKey\?/)
   })
 
-  it('is reported for a member of an options class whose name has two letters swapped', async () => {
+  it('is reported when the options are a class instance and a property name has two letters swapped', async () => {
     class Options {
       bind = { host: '127.0.0.1', port: 0 }
       lbael = 'shop'
@@ -395,7 +398,7 @@ describe('no argument warning is printed for', () => {
     expectPrinted()
   })
 
-  it('the once and on helpers of node:events, which still end at an abort or a break', async () => {
+  it('the once() and on() helpers of node:events, and both still stop on an abort or a break', async () => {
     await using store = await openNativeStore()
     const [list, serf] = [await start(), await start({}, Serf)]
     const loops = [on(list, 'join'), on(serf, 'user'), on(store, 'change')]

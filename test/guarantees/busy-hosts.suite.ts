@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { createNetwork, startMember } from '../support/index.ts'
 
-it('three hosts whose event loops block at once still have one claim winner and one lock holder', async () => {
+it('only one host wins a claim or holds a lock when the event loops of all three hosts block at the same time', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
   const members = await Promise.all(hosts.map((host) => startMember({ host })))

@@ -49,7 +49,7 @@ function brokenBold(text: string): string[] {
     .map(([shown]) => shown)
 }
 
-describe.each(documents)('%s', (document) => {
+describe.each(documents)('The document %s', (document) => {
   const text = read(document)
 
   it('has no broken bold markup', () => {
@@ -133,7 +133,7 @@ it('the type Settings has the current text and default of each setting (npm run 
   expect(readFileSync(settingsTypeFile, 'utf8')).toBe(settingsType())
 })
 
-describe.each(tuningDocuments)('%s', (path, language) => {
+describe.each(tuningDocuments)('The document %s', (path, language) => {
   it('has an up-to-date table of settings (npm run docs)', () => {
     const document = read(path)
     expect(document).toBe(withSettingsTable(document, language))

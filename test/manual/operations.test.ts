@@ -68,7 +68,7 @@ interface Dashboard {
 }
 
 describe.each(['docs/operations/monitoring.md', 'docs/zh/operations/monitoring.md'])(
-  '%s',
+  'The page %s',
   (page) => {
     const operations = read(page)
     const spans = new Set([...operations.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span))

@@ -48,7 +48,7 @@ const linked = (path: string): string[] =>
     .map((file) => file.replace('docs/zh/', 'docs/').replace('.zh-CN', ''))
     .sort()
 
-describe.each(translations)('%s', (chinese, english) => {
+describe.each(translations)('The translation %s', (chinese, english) => {
   it(`has the sections, lists, code and tables of ${english}`, () => {
     expect(outline(read(chinese))).toEqual(outline(read(english)))
   })

@@ -14,7 +14,7 @@ import {
   temporaryFolder,
 } from './index.ts'
 
-it.concurrent('the test helpers start members on three hosts, of which one wins a claim', async () => {
+it.concurrent('the test helpers start members on three hosts, and one of the members wins a claim', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
   const members = await Promise.all(hosts.map((host) => startMember({ host })))

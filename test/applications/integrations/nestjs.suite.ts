@@ -131,17 +131,17 @@ describe.each(majors)(
       expect(output).not.toContain('ERROR')
     })
 
-    describe.concurrent('has scheduled jobs that', () => {
+    describe.concurrent('scheduled jobs', () => {
       const situation = async (name: string, ...args: unknown[]) => {
         const options = { cwd: project, env: { HEARSAY_LABEL: `${name}-${args.join()}` } }
         return (await startProgram(join(project, 'nest-jobs.mjs'), options)).call(name, ...args)
       }
 
-      it('finish before any provider is destroyed, and do not start after that', async () => {
+      it('finish before Nest destroys any provider, and do not start afterwards', async () => {
         expect(await situation('closing')).toEqual(['old with database', 'new with database'])
       })
 
-      it('all run in two instances of one class if each has a name, and otherwise report an error', async () => {
+      it('run in both instances of a class if each instance has a name, and otherwise report a name clash', async () => {
         expect(await situation('tenants', true)).toEqual({ reasons: [], errors: [] })
         expect(await situation('tenants', false)).toEqual({
           reasons: ['job-name-clash'],
@@ -153,7 +153,7 @@ describe.each(majors)(
         expect(await situation('byHand')).toBe(3)
       })
 
-      it('run once per cluster if they are added at runtime and opt in, and otherwise cause a warning', async () => {
+      it('that are added at runtime run once per cluster if they opt in, and otherwise cause a warning', async () => {
         const { runs, periods, warnings } = await situation('added')
         expect(runs).toBeLessThanOrEqual(periods)
         expect(warnings).toEqual([expect.stringContaining('The job replaced was added with')])

@@ -26,7 +26,7 @@ beforeAll(async () => {
   web = await start('web')
 })
 
-it('OpenTelemetry gives each of many concurrent HTTP requests one trace through three processes', async () => {
+it('OpenTelemetry records a separate trace for each concurrent HTTP request that passes through three processes', async () => {
   const port = await web.call('listen')
   const traceIds = Array.from({ length: ORDERS }, () => randomBytes(16).toString('hex'))
   const request = async (traceId, order) => {
@@ -111,7 +111,7 @@ it("the OpenTelemetry instrumentation continues a request's trace in the produce
   )
 })
 
-it('a trace continues in another process with Sentry as the OpenTelemetry SDK', async () => {
+it('a trace continues in another process when Sentry is the OpenTelemetry SDK', async () => {
   const installed = await installNpm('sentry', '@sentry/node@11', '@opentelemetry/api@1.9')
   const project = await createProject(installed, ['@sentry', '@opentelemetry'])
   const start = (name) => startProgram(join(project, 'sentry.mjs'), { cwd: project, args: [name] })

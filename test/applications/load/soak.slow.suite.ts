@@ -8,7 +8,7 @@ const MINUTES = Number(process.env.SOAK_MINUTES ?? 9)
 const NOISE_BYTES = 2 ** 20
 const NOISE_DESCRIPTORS = 2
 
-it(`a process's memory does not grow over ${MINUTES} minutes in which new names keep appearing and a process is replaced every minute`, {
+it(`memory usage does not grow in a ${MINUTES}-minute test that keeps using new names and replaces a process every minute`, {
   timeout: (2 * MINUTES + 10) * 60_000,
 }, async () => {
   const network = await createNetwork()

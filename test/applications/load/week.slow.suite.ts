@@ -2,7 +2,7 @@ import { it } from 'vitest'
 import { Aging, DAY_MS } from './age.ts'
 
 // This test needs about ten minutes of CPU time, and shares the processor with the other checks.
-it('no memory leaks during a simulated week in which new names keep appearing and a process crashes every six hours', {
+it('memory does not leak in a simulated week that keeps using new names and crashes a process every six hours', {
   timeout: 120 * 60_000,
 }, async () => {
   await using aging = await new Aging().start()

@@ -26,7 +26,7 @@ async function addToAll(cluster, count) {
 }
 
 it.each(['the peers', 'PostgreSQL'])(
-  '5,000 objects stay open and then move to another process, with leases on %s',
+  'with leases granted by %s, 5,000 objects stay open while in use, and move to another process when theirs stops',
   async (store) => {
     const network = await createNetwork()
     const url = store === 'PostgreSQL' ? (await startPostgres()).url : undefined
@@ -52,7 +52,7 @@ it.each(['the peers', 'PostgreSQL'])(
   },
 )
 
-it('large state that an object saves to a map on close is never lost, whichever process opens it next', async () => {
+it('when an object saves large state to a map as it closes, the next process to open it always finds that state', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(4))
   const [caller, ...homes] = await Promise.all(hosts.map((host) => startMember({ host })))

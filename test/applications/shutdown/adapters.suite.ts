@@ -12,7 +12,7 @@ const installed = all.filter((name) => adapters[name].needs === undefined)
 const others = all.filter((name) => !installed.includes(name)).map((name) => [name, [name]])
 
 it.each(variants(['every adapter whose host is installed', installed], ...others))(
-  'a process ends by itself after leave(), with %s',
+  'a process that uses %s exits by itself after leave()',
   async (title: string, names) => {
     const needs = adapters[title]?.needs
     const folder = needs && (await installNpm(`load-${title}`, needs, '--omit=optional'))

@@ -22,7 +22,7 @@ function projectWithHearsay(files: Record<string, string>, parent: string): stri
 const ending = (response: Response) => response.text().catch(() => 'broken off')
 
 it.each(variants(16, 15, 14))(
-  'Next.js %i finishes requests and after(), saves its objects, and then exits',
+  'on shutdown, Next.js %i finishes its requests and after() callbacks, saves its objects, and then exits',
   async (major) => {
     const react = major === 14 ? 18 : 19
     const packages = [`next@${major}`, `react@${react}`, `react-dom@${react}`]
@@ -87,7 +87,7 @@ describe.each(variants([12, 12], [11, 6]))('NestJS %i', (major, schedule) => {
     ['with', 'app.enableShutdownHooks()', 'SIGTERM'],
     ['without', '', 143],
   ])(
-    '%s enableShutdownHooks(), finishes running work on shutdown, and its clients recover',
+    'finishes running work on shutdown %s enableShutdownHooks(), and its clients recover',
     async (_, hooks, code) => {
       const own = ['common', 'core', 'platform-express', 'platform-socket.io', 'websockets']
       const nest = [...own.map((name) => `${name}@${major}`), `schedule@${schedule}`, 'throttler@6']

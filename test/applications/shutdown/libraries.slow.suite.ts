@@ -61,7 +61,7 @@ async function stopDuringJob(change: (program: string) => string, jobEnds = true
   return { code: await child.ended, output: child.output, exported: bodies.join() }
 }
 
-it("the shutdown guide's program finishes a graphile-worker job and exports its span", async () => {
+it('when it is stopped, the program in the shutdown guide finishes its graphile-worker job and exports the last span', async () => {
   const { code, output, exported } = await stopDuringJob((program) => program)
   expect(code).toBe(0)
   expect(output).toMatch(/job finished.*Completed task/s)
@@ -77,7 +77,7 @@ it('the shutdown lets graphile-worker finish its job when graphile-worker handle
   expect(output).toMatch(/job finished.*killing self via SIGTERM/s)
 })
 
-it("the shutdown warns when OpenTelemetry's usual SIGTERM listener exits during a job", async () => {
+it("the shutdown warns when OpenTelemetry's usual SIGTERM listener calls process.exit() while a job is running", async () => {
   const usual = "process.on('SIGTERM', () => sdk.shutdown().finally(() => process.exit(0)))"
   const { output } = await stopDuringJob((program) => `${program}\n${usual}`, false)
   expect(output).not.toContain('job finished')
@@ -100,7 +100,7 @@ it('the shutdown skips delayMs under tsx watch, but not under tsx', async () => 
 })
 
 it.each(['Bun', 'Deno'] as const)(
-  'the shutdown finishes sending a large response to a slow client on %s',
+  'on %s, the shutdown finishes sending a large response to a slow client',
   async (name) => {
     const { child, url } = await start({}, await commandOf(name), QUIET)
     const [response] = await once(get(`${url}/large`), 'response')

@@ -19,7 +19,7 @@ describe('another listener for the shutdown signal', () => {
     expect(child.output).toMatch(/cuts off the requests "GET \/slow".*another listener for SIGTERM/)
   })
 
-  it('finishes its work after our hooks, without a warning', async () => {
+  it("can finish its work after hearsay's shutdown hooks have run, and causes no warning", async () => {
     const { child, release, steps } = await start({ listener: 'flushes' })
     child.signal('SIGTERM')
     await child.event({ step: 'afterLeave' })

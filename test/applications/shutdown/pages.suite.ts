@@ -16,7 +16,7 @@ it.each([
   ['guides/health.md', '/ready'],
   ['adapters/caches.md', 'bentocache'],
   ['adapters/caches.md', 'cacheable'],
-])('the example in %s with %s answers every request during a deploy', async (page, having) => {
+])('the example in %s that uses %s answers every request during a deploy', async (page, having) => {
   const { balancer, deploy } = await startPair(blockOf(page, having))
   const statuses = []
   const clients = ['GET', 'GET', 'DELETE'].map((method) =>
@@ -34,7 +34,7 @@ it.each([
 })
 
 it.each(['ExpressStore', 'FastifyStore', 'RateLimiterHearsay'])(
-  'a client that %s has blocked stays blocked through a deploy',
+  'a client that is rate-limited by %s stays blocked during and after a deploy',
   async (having) => {
     const { balancer, deploy } = await startPair(blockOf('adapters/rate-limits.md', having))
     const statuses = []
@@ -55,64 +55,70 @@ it.each([
   ['as shown', asShown, 0],
   ['with a plain leave()', withPlainLeave, 0],
   ['without any shutdown code', unhandled, 143],
-])('Socket.IO %s: clients recover, and get each message once', async (_, change, code) => {
-  const program = change(blockOf('adapters/socket.io.md', 'createAdapter'))
-  const { stays, balancer, deploy } = await startPair(program)
-  const open = (port: number, transport: string) => {
-    const options = { transports: [transport], forceNew: true, reconnectionDelay: 200 }
-    const socket = io(`http://127.0.0.1:${port}`, options)
-    defer(() => socket.close())
-    socket.io.on('reconnect_attempt', () => {
-      Object.assign(socket.io, { uri: `http://127.0.0.1:${balancer.port}` })
-      Object.assign(socket.io.opts, { port: balancer.port })
-    })
-    const heard = []
-    socket.emit('join', 'room').on('message', (count) => heard.push(count))
-    return { socket, heard }
-  }
-  const clients = [open(balancer.port, 'websocket'), open(balancer.port, 'polling')]
-  const { socket: sender } = open(stays.port, 'websocket')
-  const stop = repeat((count) => sleep(5, sender.emit('message', 'room', count)))
-  await Promise.all(clients.map(({ heard }) => more(heard)))
-  await deploy(code)
-  await until('the clients are back', () => clients.every(({ socket }) => socket.connected))
-  const sent = await stop()
-  for (const { socket, heard } of clients) {
-    expect(socket.recovered).toBe(true)
-    await until('the last message', () => heard.at(-1) === sent - 1)
-    expect(heard).toEqual(range(sent).slice(heard[0]))
-  }
-})
+])(
+  'clients recover from a deploy and get each message once when the Socket.IO example runs %s',
+  async (_, change, code) => {
+    const program = change(blockOf('adapters/socket.io.md', 'createAdapter'))
+    const { stays, balancer, deploy } = await startPair(program)
+    const open = (port: number, transport: string) => {
+      const options = { transports: [transport], forceNew: true, reconnectionDelay: 200 }
+      const socket = io(`http://127.0.0.1:${port}`, options)
+      defer(() => socket.close())
+      socket.io.on('reconnect_attempt', () => {
+        Object.assign(socket.io, { uri: `http://127.0.0.1:${balancer.port}` })
+        Object.assign(socket.io.opts, { port: balancer.port })
+      })
+      const heard = []
+      socket.emit('join', 'room').on('message', (count) => heard.push(count))
+      return { socket, heard }
+    }
+    const clients = [open(balancer.port, 'websocket'), open(balancer.port, 'polling')]
+    const { socket: sender } = open(stays.port, 'websocket')
+    const stop = repeat((count) => sleep(5, sender.emit('message', 'room', count)))
+    await Promise.all(clients.map(({ heard }) => more(heard)))
+    await deploy(code)
+    await until('the clients are back', () => clients.every(({ socket }) => socket.connected))
+    const sent = await stop()
+    for (const { socket, heard } of clients) {
+      expect(socket.recovered).toBe(true)
+      await until('the last message', () => heard.at(-1) === sent - 1)
+      expect(heard).toEqual(range(sent).slice(heard[0]))
+    }
+  },
+)
 
 it.each([
   ['as shown', asShown],
   ['with a plain leave()', withPlainLeave],
-])('aedes %s: every acknowledged message reaches the other broker', async (_, change) => {
-  const { stays, old, deploy } = await startPair(change(blockOf('adapters/mqtt.md', 'Aedes')))
-  const open = async (port: number) => {
-    const client = await connectAsync(`mqtt://127.0.0.1:${port}`, { reconnectPeriod: 0 })
-    defer(() => client.end(true))
-    return client.on('error', () => undefined)
-  }
-  const [subscriber, publisher] = [await open(stays.port), await open(old.port)]
-  const got = new Set()
-  subscriber.on('message', (_topic, payload) => got.add(Number(payload)))
-  await subscriber.subscribeAsync('light', { qos: 1 })
-  await until('the brokers meet', () => publisher.publish('light', '-1') && got.has(-1))
-  const acknowledged = []
-  for (const lane of range(4)) {
-    repeat(async (count) => {
-      await publisher.publishAsync('light', `${4 * count + lane}`, { qos: 1 })
-      acknowledged.push(4 * count + lane)
-    })
-  }
-  await more(acknowledged, 100)
-  await deploy()
-  await expect.poll(() => acknowledged.filter((each) => !got.has(each))).toEqual([])
-})
+])(
+  'every acknowledged message reaches the other broker during a deploy when the aedes example runs %s',
+  async (_, change) => {
+    const { stays, old, deploy } = await startPair(change(blockOf('adapters/mqtt.md', 'Aedes')))
+    const open = async (port: number) => {
+      const client = await connectAsync(`mqtt://127.0.0.1:${port}`, { reconnectPeriod: 0 })
+      defer(() => client.end(true))
+      return client.on('error', () => undefined)
+    }
+    const [subscriber, publisher] = [await open(stays.port), await open(old.port)]
+    const got = new Set()
+    subscriber.on('message', (_topic, payload) => got.add(Number(payload)))
+    await subscriber.subscribeAsync('light', { qos: 1 })
+    await until('the brokers meet', () => publisher.publish('light', '-1') && got.has(-1))
+    const acknowledged = []
+    for (const lane of range(4)) {
+      repeat(async (count) => {
+        await publisher.publishAsync('light', `${4 * count + lane}`, { qos: 1 })
+        acknowledged.push(4 * count + lane)
+      })
+    }
+    await more(acknowledged, 100)
+    await deploy()
+    await expect.poll(() => acknowledged.filter((each) => !got.has(each))).toEqual([])
+  },
+)
 
 it.each(['hearsaySync', 'WebSocketServer'])(
-  "WebSockets with %s: a client is disconnected by a deploy, and receives the room's messages on the other server",
+  "in the WebSocket example that uses %s, a deploy disconnects a client, which then gets the room's messages from the other server",
   async (having) => {
     const { stays, balancer, deploy } = await startPair(blockOf('adapters/crossws.md', having))
     const heard = []

@@ -28,7 +28,7 @@ async function start(setup = {}) {
 
 const ending = (reading: Promise<string>) => reading.catch(() => 'broken off')
 
-it('the shutdown finishes requests, then disconnects every kind of client, and then leaves', async () => {
+it('the shutdown finishes running requests, then disconnects every kind of client, and then leaves the cluster', async () => {
   const { child, ports, url, steps, untilClosed } = await start()
   const upgrading = request(url, { headers: { connection: 'upgrade', upgrade: 'websocket' } }).end()
   const [, upgraded] = await once(upgrading, 'upgrade')
@@ -66,7 +66,7 @@ it('the shutdown finishes requests, then disconnects every kind of client, and t
   expect(child.output).not.toMatch(/cuts off|failed|Error/)
 })
 
-it('during delayMs a process keeps serving requests but reports that it is not ready, until a second signal ends the process', async () => {
+it('during delayMs, a process reports that it is not ready but keeps serving requests, and a second signal ends it', async () => {
   const { child, url } = await start({ delayMs: 600_000 })
   child.signal('SIGTERM')
   await child.event({ step: 'unready' })
@@ -105,7 +105,7 @@ it('the shutdown reports a hook that throws, continues, and exits with 1', async
   expect(steps().at(-1)).toBe('afterLeave ERR_CLOSED')
 })
 
-it('the shutdown completes, and warns once, if a timer still publishes on two topics after leaving', async () => {
+it('the shutdown completes with a single warning when a timer keeps publishing on two topics after the process has left the cluster', async () => {
   const { child, steps } = await start({ hook: 'publishes' })
   expect(await child.stop()).toBe(0)
   expect(child.output.match(/nothing can be published.*/g)).toEqual([

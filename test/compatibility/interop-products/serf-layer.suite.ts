@@ -173,7 +173,7 @@ for (const [release, path] of variants([SERF_RELEASE, newestSerf], ['Debian', de
     })
   })
 
-  test('the Go agent replays the user events in our state, and wins a name conflict because our member votes for it', async (cluster) => {
+  test("the Go agent replays earlier user events when it joins a Node member, and wins a name conflict with that member's vote", async (cluster) => {
     cluster.expectLine(/conflict/i)
     const ours = await Serf.create({ name: 'ours', bind: loopback })
     defer(() => ours.shutdown())

@@ -91,7 +91,7 @@ test('with serverName, certificates are checked against that name instead of the
 })
 
 for (const encoding of ['utf8', 'utf16le']) {
-  test(`the TLS transport reads PEM files in ${encoding} with byte order marks, also concatenated ones`, async () => {
+  test(`the TLS transport reads ${encoding} PEM files that have byte order marks, even if several files were concatenated`, async () => {
     const saved = (name, ...sources) => {
       const texts = sources.map((file) => `\uFEFF${readFileSync(file, 'utf8')}`)
       const path = join(folder, `${encoding}-${name}.pem`)

@@ -59,7 +59,7 @@ async function expectAgreement(members, total) {
   await eventually('the same total and owners everywhere', check, 90_000)
 }
 
-it("Node and Go members agree on a counter and on the guide's hash ring through restarts at new addresses", async () => {
+it("Node and Go members still agree on a counter and on the guide's hash ring after some of them restart at new addresses", async () => {
   const seed = await start('go', 'go-1')
   const stays = await start('node', 'node-1', seed.address)
   const startOthers = () =>

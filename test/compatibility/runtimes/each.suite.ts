@@ -19,7 +19,7 @@ describe.for(RUNTIMES)('on %s', (runtime) => {
   })
 
   const isNode = runtime.startsWith('Node')
-  it(`the async context of the request that loads hearsay is ${isNode ? 'forgotten' : 'kept, as the manual says'}`, async () => {
+  it(`when hearsay is loaded inside a request, it ${isNode ? 'drops the async context of that request' : 'keeps the async context of that request, as the manual says'}`, async () => {
     const seen = JSON.parse(await runFixture('context.mjs', 'late'))
     expect(seen).toEqual(contexts(isNode ? null : 'first'))
   })

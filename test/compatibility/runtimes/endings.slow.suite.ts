@@ -24,7 +24,7 @@ describe('on Deno', () => {
     ['after, removed', 143],
     ['never', 143],
   ])(
-    'SIGTERM gives the expected exit code depending on when a Deno signal listener was added relative to joining (%s: code %i)',
+    'the exit code after SIGTERM depends on whether the application has a Deno signal listener (added before or after joining: %s, code: %i)',
     async ([LISTENING, code]) => {
       const { goes, verdict } = await pair({ LISTENING })
       expect([await goes.stop(), await verdict()]).toEqual([code, 'leave'])
@@ -32,7 +32,7 @@ describe('on Deno', () => {
   )
 
   it.for(['Deno.exit', 'an uncaught error', 'an unhandled rejection'])(
-    "%s makes the process leave, and runs the features' exit hooks",
+    "%s makes the process leave the cluster and run hearsay's exit hooks",
     async (how) => {
       const { goes, verdict } = await pair()
       await goes.call('openObjects')
@@ -49,7 +49,7 @@ describe('on Deno', () => {
   })
 })
 
-it('on Bun, packets to crashed members do not cause the loss of packets to a healthy member', async () => {
+it('on Bun, a healthy member receives its packets even when other packets are sent to crashed members', async () => {
   const [sender, crashed, healthy] = await Promise.all([
     Fixture.start('Bun', 'packets.mjs', 'sender'),
     Fixture.start('Node 20', 'packets.mjs', 'crashed'),

@@ -22,7 +22,7 @@ it('starting a cluster needs no locale data', async () => {
   for (const thread of [true, false]) expect((await start(thread)).localeCalls).toEqual([])
 })
 
-it('the worker starts where code generation from strings is disallowed', async () => {
+it('the worker thread starts even if code generation from strings is disallowed', async () => {
   await expect(start(true, '--disallow-code-generation-from-strings')).resolves.toBeDefined()
 })
 

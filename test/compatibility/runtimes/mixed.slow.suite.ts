@@ -81,7 +81,7 @@ it('every feature keeps working through a deploy that changes the JavaScript run
 })
 
 it.for(MIXED)(
-  'a message that %s publishes just before it exits reaches the other processes',
+  'when a process on %s publishes a message just before it exits, the other processes receive it',
   async (runtime) => {
     const network = await createNetwork()
     const replicas = await startAll(network.publish(network.hosts(3)))
@@ -98,7 +98,7 @@ it.for(MIXED)(
 )
 
 it.for(MIXED)(
-  'a lone survivor on %s notices at once that the other processes were killed',
+  'a process on %s notices at once when each of the other processes is killed',
   async (runtime) => {
     const network = await createNetwork()
     const hosts = network.publish(network.hosts(3))
@@ -117,7 +117,7 @@ it.for(MIXED)(
   },
 )
 
-it('Bun and Deno warn about a member of an earlier release that they cannot link with', async () => {
+it('processes on Bun and Deno warn when they cannot connect to a member that runs an earlier release', async () => {
   const checkout = await buildRelease(RELEASES['0.2'])
   const network = await createNetwork()
   const [oldHost, ...hosts] = network.publish(network.hosts(4))

@@ -14,7 +14,7 @@ it.for([
   ['Deno 2.8', 'with'],
   ['Bun 1.3', 'without'],
   ['Deno 2.5', 'without'],
-] as const)('two processes on %s communicate %s a key', async ([runtime, key]) => {
+] as const)('two processes on %s can communicate %s a gossip key', async ([runtime, key]) => {
   const env = { HEARSAY_LABEL: `older-${runtime}`, ...(key === 'with' && KEY) }
   const [one, two] = await Promise.all(
     ['one', 'two'].map((name) => Fixture.start(runtime, 'ending.mjs', name, { env })),
@@ -32,7 +32,7 @@ async function startWithKey(runtime: Runtime) {
   )
 }
 
-it('with a key, Bun 1.3 starts, and a warning names that version as the reason why links fail', async () => {
+it('when a gossip key is set, a process on Bun 1.3 starts, but warns that this Bun version cannot connect to peers', async () => {
   const [one] = await startWithKey('Bun 1.3')
   await one.printed('needs Bun 1.4.4 or later, and this is Bun 1.3.11')
   await expect
@@ -41,6 +41,6 @@ it('with a key, Bun 1.3 starts, and a warning names that version as the reason w
   expect(one.output).not.toContain('firewall')
 })
 
-it('with a key, Deno 2.5 fails to start, with an error that names the version', async () => {
+it('when a gossip key is set, a process on Deno 2.5 fails to start, and the error names the Deno version', async () => {
   await expect(startWithKey('Deno 2.5')).rejects.toThrow('needs Deno 2.8.0 or later')
 })

@@ -34,7 +34,7 @@ it.each([
   [20, 'today', LAST_RELEASE],
   [1, LAST_RELEASE, 'today'],
 ])(
-  'each message in a burst from %i senders that run %s reaches a member that runs %s exactly once',
+  'each message arrives exactly once when %i senders (release: %s) send a burst to one member (release: %s)',
   async (senders, from, to) => {
     const [sender, receiver] = [await start(from), await start(to)]
     await receiver.call('receive')

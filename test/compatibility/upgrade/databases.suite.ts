@@ -18,7 +18,7 @@ describe.each(chosen)('With $engine as the coordinator,', ({ file, start }) => {
   })
 
   it.each(releases)(
-    'the claims, jobs, leases, tokens and store identity that release %s wrote are kept by the current release',
+    'the current release keeps the claims, jobs, leases, tokens and store identity that release %s wrote',
     async (release) => {
       const checkout = await buildReader(release)
       const database = await newDatabase()

@@ -16,7 +16,7 @@ describe('the checker for rolling deploy tests', () => {
     expect(doubledClaims([claim('a', 'x'), claim('b', 'y'), claim('b', 'x')])).toHaveLength(1)
   })
 
-  it('finds a job that no process won, unless only leaving processes asked for it', () => {
+  it('finds a job that no process claimed, unless every process that tried was shutting down', () => {
     const event = (type, by) => ({ type, by, key: 'x' })
     expect(lostJobs([event('refused', 'a'), event('claimed', 'b')])).toEqual([])
     expect(lostJobs([event('stopping', 'a'), event('refused', 'a')])).toEqual([])
@@ -60,7 +60,7 @@ describe('the checker for rolling deploy tests', () => {
     [[1, 2], 1],
     [['gap', 1, 3], 1],
     [[1, 2, 'gap', 2, 3], 1],
-  ])('given that three messages were delivered as %j, finds %i faults', (heard, faults) => {
+  ])('when messages 1 to 3 are delivered as %j, finds %i faults', (heard, faults) => {
     const history = [
       { by: 'a', type: 'started' },
       { by: 'a', type: 'subscribed' },

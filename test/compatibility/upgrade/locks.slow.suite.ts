@@ -11,7 +11,7 @@ function keepLocking(cluster) {
   })
 }
 
-it('a process that runs hearsay 0.2 eventually gets a lock for which newer processes are constantly waiting', async () => {
+it('a process that runs hearsay 0.2 eventually gets a lock, even if newer processes keep competing for it', async () => {
   const [network, checkout] = await Promise.all([createNetwork(), buildRelease(RELEASES['0.2'])])
   const all = []
   for (const from of [undefined, undefined, undefined, checkout]) {

@@ -39,7 +39,7 @@ describe.each(releases)('With data written by release %s,', (release) => {
     expect(record).toMatchObject({ id, isEstablished: true })
   }
 
-  it.concurrent('a data directory keeps its values, its gossip key and its peers', async () => {
+  it.concurrent('an agent loads its values, its gossip key and its peers from the data directory', async () => {
     const folder = temporaryFolder()
     cpSync(fixture('agent'), folder, { recursive: true })
     const keyring = ['--keyring-file', join(temporaryFolder(), 'keyring.json')]
@@ -50,7 +50,7 @@ describe.each(releases)('With data written by release %s,', (release) => {
     await expectKeys(agent)
   })
 
-  it.concurrent('an export file is imported', async () => {
+  it.concurrent('`kv import` accepts the export file', async () => {
     const agent = await startAgent()
     await run([...hearsayOf(), 'kv', 'import', fixture('keys.ndjson'), '--http', agent.http])
     await expectKeys(agent)

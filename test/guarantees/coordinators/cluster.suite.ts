@@ -101,7 +101,7 @@ it('an idle process with 100 singletons sends PostgreSQL at most one query a sec
   await expect.poll(secondsForLast12).toBeGreaterThanOrEqual(12)
 })
 
-it('a process that reaches PostgreSQL but no other process can still claim and run singletons', async () => {
+it('a process that is cut off from its peers can still win claims and run singletons if it can reach PostgreSQL', async () => {
   const app = { ...newApp(), HEARSAY_BOOTSTRAP_TIMEOUT_MS: '600000' }
   const web = await startReplica(1, app)
   const established = "SELECT FROM hearsay_leases WHERE app = $1 AND name = '\\store' AND token = 1"

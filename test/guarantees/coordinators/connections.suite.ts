@@ -39,7 +39,7 @@ async function setStandby(name: string) {
 }
 
 describe.each(ways)('the PostgreSQL coordinator, connected %s,', (way) => {
-  it('cancels abandoned commits while a synchronous standby is down, and reports that cause', async () => {
+  it('cancels the commits of aborted calls while a synchronous standby is down, and names the standby as the cause', async () => {
     const warn = vi.fn()
     const name = unique()
     const { leases, lease } = await holding(`${urlAt(ports[way])}?application_name=${name}`, warn)
@@ -84,7 +84,7 @@ describe.each(ways)('the PostgreSQL coordinator, connected %s,', (way) => {
     await expect.poll(waiting).toBe(0)
   })
 
-  it('sends a renewal at once, and accepts its answer after the event loop was blocked', async () => {
+  it('sends a lease renewal at once, and accepts the reply even if the event loop was blocked in the meantime', async () => {
     const { app, leases, lease } = await holding(`${urlAt(ports[way])}?query_timeout=1`)
     await expect.poll(() => sessions("application_name = 'hearsay' AND state = 'active'")).toBe(0)
     await sql(server.url, 'UPDATE hearsay_leases SET expires_at = now() WHERE app = $1', app)
@@ -101,7 +101,7 @@ describe.each(ways)('the PostgreSQL coordinator, connected %s,', (way) => {
     ['calls process.exit', 'process.exit()'],
     ['gets SIGTERM', 'process.kill(process.pid); setInterval(() => {}, 1000)'],
     ['throws', 'throw new Error()'],
-  ])('removes the member row of a script that %s', async (_, ending) => {
+  ])('removes a script from the members table when the script %s', async (_, ending) => {
     const app = unique()
     const program = `import { joinCluster } from 'hearsay'
       const cluster = await joinCluster({ logger: false })
@@ -151,7 +151,7 @@ it('the PostgreSQL coordinator does not crash pgbouncer when the server is slow 
   expect(await sql(url, 'SELECT 1 AS one')).toEqual([{ one: 1 }])
 })
 
-it('the PostgreSQL coordinator renews leases on its only connection while the database is at its connection limit, and reports that cause', async () => {
+it('the PostgreSQL coordinator keeps renewing leases when it is allowed only one connection, and reports the connection limit when it is allowed none', async () => {
   await sql(server.url, 'CREATE DATABASE shop OWNER limited')
   await sql(server.url, 'ALTER ROLE limited CONNECTION LIMIT 1')
   const { leases, lease } = await holding(urlAt(server.port, 'shop', `limited:${PASSWORD}`))

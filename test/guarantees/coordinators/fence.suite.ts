@@ -109,7 +109,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     expect([(await living.query('COMMIT')).command, warn.mock.calls]).toEqual(['COMMIT', []])
   })
 
-  it('stays open after its lease is released while its process is alive, unless it has long been unused and blocks another holder', async () => {
+  it('stays open after a live process releases its lease, and is terminated only once it has long been unused and blocks the next holder', async () => {
     const { app, begin, release, take, warn } = await holding({ hearsay: server.url })
     const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app, warn)
     const names = ['wanted', 'forgotten']
@@ -129,7 +129,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     expect(warn).toHaveBeenCalledTimes(2)
   })
 
-  it('is terminated with a warning long after its lease was released, unless it is in use or is fenced with another lease', async () => {
+  it('is terminated if it is still open long after its lease was released, and causes a warning, unless it is in use or has another lease', async () => {
     const { hold, begin, release, expireAt, ownWarn } = await holding({ hearsay: server.url })
     const [used, holder] = [await begin('used'), await begin('first')]
     await fence(holder, await hold('second'))
@@ -151,7 +151,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     )
   })
 
-  it("is left to the server's idle timeout long after its lease was released, if no process has permission to terminate it", async () => {
+  it("is ended by the server's idle timeout if its lease was released long ago and no process has permission to terminate it", async () => {
     const urls = { hearsay: await newRole(), application: await newRole() }
     const { begin, release, take, expireAt, ownWarn } = await holding(urls)
     const [recent, forgotten] = [await begin('recent'), await begin('forgotten')]
@@ -164,7 +164,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     expect(ownWarn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('"forgotten"'))
   })
 
-  it('is terminated after its lease is released if its heartbeats no longer arrive', async () => {
+  it('is terminated if its lease has been released and its heartbeats no longer reach the server', async () => {
     const { begin, release } = await holding({ hearsay: server.url })
     const client = await begin()
     await release()
@@ -196,7 +196,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     expect(logger.warn.mock.calls.join()).not.toContain('is still open')
   })
 
-  it('is reported but not terminated while a statement runs, or with `idleTimeoutMs: 0`', async () => {
+  it('causes a warning but is not terminated if a statement is running or `idleTimeoutMs` is 0', async () => {
     const { begin, take, expire, warn } = await holding({ hearsay: server.url })
     const blocker = await openClient(server.url)
     await blocker.query('SELECT pg_advisory_lock(1)')
@@ -275,7 +275,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     'EXECUTE ON FUNCTION pg_terminate_backend',
     'SELECT ON pg_stat_activity',
     'SELECT ON pg_locks',
-  ])("is left to the server's timeout in a database that has revoked %s", async (right) => {
+  ])("falls back to the server's idle timeout if the database has revoked %s", async (right) => {
     const owner = await newDatabaseAt(server.url)
     await sql(owner, `REVOKE ${right} FROM PUBLIC; GRANT CREATE ON SCHEMA public TO PUBLIC`)
     const url = (await newRole()).replace(/\w+$/, new URL(owner).pathname.slice(1))
@@ -330,7 +330,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     },
   )
 
-  it('gets no heartbeat after it has ended, or while a statement runs', async () => {
+  it('gets no heartbeats once it has ended or while one of its statements is running', async () => {
     const { begin } = await holding({ hearsay: server.url })
     const blocker = await openClient(server.url)
     defer(() => blocker.end())
@@ -357,7 +357,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     await running
   })
 
-  it('has no timeout in a process that was only passed the lease, since that process sends no heartbeats', async () => {
+  it('has no idle timeout if the lease came from another process, because only the lease holder sends heartbeats', async () => {
     const { leases } = await connect(postgres(server.url))
     const [{ token, resource }] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
     const client = await openClient(server.url)
@@ -368,7 +368,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
   })
 
   it.for([{}, { idleTimeoutMs: 3_000 }])(
-    'is terminated at the next lookup of the member list if its client has stopped reading results: %o',
+    'is terminated at the next member lookup if its lease has expired and its client has stopped reading results (options: %o)',
     async (options) => {
       const { app, begin, expire } = await holding({ hearsay: server.url })
       const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app)
@@ -400,7 +400,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     },
   )
 
-  it('is reported in a warning by a waiting process whose database role has no permission to terminate it', async () => {
+  it('causes a warning in the process that waits for its lease, if that process has no permission to terminate it', async () => {
     const { begin, take, expire, warn } = await holding({
       hearsay: server.url,
       next: await newRole(),
@@ -427,31 +427,34 @@ it.each([
   ['USING (false)', 'ERR_CONFIG', 'ERR_CONFIG', 'ERR_CONFIG'],
   ['FOR SELECT USING (true)', 'ERR_CONFIG', 'ERR_LEASE_LOST', 'ERR_CONFIG'],
   ['USING (true)', undefined, 'ERR_LEASE_LOST', 'ERR_LEASE_LOST'],
-])('fence() blames row-level security only if it hides the lease: %s', async (policy, ...codes) => {
-  const url = await newDatabaseAt(server.url)
-  const { leases, registry } = await connect(postgres(url, { leaseMs: 600_000 }))
-  await registry.read(never())
-  const [grant] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
-  await sql(
-    url,
-    `GRANT ALL ON hearsay_leases TO limited; ALTER TABLE hearsay_leases ENABLE ROW LEVEL SECURITY;
+])(
+  'the error from fence() mentions row-level security only if the policy hides the lease (policy: %s)',
+  async (policy, ...codes) => {
+    const url = await newDatabaseAt(server.url)
+    const { leases, registry } = await connect(postgres(url, { leaseMs: 600_000 }))
+    await registry.read(never())
+    const [grant] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+    await sql(
+      url,
+      `GRANT ALL ON hearsay_leases TO limited; ALTER TABLE hearsay_leases ENABLE ROW LEVEL SECURITY;
     CREATE POLICY tenants ON hearsay_leases ${policy}`,
-  )
-  const client = await openClient(url)
-  defer(() => client.end())
-  const tryFence = async () => {
-    await client.query('BEGIN; SET LOCAL ROLE limited')
-    const error = await fence(client, grant).catch((thrown) => thrown)
-    await client.query('ROLLBACK')
-    expect(/row-level security/.test(error)).toBe(error?.code === 'ERR_CONFIG')
-    return error?.code
-  }
-  const held = await tryFence()
-  await leases.release({ name: 'lock', holder: 'one', ...grant }, never())
-  const released = await tryFence()
-  await sql(url, "DELETE FROM hearsay_leases WHERE name = 'lock'")
-  expect([held, released, await tryFence()]).toEqual(codes)
-})
+    )
+    const client = await openClient(url)
+    defer(() => client.end())
+    const tryFence = async () => {
+      await client.query('BEGIN; SET LOCAL ROLE limited')
+      const error = await fence(client, grant).catch((thrown) => thrown)
+      await client.query('ROLLBACK')
+      expect(/row-level security/.test(error)).toBe(error?.code === 'ERR_CONFIG')
+      return error?.code
+    }
+    const held = await tryFence()
+    await leases.release({ name: 'lock', holder: 'one', ...grant }, never())
+    const released = await tryFence()
+    await sql(url, "DELETE FROM hearsay_leases WHERE name = 'lock'")
+    expect([held, released, await tryFence()]).toEqual(codes)
+  },
+)
 
 describe('fence() with postgres.js 3', () => {
   const open = async (name = 'postgres.js 3') =>
@@ -464,35 +467,38 @@ describe('fence() with postgres.js 3', () => {
     ['postgres.js 3', 'in an open savepoint'],
     ['postgres.js 3', 'in a new savepoint'],
     ['Drizzle on postgres.js 3', 'directly'],
-  ])('refuses a write after the connection was closed: %s, %s', async (name, way) => {
-    const { url, warn, pool, inTransaction, send, fence } = await open(name)
-    await sql(url, 'CREATE TABLE writes (late boolean)')
-    const reconnect = () =>
-      Promise.all(Array.from({ length: 10 }, () => send(pool, 'SELECT pg_sleep(0.1)')))
-    let closed: Promise<unknown>
-    const lose = () =>
-      sql(url, END_OTHERS)
-        .then(() => closed)
-        .then(reconnect)
-    const write = (tx) => send(tx, 'INSERT INTO writes VALUES (true)')
-    const outcome = await new Promise((resolve) => {
-      closed = inTransaction(async (tx) => {
-        await fence(tx)
-        const late =
-          way === 'in an open savepoint'
-            ? tx.savepoint((inner) => lose().then(() => write(inner)))
-            : lose().then(() => (way === 'directly' ? write(tx) : tx.savepoint(write)))
-        resolve(await late.catch((error) => error.cause ?? error))
-      }).catch(() => undefined)
-    })
-    expect(outcome).toMatchObject({ code: 'ERR_LEASE_LOST' })
-    // The connection still serves the pool and later transactions.
-    await reconnect()
-    await Promise.all(Array.from({ length: 10 }, () => inTransaction(fence)))
-    expect([await sql(url, 'SELECT FROM writes'), warn.mock.calls]).toEqual([[], []])
-  })
+  ])(
+    "rejects a write after the transaction's connection was closed (library: %s, write made %s)",
+    async (name, way) => {
+      const { url, warn, pool, inTransaction, send, fence } = await open(name)
+      await sql(url, 'CREATE TABLE writes (late boolean)')
+      const reconnect = () =>
+        Promise.all(Array.from({ length: 10 }, () => send(pool, 'SELECT pg_sleep(0.1)')))
+      let closed: Promise<unknown>
+      const lose = () =>
+        sql(url, END_OTHERS)
+          .then(() => closed)
+          .then(reconnect)
+      const write = (tx) => send(tx, 'INSERT INTO writes VALUES (true)')
+      const outcome = await new Promise((resolve) => {
+        closed = inTransaction(async (tx) => {
+          await fence(tx)
+          const late =
+            way === 'in an open savepoint'
+              ? tx.savepoint((inner) => lose().then(() => write(inner)))
+              : lose().then(() => (way === 'directly' ? write(tx) : tx.savepoint(write)))
+          resolve(await late.catch((error) => error.cause ?? error))
+        }).catch(() => undefined)
+      })
+      expect(outcome).toMatchObject({ code: 'ERR_LEASE_LOST' })
+      // The connection still serves the pool and later transactions.
+      await reconnect()
+      await Promise.all(Array.from({ length: 10 }, () => inTransaction(fence)))
+      expect([await sql(url, 'SELECT FROM writes'), warn.mock.calls]).toEqual([[], []])
+    },
+  )
 
-  it('warns once if a wrapper hides the transaction', async () => {
+  it("warns once if it is given a wrapper instead of the driver's own transaction", async () => {
     const { warn, inTransaction, fence } = await open()
     const wrapped = () => inTransaction((tx) => fence({ query: (text) => tx.unsafe(text) }))
     await wrapped().then(wrapped)

@@ -99,7 +99,7 @@ it('the Kubernetes coordinator waits for the Retry-After of an HTTP 429', async 
   expect(times[1] - times[0]).toBeGreaterThan(900)
 })
 
-it('the Kubernetes coordinator finds the Service of a pod, its gossip port, and pods that are not ready', async () => {
+it("the Kubernetes coordinator finds the Service that selects its pod, and lists that Service's pods with their gossip ports, even if they are not ready", async () => {
   const { discovery } = await connect(coordinator())
   await addSlice('other', ['192.0.2.9'])
   await expect(discovery.lookup(pod('192.0.2.1'))).rejects.toThrow('selects this pod (192.0.2.1)')
@@ -126,7 +126,7 @@ it('listing EndpointSlices reads all pages, and starts again after an HTTP 410',
 it.each([
   ['keeps a lease although API servers differ by 12 s', -12_000, false],
   ['takes a lease that ended a minute ago at the first attempt', -60_000, true],
-])('%s', async (_, shiftMs, isTaken) => {
+])('the Kubernetes coordinator %s', async (_, shiftMs, isTaken) => {
   const app = unique()
   const url = await proxy(() => false, shiftMs)
   const behind = await connect(coordinator({ url, leaseMs: 5_000 }), app)
@@ -135,7 +135,7 @@ it.each([
   expect((await leases.acquire(lock('two'), never()))[0] !== undefined).toBe(isTaken)
 })
 
-it('the Kubernetes coordinator keeps a Lease to which a controller adds a label, and then renews it with one request', async () => {
+it('the Kubernetes coordinator keeps holding a Lease after a controller adds a label to it, and later renewals take only one request', async () => {
   const requests: unknown[] = []
   const url = await proxy(
     ({ method, url = '' }) => url.includes('/leases/') && !requests.push(method) && 0,
@@ -158,7 +158,7 @@ it('the Kubernetes coordinator keeps a Lease to which a controller adds a label,
   expect(await objectOf()).toBeUndefined()
 })
 
-it("the Kubernetes coordinator keeps a Lease's owner reference and finalizer, and still frees it at once on release", async () => {
+it("the Kubernetes coordinator preserves a Lease's owner reference and finalizer, and the released Lease is still available at once", async () => {
   const app = unique()
   const { leases } = await connect(coordinator(), app)
   const lease = { ...lock('one')[0], token: 0n, ...(await leases.acquire(lock('one'), never()))[0] }
@@ -180,7 +180,7 @@ it("the Kubernetes coordinator keeps a Lease's owner reference and finalizer, an
   expect((await objectOf()).metadata).toMatchObject(added)
 })
 
-it('the Kubernetes coordinator keeps a separate store record for each namespace', async () => {
+it('the Kubernetes coordinator treats each namespace as a separate store with its own identity', async () => {
   await server.admin('POST', '/api/v1/namespaces', { metadata: { name: 'staging' } })
   const staging = { namespace: 'staging', tokenFile: server.write('admin', 'admin') }
   const all = await Promise.all([{}, {}, staging].map((each) => connect(coordinator(each), 'shop')))
@@ -206,7 +206,7 @@ it.each([
   ['without looking for others', 12, { join: [] }, []],
   ['while it looks for others', 13, {}, ['discovery-failed', 'joining']],
 ])(
-  'the Kubernetes coordinator grants claims to a Job that no Service selects, %s',
+  'a Kubernetes Job that no Service selects can win claims %s',
   async (_, number, cluster, codes) => {
     const app = unique()
     await (await connect(coordinator(), app)).registry?.setEstablished(true, never())

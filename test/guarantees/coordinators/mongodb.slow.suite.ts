@@ -56,7 +56,7 @@ it('the MongoDB coordinator follows a replica set of three to its new primary, a
   await expect(leases.acquire([job], never())).rejects.toThrow('unavailable')
 })
 
-it('the MongoDB coordinator grants leases on a standalone server, where fence() says that it needs a replica set', async () => {
+it('on a standalone server, the MongoDB coordinator grants leases, but fence() reports that it needs a replica set', async () => {
   const url = atPort(server.url, (await server.copy()).port)
   const { leases, lease, client } = await holding(url)
   expect(await leases.renew([lease], never())).toEqual([true])
@@ -178,7 +178,7 @@ it('concurrent MongoDB transactions that are fenced with the same lease all comm
 })
 
 it.each(['a lookup', 'the next holder'])(
-  'the MongoDB coordinator lets %s abort the fenced transaction of an expired lease, and no other transaction',
+  'when a MongoDB lease has expired, %s aborts the transaction that is fenced with it, and leaves other transactions alone',
   async (who) => {
     const actions = ['find', 'insert', 'update', 'remove', 'createIndex']
     const [url, app] = [await limitedUser(await server.newDatabase(), ...actions), unique()]
@@ -226,7 +226,7 @@ it.each(['a lookup', 'the next holder'])(
   },
 )
 
-it('the MongoDB coordinator uses four connections and a monitor, renews leases while claims are blocked, and leaves no operation running', async () => {
+it('the MongoDB coordinator uses at most five connections, renews leases while claims are blocked, and leaves no operation running after it closes', async () => {
   const [url, appName] = [await server.newDatabase(), unique()]
   const connection = await connect(mongodb(`${url}&appName=${appName}`, { leaseMs: 600_000 }))
   const [grant] = await connection.leases.acquire([job], never())

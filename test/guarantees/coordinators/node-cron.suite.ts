@@ -96,7 +96,7 @@ it.concurrent.for([
   },
 )
 
-it.concurrent('the node-cron adapter abandons an undecided claim before a background job stops waiting for the answer', async ({
+it.concurrent("the node-cron adapter gives up on an undecided claim before the background job's own wait times out", async ({
   expect,
 }) => {
   const { cluster, warnings } = await schedule('', { distributedLease: 600_000 }, cron, 2)
@@ -108,8 +108,11 @@ it.concurrent.for([
   ['done', ''],
   ['failed', 'throw new Error()'],
   ['lost', 'process.exit(1)'],
-])('the node-cron adapter records a background run as %s', async ([outcome, work], { expect }) => {
-  const { cluster } = await schedule(work)
-  const oldest = async () => (await cluster.overview()).jobs[0]?.runs.at(-1)?.outcome
-  await expect.poll(oldest).toBe(outcome)
-})
+])(
+  'the node-cron adapter records the outcome "%s" for a run of a background job',
+  async ([outcome, work], { expect }) => {
+    const { cluster } = await schedule(work)
+    const oldest = async () => (await cluster.overview()).jobs[0]?.runs.at(-1)?.outcome
+    await expect.poll(oldest).toBe(outcome)
+  },
+)

@@ -58,7 +58,7 @@ describe.each(ways)('the PostgreSQL coordinator, connected %s,', (way) => {
     ['serializable', undefined],
     ['serializable', 'jobs'],
   ])(
-    'lets 16 processes start at once on an empty database, under %s with the schema %s',
+    'lets 16 processes start at once on an empty database (isolation level: %s, schema: %s)',
     async (level, schema) => {
       const database = await newDatabase(`default_transaction_isolation = '${level}'`)
       const ids = new Set()
@@ -74,7 +74,7 @@ describe.each(ways)('the PostgreSQL coordinator, connected %s,', (way) => {
   )
 
   it.each([undefined, 'Our "jobs"'])(
-    'prints the SQL that a limited role needs for the schema %s',
+    'prints the SQL that an administrator must run when its role may not create the tables (schema: %s)',
     async (schema) => {
       const database = await newDatabase()
       await sql(url(database), 'REVOKE CREATE ON SCHEMA public FROM PUBLIC')
@@ -142,7 +142,7 @@ describe.each(ways)('the PostgreSQL coordinator, connected %s,', (way) => {
     await expect(fence(client, lease)).rejects.toThrow('needs an open transaction')
   })
 
-  it('sets a fillfactor on the lease table, unless it has one or is locked', async () => {
+  it('sets a fillfactor on the lease table, unless the table already has one or is locked', async () => {
     const database = await newDatabase()
     const [owner, warn] = [await openClient(urlAt(server.port, database)), vi.fn()]
     defer(() => owner.end())
@@ -202,7 +202,7 @@ it('the PostgreSQL coordinator gives each schema and each copy of a database an 
   for (const each of others) expect((await recordAt(each))?.id).not.toBe(record?.id)
 })
 
-it("the PostgreSQL coordinator warns about Prisma's schema parameter and about tables in another schema, without changing its own schema", async () => {
+it("the PostgreSQL coordinator stays in its schema but warns when the URL has Prisma's schema parameter or another schema has hearsay tables", async () => {
   const url = urlAt(server.port, await newDatabase())
   const warningsWith = async (query: string) => {
     const warn = vi.fn()
@@ -262,7 +262,7 @@ it.each([
   ['127.0.0.1', 'HEARSAY_KEY'],
   ['172.17.0.2', 'HEARSAY_ADVERTISE'],
 ])(
-  'the PostgreSQL coordinator warns once if a running process also registers %s',
+  'the PostgreSQL coordinator warns once when another running process registers the same address (%s)',
   async (host, setting) => {
     const [app, warn] = [unique(), vi.fn()]
     const { discovery: ours } = await connect(postgres(server.url), app, warn)
@@ -277,7 +277,7 @@ it.each([
   },
 )
 
-it('the PostgreSQL coordinator closes the connection of a login that has no password', async () => {
+it('the PostgreSQL coordinator closes its socket when the login fails because no password was given', async () => {
   const user = unique()
   await sql(server.url, `CREATE ROLE ${user} LOGIN PASSWORD '${PASSWORD}'`)
   const socket = new Socket()
@@ -324,7 +324,7 @@ it.each([
   [true, 'REVOKE SELECT ON pg_locks FROM PUBLIC'],
   [true, 'REVOKE EXECUTE ON FUNCTION pg_lock_status FROM PUBLIC'],
 ])(
-  'looking up members while no transaction is fenced scans the lease table only if pg_locks cannot be read (scans: %s, setup: %s)',
+  'when no transaction is fenced, a member lookup scans the lease table only if it cannot read pg_locks (scans: %s, setup: %s)',
   async (scans, setup) => {
     const database = await newDatabase()
     const url = urlAt(server.port, database)
@@ -344,7 +344,7 @@ it.each([
   },
 )
 
-it('the PostgreSQL coordinator warns of renewals that stay slow, and names the likely cause', async () => {
+it('the PostgreSQL coordinator warns when lease renewals stay slow, and names the likely cause', async () => {
   const [url, warn] = [urlAt(server.port, await newDatabase()), vi.fn()]
   const { leases } = await connect(postgres(url, { leaseMs: 1_000 }), unique(), warn)
   const lease = { name: 'lock', holder: 'one' }

@@ -39,9 +39,9 @@ async function start(url: string, app = 'shop') {
   }
 }
 
-describe("the PostgreSQL coordinator, behind a connection pooler that leaves another client's settings on the session,", () => {
+describe("when a connection pooler passes on another client's session settings, the PostgreSQL coordinator", () => {
   it.each(['SET search_path TO tenant', "SET search_path TO ''"])(
-    'uses the existing tables after %s',
+    'uses its existing tables although the other client ran %s',
     async (setting) => {
       const { pooled } = await newDatabase()
       const first = await start(pooled)
@@ -55,7 +55,7 @@ describe("the PostgreSQL coordinator, behind a connection pooler that leaves ano
     },
   )
 
-  it("creates the tables on the database's default search path, and warns that it ignored the session's", async () => {
+  it("creates its tables on the database's default search path, and warns that it ignored the session's search path", async () => {
     const { name, direct, pooled } = await newDatabase('CREATE SCHEMA own')
     await sql(direct, `ALTER DATABASE ${name} SET search_path TO own`)
     await sql(pooled, 'SET search_path TO tenant')
@@ -111,7 +111,7 @@ it('the PostgreSQL coordinator follows a search path in the URL, and refuses one
 })
 
 it.each(['is listed', 'holds a lease'])(
-  'the PostgreSQL coordinator warns of a process of the same application that %s in another schema',
+  'the PostgreSQL coordinator warns when a process of the same application %s in another schema',
   async (sign) => {
     const { direct } = await newDatabase()
     const [old, ended] = [await start(direct), await start(`${direct}?hearsay_schema=ended`)]

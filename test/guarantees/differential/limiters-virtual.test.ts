@@ -66,7 +66,7 @@ function keepStalling(world, replicas, seed: number) {
 }
 
 it.each(seeds)(
-  'limiter calls while one replica stalls leave the same count as on Redis (seed %i)',
+  'a limiter ends with the same count as on Redis when one replica stalls during the calls (seed %i)',
   async (seed) => {
     await using world = new Deployment(seed, 0.5)
     const replicas = await start(world, seed)
@@ -77,7 +77,7 @@ it.each(seeds)(
 )
 
 it.each(seeds)(
-  'limiter calls while every replica stalls leave the same count as on Redis (seed %i)',
+  'a limiter ends with the same count as on Redis when every replica stalls during the calls (seed %i)',
   async (seed) => {
     await using world = new Deployment(seed, 0.5)
     const replicas = await start(world, seed)

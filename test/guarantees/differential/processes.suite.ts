@@ -43,7 +43,7 @@ it('the generated pub/sub programs pass the checker on Redis', async () => {
   await expectRight(await Promise.all(starting), HEAVY_ACTS)
 })
 
-it('the generated pub/sub programs pass the checker on hearsay, on three hosts with a key', async () => {
+it('the generated pub/sub programs pass the checker when hearsay runs on three hosts with a gossip key', async () => {
   const network = await createNetwork()
   const starting = network
     .publish(network.hosts(PROCESSES))

@@ -13,7 +13,7 @@ async function startThree() {
   return members
 }
 
-it("a lock is released while another process is blocked, and that process sees the holder's map write when it takes the lock", async () => {
+it("a process sees the previous lock holder's map write when it takes the lock, even if it was blocked during the release", async () => {
   const [writer, , blocked] = await startThree()
   // It reads from a pipe, so that the block lasts until the release is done.
   const gate = `${temporaryFolder()}/gate`

@@ -76,7 +76,7 @@ slowIt('there is no early verdict until the last process of 0.4 has left', async
   expect(await crash(second, [third])).toBeLessThan(EARLY_MS)
 })
 
-it('a new process that a firewall briefly rejects does not run a claimed job again', async () => {
+it('a new process does not rerun a claimed job when a firewall briefly rejects its connections', async () => {
   const network = await createNetwork()
   const claim = (cluster) => cluster.claim('report', { ttlMs: 600_000 })
   const [host] = network.publish(network.hosts(1))

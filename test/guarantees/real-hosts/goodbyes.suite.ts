@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { createNetwork, startMember, temporaryFolder, until } from '../../support/index.ts'
 
 it.each(['intact', 'cut', 'reset'])(
-  "with %s links, the lock of a holder that exits passes to the next process after the holder's last write, and long before its lease expires",
+  "when a lock holder exits, the next process gets the lock only after the holder's last write, but long before the lease expires (connections: %s)",
   async (links) => {
     const network = await createNetwork()
     const hosts = network.publish(network.hosts(3))

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createNetwork, startAgent, startMember } from '../../support/index.ts'
 
-it('a process joins the one live member in a list that starts with 64 addresses that never answer', async () => {
+it('a process joins the only live member even if 64 unresponsive addresses come before it in the join list', async () => {
   const network = await createNetwork()
   const [seed, one, other, silent] = network.hosts(4)
   network.cut([silent], [one, other])

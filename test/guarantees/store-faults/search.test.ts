@@ -40,7 +40,7 @@ it.for([
 )
 
 it.for(Object.entries(EXCUSED))(
-  'the checker accepts the predefined faults that trigger the known limitation "%s", and reports that limitation',
+  'the checker reports the known limitation "%s", and no violation, for the faults that are known to trigger it',
   async ([excuse, plan]) => {
     const { excuses, violations } = await runPlan(plan, pinnedBuilds)
     expect(violations).toEqual([])
@@ -55,7 +55,7 @@ it.for(Object.entries(GUARDED))(
   },
 )
 
-it('the checker finds that a deleted key comes back through a new member with release 0.7, but not with the current release', async () => {
+it('the checker finds that a new member brings back a deleted key in release 0.7, but not in the current release', async () => {
   const { violations } = await runPlan(STALE_COPY.release, pinnedBuilds)
   expect(violations.at(0)?.kind).toBe('returned')
   expect((await runPlan(STALE_COPY.today, pinnedBuilds)).violations).toEqual([])

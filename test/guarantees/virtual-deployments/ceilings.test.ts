@@ -68,7 +68,7 @@ it.each(Object.entries(usualExcuses))(
   },
 )
 
-it('a test run in which every process wins every claim fails for having too many tolerated violations, even if the checker tolerates each one', async () => {
+it('a test run fails when every process wins every claim, because the tolerated violations add up to more than their limit', async () => {
   const { start } = Fleet.prototype
   vi.spyOn(Fleet.prototype, 'start').mockImplementation(function (...given) {
     const replica = start.apply(this, given)

@@ -95,7 +95,7 @@ describe('randomly generated deployment simulations', () => {
     expect(violations.map((text) => text.split(':')[0]).sort()).toEqual(expected.sort())
   })
 
-  it('fail when a claim takes long without a fault', async () => {
+  it('fail when a claim is slow although no fault was injected', async () => {
     const { claim } = PeerStore.prototype
     vi.spyOn(PeerStore.prototype, 'claim').mockImplementation(async function (...given) {
       await sleep(this.node.clock, 2_500)
@@ -169,7 +169,7 @@ describe('randomly generated deployment simulations', () => {
   })
 })
 
-describe('a kind of tolerated violation that no sampled seed produces', () => {
+describe('a tolerated violation that is too rare for the sampled seeds', () => {
   const pinned = {
     leaseLostAfterDrain: {
       seed: 1,
@@ -203,7 +203,7 @@ describe('a kind of tolerated violation that no sampled seed produces', () => {
   const isRare = (name: string) => samples.every(({ excuses }) => !excuses[name]?.seeds)
 
   it.each(Object.keys(EXCUSES).filter(isRare))(
-    '(%s) is produced by a fixed test plan',
+    'is triggered by a fixed test plan (%s)',
     async (name) => {
       expect(pinned).toHaveProperty(name)
       const { seed, ...situation } = pinned[name]
@@ -250,7 +250,7 @@ describe('the seeds that CI runs detect a reintroduced bug in which', {
     expect(await finds(/holds the singleton with/, (each) => hasOnly(each, 'isolation'))).toBe(true)
   })
 
-  it('a process stays unhealthy for a minute because of a recovery', async () => {
+  it('a process stays unhealthy for a minute after a lease recovery', async () => {
     const { conclude } = Proposer.prototype
     vi.spyOn(Proposer.prototype, 'conclude').mockImplementation(function (proposal) {
       const outcome = conclude.call(this, proposal)

@@ -50,9 +50,9 @@ async function remove(how: 'stop first' | 'overlap' | 'overlap in an outage' | '
   return { fleet, start, old, voter, judge, setMark }
 }
 
-describe("the checker's exception that tolerates two winners after a deploy removed the coordinator without recording that in its database", () => {
+describe('when a deploy removes the coordinator, the checker', () => {
   it.each(['stop first', 'overlap in an outage'])(
-    'applies to a new process if the kind of removal was "%s"',
+    'tolerates a new process as a second winner if the database has no record of the removal (scenario: %s)',
     async (how) => {
       const { fleet, start, voter, judge } = await remove(how)
       fleet.world.partition([voter.process])
@@ -63,26 +63,26 @@ describe("the checker's exception that tolerates two winners after a deploy remo
   )
 
   it.each(['overlap', 'never used'])(
-    'does not apply to a new process if the kind of removal was "%s"',
+    'does not tolerate a new process as a second winner in the scenario "%s"',
     async (how) => {
       const { start, voter, judge } = await remove(how)
       expect(judge(await start(true, 0), voter)).toEqual(NONE)
     },
   )
 
-  it('does not apply if a process met a peer without the coordinator, but silently left the database marked as in use', async () => {
+  it('does not tolerate two winners if a process noticed the removal but silently left the database marked as in use', async () => {
     const { start, voter, judge, setMark } = await remove('overlap')
     setMark(true)
     expect(judge(await start(true, 0), voter)).toEqual(NONE)
   })
 
-  it('does not apply if the coordinator is added again with an empty database', async () => {
+  it('does not tolerate two winners if the coordinator is added again with an empty database', async () => {
     const { start, voter, judge, setMark } = await remove('stop first')
     setMark(false)
     expect(judge(await start(true, 0), voter)).toEqual(NONE)
   })
 
-  it('does not apply to any other pair of processes', async () => {
+  it('tolerates two winners only if one is a new process with the coordinator and the other runs without it', async () => {
     const { start, old, voter, judge } = await remove('stop first')
     const otherVoter = await start(false)
     const [one, other] = [await start(true, 0), await start(true, 0)]
@@ -91,7 +91,7 @@ describe("the checker's exception that tolerates two winners after a deploy remo
     expect(judge(otherVoter, voter)).toEqual(NONE)
   })
 
-  it('stops applying to claims once the new process meets a peer without the coordinator, and to leases one lease duration later', async () => {
+  it('stops tolerating two claim winners once the new process meets a peer that has no coordinator, and two lease holders one lease duration later', async () => {
     const { fleet, start, voter, judge } = await remove('stop first')
     const newcomer = await start(true, 3_000)
     expect(judge(newcomer, voter)).toEqual(NONE)

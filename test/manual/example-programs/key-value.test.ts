@@ -57,7 +57,7 @@ describe('the key/value example', () => {
     expect(warn).toHaveBeenCalledTimes(3)
   })
 
-  it('takes an unencoded key, and refuses a large value and a bad path', {
+  it('accepts a key that is not percent-encoded, and rejects an oversized value and an invalid path', {
     tags: 'slow',
     timeout: 120_000,
   }, async () => {

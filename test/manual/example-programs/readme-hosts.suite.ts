@@ -24,7 +24,7 @@ async function deploy(readme, count) {
 describe("the program in the store's README", () => {
   const readme = 'packages/kv/README.md'
 
-  it('replicates through the three ports, and keeps its keys through restarts', async () => {
+  it('replicates when a firewall opens only its three ports, and keeps its keys across restarts', async () => {
     const { hosts, start } = await deploy(readme, 3)
     for (const host of hosts) {
       host.drop('tcp flags & (syn | ack) == syn tcp dport != { 7946, 8946 }')
@@ -70,7 +70,7 @@ describe("the program in the store's README", () => {
 })
 
 describe("the program for several hosts in the library's README", () => {
-  it('finds the other host, and warns of a host with another key', async () => {
+  it('finds the other host, and warns when a host uses a different gossip key', async () => {
     const { hosts, start } = await deploy('packages/memberlist/README.md', 3)
     const [one] = [start(hosts[0]), start(hosts[1])]
     await one.printed(`is at ${hosts[1].address}`)

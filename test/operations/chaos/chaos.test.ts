@@ -48,7 +48,7 @@ function complaining(found: Evidence): string[] {
 }
 
 describe('The checkers of the chaos suite', () => {
-  it('report nothing if the replicas have the latest write, or lack a key that was deleted last', () => {
+  it('report nothing if the replicas reflect the latest write or delete of a key', () => {
     expect(complaining(evidence(told({}, {}), [2]))).toEqual([])
     expect(complaining(evidence(told({}, { isDelete: true }), []))).toEqual([])
   })
@@ -78,7 +78,7 @@ describe('The checkers of the chaos suite', () => {
     expect([...line.holders]).toEqual(['n1', 'n3'])
   })
 
-  it('report a missing write that came after a delete, but not if the delete may have come later', () => {
+  it('report a lost write if it followed a delete, but not if the delete may have happened after it', () => {
     expect(complaining(evidence(told({ isDelete: true }, {}), []))).toEqual(['nothing lost'])
     expect(complaining(evidence(told({}, { isDelete: true, status: 0 }), []))).toEqual([])
     expect(complaining(evidence(told({}, { isDelete: true, status: 404 }), []))).toEqual([
@@ -139,7 +139,7 @@ describe('The checkers of the chaos suite', () => {
 describe('The cluster that is chosen for a chaos round', () => {
   const shapes = Array.from({ length: 200 }, (_, seed) => drawShape(seed))
 
-  it('cycles through two, three and five members, and has every configuration for some seed', () => {
+  it('cycles through two, three and five members, and covers every configuration across the seeds', () => {
     expect(shapes.slice(0, 3).map(({ size }) => size)).toEqual([2, 3, 5])
     expect(new Set(shapes)).toEqual(new Set([LARGE, ...smallShapes]))
   })
@@ -153,7 +153,7 @@ describe('The fault plan of a chaos round', () => {
     expect(plans.map((_, seed) => drawPlan(seed, names, faultNames))).toEqual(plans)
   })
 
-  it("includes every kind of fault for some seed, and never has two simultaneous faults on one member's disk", () => {
+  it("covers every kind of fault across the seeds, and never has two simultaneous faults on one member's disk", () => {
     expect(new Set(plans.flat().map(({ fault }) => fault))).toEqual(new Set(faultNames))
     const ofDisk = new Set(['wipe', 'rollback', 'copies', 'full', 'kill', 'move'])
     for (const plan of plans) {

@@ -64,7 +64,7 @@ it.each([
   },
 )
 
-it('`kv watch` shows a write that was made while its agent restarted, even if it had received no event before', async () => {
+it("`kv watch` shows a write that was made during its agent's restart, even if the command had not yet received any event", async () => {
   const other = await startAgent(['--name', 'other'])
   const flags = ['--name', 'watched', '--join', other.gossip]
   const agent = await startAgent(flags)
@@ -78,7 +78,7 @@ it('`kv watch` shows a write that was made while its agent restarted, even if it
   expect(command.events).toMatchObject([{ type: 'reset' }, { type: 'put', last: true }])
 })
 
-it('`kv watch` misses no write when its agent runs the previous release, even if it has received no event yet', async () => {
+it('`kv watch` misses no write when it is disconnected before its first event from an agent of the previous release', async () => {
   const agent = await startAgent([], { hearsay: await lastRelease() })
   const { command, proxy } = await follow(agent, ['kv', 'watch'])
   await proxy.interruptDuring(() => put(agent, 'a'))

@@ -39,7 +39,7 @@ listen agents
   await balancer.printed(/failed.* code: 503/)
 })
 
-it('curl stores and reads text that it does not percent-encode, on one connection', async () => {
+it('curl can store and read non-ASCII text over one connection without percent-encoding it', async () => {
   const curl = await installDebian('curl')
   const { url } = await startAgent()
   const urls = [`${url}/add?key=问候&val=你好`, `${url}/get?key=问候`, `${url}/v1/kv/问候`]

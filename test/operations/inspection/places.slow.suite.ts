@@ -18,7 +18,7 @@ import { holdImport, shellOn } from './shell.ts'
 
 const locksAt = (place) => shellOn(place)('locks', '-o', 'ndjson')
 
-it('the inspection commands find a local application from its folder, without environment variables', async () => {
+it('the inspection commands need no environment variables to find a local application when they run in its folder', async () => {
   const cwd = temporaryFolder()
   writeFileSync(join(cwd, 'package.json'), '{ "name": "shop" }')
   const place = { cwd, env: { TMPDIR: temporaryFolder() } }

@@ -110,7 +110,7 @@ it('an agent on a copied data directory stays out of the cluster, also after it 
   expect((await kv(joined, 'export', file)).exitCode).toBe(0)
 })
 
-it('after all agents crash and only one is restarted, an export from it explains how to make exports work again', async () => {
+it('when all agents crash and only one restarts, `kv export` fails with instructions that fix the problem', async () => {
   const disk = ['--data-dir', temporaryFolder()]
   const a = await startAgent(['--name', 'a'])
   const b = await startAgent([...disk, '--join', a.gossip])
@@ -127,7 +127,7 @@ it('after all agents crash and only one is restarted, an export from it explains
   expect(after).toEqual({ exitCode: 0, stderr: expect.stringContaining('Exported 1 key') })
 })
 
-it('an export works on the restarted agent that was the last to stop, but not on one that left the cluster earlier', async () => {
+it('`kv export` works after a restart on the agent that stopped last, but fails on an agent that stopped earlier', async () => {
   const [last, earlier] = [0, 1].map(() => ['--data-dir', temporaryFolder()])
   const a = await startAgent(last)
   const b = await startAgent([...earlier, '--join', a.gossip])

@@ -59,7 +59,7 @@ it.for([
   [3, 'on disk', readKey],
   [2, 'in memory', readAsInGo],
 ])(
-  '%i agents that store keys %s lose no write during a rolling restart while clients use them round-robin',
+  'a rolling restart loses no write when clients send round-robin requests to %i agents that store keys %s',
   async ([size, where, read]) => {
     const addresses = Array.from({ length: size }, (_, index) => `127.0.0.1:${7_950 + index}`)
     const disks = addresses.map(() =>
@@ -98,7 +98,7 @@ it.for([
 )
 
 // This wire has no order, so each key is written once.
-it('an agent and a Go member both have every key that either has accepted', async () => {
+it('an agent and a Go member both end up with every key that was written to either of them', async () => {
   const agent = await startAgent(['--kv', 'go-example'], { hearsay })
   const go = new Process([await build('example'), '-name=go', `-members=${agent.gossip}`])
   await go.printed(/^http /)

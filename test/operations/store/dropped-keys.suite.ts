@@ -54,7 +54,7 @@ async function countOf(agent) {
   return Number(/^hearsay_kv_keys\S* (\d+)/m.exec(metrics)[1])
 }
 
-it('keys that an agent dropped are restored on every agent by importing the file named in its log, even after that agent was killed', async () => {
+it('when an agent drops keys, importing the file named in its log restores them on every agent, even after that agent was killed', async () => {
   const [stayed, away] = [temporaryFolder(), temporaryFolder()]
   await storeOldData(stayed, away)
   const first = await startAgent(['--name', 'stayed', '--data-dir', stayed])

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { hearsayOf, Process, startAgent } from '../../support/index.ts'
 
-it('a new agent says that keys may be missing until a hanging peer has answered', async () => {
+it('while a new agent waits for an unresponsive peer, it reports that keys may be missing', async () => {
   const holder = await startAgent()
   await holder.fetch('/v1/kv/config', { method: 'PUT', body: 'real' })
   holder.signal('SIGSTOP')

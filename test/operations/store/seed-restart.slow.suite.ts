@@ -5,7 +5,7 @@ const read = (cluster) => cluster.map('m').get('k')
 const claim = (cluster) => cluster.claim('job', { ttlMs: 3_600_000, timeoutMs: 60_000 })
 
 it.for(['SIGTERM', 'SIGKILL'] as const)(
-  'two processes keep their maps and claims through a rolling restart in which the seed gets %s',
+  'two processes keep their maps and claims through a rolling restart that stops the seed process with %s',
   async (signal) => {
     const [first, second] = (await createNetwork()).hosts(2)
     const start = async (host) => {

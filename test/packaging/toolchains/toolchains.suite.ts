@@ -79,7 +79,7 @@ describe('a process', () => {
     ['exits at once', 1],
     ['leaves first', 0],
   ] as const)(
-    'whose close-with-grace handler %s either hands over its limiter counts or warns that they are lost',
+    'either hands over its rate limit counts or warns that they are lost when its close-with-grace handler %s',
     async ([how, warnings]) => {
       const [old, young] = [1, 2].map(() => start(how, 'shutdown.js', how))
       await Promise.all([old, young].map((each) => each.printed('ready')))
@@ -106,7 +106,7 @@ describe('a process', () => {
     expect(program.events).toMatchObject([{ keys: 36_700, evicted: 500_000 - 36_700 }])
   })
 
-  it('warns if a second thread joins', async () => {
+  it('warns if a second thread also joins the cluster', async () => {
     await start('threads', 'threads.js').printed('Another thread of this process')
   })
 

@@ -10,7 +10,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-it('Lag reports a blocked event loop from the moment the block ends until its timer next fires on time', () => {
+it('Lag reports how long the event loop was blocked, and returns to zero once its timer fires on time again', () => {
   const lag = new Lag(fakeClock)
   vi.advanceTimersByTime(1_000)
   expect(lag.ms).toBe(0)

@@ -9,7 +9,7 @@ import { MemberHost } from '../../src/runtime/member/host.ts'
 import { deploy } from '../leases/support.ts'
 import { fakeClock } from '../support/fake-clock.ts'
 
-it('a member that has begun to leave while its main thread was stuck ignores a late heartbeat from that thread', async () => {
+it('a member ignores a late heartbeat from its stalled main thread if it has already begun to leave', async () => {
   const { world, all } = await deploy(1)
   const host = new MemberHost(() => undefined, true, undefined, all[0].runtime.hostEnvironment())
   const request = { name: 'late', hosts: ['0.0.0.0'], otherThan: [], label: 'other', keys: [] }
@@ -24,7 +24,7 @@ it('a member that has begun to leave while its main thread was stuck ignores a l
 it.each([
   ['exits with unfinished work', { type: 'leave', bye: { to: [], isExiting: true } }],
   ['has no more time to leave', { type: 'give-up' }],
-])('a member that %s closes UDP, and keeps TCP open', async (_how, last) => {
+])('when a member %s, it closes its UDP socket but keeps its TCP port open', async (_how, last) => {
   const messages = []
   const host = new MemberHost((message) => messages.push(message), false)
   const request = { hosts: ['127.0.0.1'], port: 0, otherThan: [], label: 'exit', keys: [] }
@@ -41,7 +41,7 @@ it.each([
   tcp.destroy()
 })
 
-it('the start error suggests HEARSAY_BIND if the member binds all interfaces but only loopback exists', async () => {
+it('the startup error suggests HEARSAY_BIND when the member binds to all interfaces and the machine has only loopback', async () => {
   const interfaces = vi.spyOn(os, 'networkInterfaces')
   interfaces.mockReturnValue({ lo: [{ address: '127.0.0.1', internal: true }] })
   syncBuiltinESMExports()
@@ -62,7 +62,7 @@ it.each([
   ['a registry', 'is not', true],
   ['a join address', 'is', false],
 ])(
-  'when a new process starts on a local port that %s listed earlier, it %s joined automatically',
+  'when a member knows a local port from %s, a new process that reuses the port %s joined automatically',
   { tags: 'slow' },
   async (_by, _is, hasRegistry) => {
     const { world, all } = await deploy(1)

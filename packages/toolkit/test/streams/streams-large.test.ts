@@ -30,7 +30,7 @@ async function join(...heapsMib: number[]) {
 }
 
 describe('a large stream', () => {
-  it('delivers chunks of the maximum size, even next to other chunks, an error or heavy escaping', async () => {
+  it('delivers chunks of the maximum size, even if they need heavy escaping or are sent along with other chunks or an error', async () => {
     const { all } = await join(4_096, 4_096)
     const { chunkBytes } = streamLimits
     const quotes = '"'.repeat(chunkBytes / 2 - 2)
@@ -51,7 +51,7 @@ describe('a large stream', () => {
     ['more than a sixteenth of the heap', 256, Array(4).fill(5 * MIB), 3],
     ['more than 8 MiB in a small heap', 96, Array(9).fill(1_000_000), 8],
   ])(
-    'ends with ERR_TOO_LARGE on %s, and leaves room for other streams',
+    'ends with ERR_TOO_LARGE when its producer yields %s, and leaves room for other streams',
     async (_, heapMib, sizes, count) => {
       const { all } = await join(heapMib)
       await answers(all[0]).start('chat', () => sizes.map((size) => new Uint8Array(size)))
@@ -74,7 +74,7 @@ describe('a large stream', () => {
     [2, 4],
     [7, 1],
   ])(
-    'limits the readers that hold a %i MiB chunk at once to the %i that fit into memory',
+    'with a %i MiB chunk admits only as many concurrent readers as fit into memory (%i)',
     async (mib, count) => {
       const { all } = await join(128)
       await answers(all[0]).start('chat', () => [new Uint8Array(mib * MIB), 'x'])
@@ -90,7 +90,7 @@ describe('a large stream', () => {
     },
   )
 
-  it('is handed over to another process after the small streams, so that it cannot use up the time that they need', async () => {
+  it('is handed over to another process only after the small streams, so that it cannot delay their handover', async () => {
     const { world, all } = await join(8_192, 8_192)
     all[1].node.requests.handle(COPY, anything, () => new Promise(() => undefined))
     for (let id = 0; id < 32; id++) await answers(all[0]).start(`${id}`, () => large)
@@ -119,7 +119,7 @@ describe('a large stream', () => {
     expect(all[0].warnings).toEqual([expect.stringContaining('no other process took them')])
   })
 
-  it('leaves no memory in use in the receiving process if its own process crashes during the handover', async () => {
+  it('frees its memory in the receiving process if the sending process crashes during a handover', async () => {
     const { world, all } = await join(4_096, 4_096)
     await answers(all[0]).start('chat', () => large)
     void all[0].stop()
@@ -169,7 +169,7 @@ describe('slow readers of a stream', () => {
     expect(Math.ceil(heldBytes() / MIB)).toBe(1)
   })
 
-  it('are refused when their copies of a chunk fill the memory budget, unlike fast readers', async () => {
+  it('get ERR_OVERLOAD when their copies of a chunk fill the memory budget, while the same number of fast readers succeed', async () => {
     const { all, readers } = await setUp(['x'.repeat(100_000), 'y'], 300)
     const quick = await Promise.all(readers.map(() => lengths(all[1])))
     expect(quick).toEqual(Array(300).fill([100_000, 1]))

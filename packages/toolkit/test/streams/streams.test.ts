@@ -53,7 +53,7 @@ describe('a stream', () => {
     expect(all[0].cluster.stats().streams).toMatchObject({ count: 1, producing: 0, started: 1 })
   })
 
-  it('is found right after its start over a slow network, even if another process has crashed', {
+  it('can be read from another process right after it starts, even if the network is slow and a third process has crashed', {
     tags: 'slow',
   }, async () => {
     await using network = createTestNetwork({ latencyMs: 100 })
@@ -108,7 +108,7 @@ describe('a stream', () => {
     expect(all[0].cluster.stats().streams).toMatchObject({ count: 0, bytes: 0 })
   })
 
-  it('counts its producer in the memory budget until it ends', async () => {
+  it('counts its producer against the memory budget only while the producer runs', async () => {
     const { world, all } = await deploy(1)
     const streams = answers(all[0], { keepMs: 5_000 })
     const bytes = () => all[0].cluster.stats().streams.bytes
@@ -153,7 +153,7 @@ describe('a stream', () => {
     expect(errors).toMatchObject([['quota', { source: 'stream', name: 'answers' }]])
   })
 
-  it('is replaced by a later start, even from a process whose clock is behind', async () => {
+  it('is replaced when its id is started again, even by a process whose clock is behind', async () => {
     const { world, all } = await deploy(2)
     const behind = await world.join({}, { wallOffsetMs: -3_600_000 })
     await answers(all[0]).start('chat', counting(world, 100))
@@ -166,7 +166,7 @@ describe('a stream', () => {
     expect((await readAll(all[1], 'chat', { after: ids[2] })).data).toEqual(['a', 'b'])
   })
 
-  it('exists only once after all processes start it at the same time', async () => {
+  it('exists only once when all processes start it at the same time', async () => {
     const { world, all } = await deploy(3)
     await Promise.all(all.map((each) => answers(each).start('chat', () => [each.name])))
     await world.advance(10)
@@ -177,7 +177,7 @@ describe('a stream', () => {
 })
 
 describe('streams under faults', () => {
-  it('finish and move to other processes in a deploy that replaces every process', {
+  it('run to completion and stay readable when a deploy replaces every process', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -216,19 +216,23 @@ describe('streams under faults', () => {
     ['a power cut', (_, holder) => holder.powerOff()],
     ['a split', (world, holder) => world.partition([holder])],
     ['a blocked thread', (_, holder) => holder.block(60_000)],
-  ])('give readers an error within 20 s of %s', { tags: 'slow' }, async (_, hit) => {
-    const { world, all } = await deploy(3)
-    await answers(all[0]).start('chat', counting(world, 20))
-    const reading = readAll(all[1], 'chat')
-    await world.advance(550)
-    hit(world, all[0])
-    const since = world.now
-    expect(await codeOf(answers(all[2]).read('chat'))).toMatch(/ERR_(MEMBER_GONE|TIMEOUT)/)
-    const { data, end } = await reading
-    expect(end).toMatch(/ERR_(MEMBER_GONE|TIMEOUT)/)
-    expect(data).toEqual(upTo(5))
-    expect(world.now - since).toBeLessThan(20_000)
-  })
+  ])(
+    'give readers an error within 20 s when the producing process suffers %s',
+    { tags: 'slow' },
+    async (_, hit) => {
+      const { world, all } = await deploy(3)
+      await answers(all[0]).start('chat', counting(world, 20))
+      const reading = readAll(all[1], 'chat')
+      await world.advance(550)
+      hit(world, all[0])
+      const since = world.now
+      expect(await codeOf(answers(all[2]).read('chat'))).toMatch(/ERR_(MEMBER_GONE|TIMEOUT)/)
+      const { data, end } = await reading
+      expect(end).toMatch(/ERR_(MEMBER_GONE|TIMEOUT)/)
+      expect(data).toEqual(upTo(5))
+      expect(world.now - since).toBeLessThan(20_000)
+    },
+  )
 
   it('lose no chunk while the producer and the reader are blocked for a while', async () => {
     const { world, all } = await deploy(2)
@@ -267,7 +271,7 @@ describe('the source of a stream', () => {
   }
 
   it.each(Object.keys(sources))(
-    'is closed on cancel() if it is %s that yields nothing, even if the producer returns it only after the cancellation',
+    'is closed by cancel() when it is %s with no data, even if the producer returns it after the cancellation',
     async (kind) => {
       const { world, all } = await deploy(2)
       for (const delayMs of [0, 1_000]) {
@@ -292,7 +296,7 @@ describe('the source of a stream', () => {
   })
 })
 
-describe('the limits of streams', () => {
+describe('the streams API', () => {
   it.each([
     [
       'a chunk that is too large',
@@ -301,7 +305,7 @@ describe('the limits of streams', () => {
       'ERR_TOO_LARGE',
     ],
     ['a chunk that cannot be encoded', ['x', () => 1], 1, 'ERR_DATA'],
-  ])('abort the producer for %s', async (_, chunks, count, code) => {
+  ])('aborts the producer when it yields %s', async (_, chunks, count, code) => {
     const { all } = await deploy(1)
     let given = AbortSignal.any([])
     await answers(all[0]).start('chat', ({ signal }) => {
@@ -312,7 +316,7 @@ describe('the limits of streams', () => {
     expect([data.length, end, given.aborted]).toEqual([count, code, true])
   })
 
-  it('end a stream that exceeds the memory budget, without affecting the existing streams', {
+  it('ends a stream that exceeds the memory budget, without affecting the existing streams', {
     tags: 'slow',
   }, async () => {
     const { world } = await deploy(0)
@@ -324,7 +328,7 @@ describe('the limits of streams', () => {
     expect(await readAll(all[0], 'small')).toMatchObject({ data: ['x'], end: 'done' })
   })
 
-  it('refuse new streams early enough for the running streams to finish', {
+  it('refuses new streams under memory pressure, early enough that most running streams can finish', {
     tags: 'slow',
   }, async () => {
     const { world } = await deploy(0)
@@ -345,7 +349,7 @@ describe('the limits of streams', () => {
     expect(process.cluster.stats().streams).toMatchObject({ count: 0, bytes: 0 })
   })
 
-  it('keep other streams and cancel() working while one stream has too many readers', {
+  it('keeps other streams and cancel() working while one stream has too many readers', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(2)
@@ -367,7 +371,7 @@ describe('the limits of streams', () => {
     [700, 'done'],
     [5_000, 'ERR_OVERLOAD'],
   ])(
-    'make a read whose page requests are refused for %i ms end with "%s"',
+    'when an overloaded process refuses page requests for %i ms, ends the read with "%s"',
     async (durationMs, end) => {
       const { world, all } = await deploy(2)
       await answers(all[0]).start('chat', () => ['x'])
@@ -378,7 +382,7 @@ describe('the limits of streams', () => {
     },
   )
 
-  it('reject invalid ids, cursors and options, and calls after leaving', async () => {
+  it('rejects invalid ids, cursors and options, and any call after the process has left the cluster', async () => {
     const { all } = await deploy(1)
     const streams = answers(all[0])
     await streams.start('__proto__', () => ['x'])

@@ -62,7 +62,7 @@ describe('a test network', () => {
     expect(network.now).toBe(after)
   })
 
-  it('stops the singleton of a crashed process, and its peers see `fail`', {
+  it('stops a singleton when its process crashes, and emits `fail` in the other processes', {
     tags: 'slow',
   }, async () => {
     await using network = createTestNetwork()
@@ -166,7 +166,7 @@ describe('a test network', () => {
     expect(sizes([a, b, c])).toEqual([3, 3, 3])
   })
 
-  it('resolves block() before the blocked process gets its waiting messages', {
+  it('resolves block() before it delivers the messages that were queued for the blocked process', {
     tags: 'slow',
   }, async () => {
     await using network = createTestNetwork()
@@ -181,7 +181,7 @@ describe('a test network', () => {
     expect(got).toEqual([1])
   })
 
-  it('has a coordinator that keeps working across a partition, and that can be cut off', {
+  it('provides a coordinator that stays reachable during a partition, and that a test can disconnect', {
     tags: 'slow',
   }, async () => {
     await using network = createTestNetwork()
