@@ -65,7 +65,7 @@ afterAll(async () => {
 
 describe("an agent's protection against other websites", () => {
   it.each(['elsewhere.test', 'localhost', '127.0.0.1'])(
-    'lets a page at %s neither write nor read',
+    'blocks both reads and writes from a page that is served from %s',
     async (host) => {
       await agent.call('kv/kept', { method: 'PUT', body: 'x' })
       const context = await browser.newContext()

@@ -98,7 +98,7 @@ it('the summary counts a crashed member even if a new member took over its addre
   await expect.poll(summary).toMatch(/Failures\s+1 in the last hour/)
 })
 
-it('the Keys view shows an opened value during an import, and reads it only once', {
+it('the Keys view fetches a selected value only once and shows it, even while thousands of other keys are being imported', {
   timeout: 180_000,
 }, async () => {
   const page = await pages.open(`${far.url}/#/keys`)
@@ -131,7 +131,9 @@ it('saving a value keeps its expiry', async () => {
   await expect.poll(stored).toEqual(['two', expires])
 })
 
-it('the Keys view lists all 41 folders in each of three tabs', { timeout: 180_000 }, async () => {
+it('the Keys view lists all 41 folders when it is open in three browser tabs at once', {
+  timeout: 180_000,
+}, async () => {
   const first = await pages.open(`${far.url}/#/keys`)
   const others = [await first.context().newPage(), await first.context().newPage()]
   for (const tab of others) await tab.goto(first.url())

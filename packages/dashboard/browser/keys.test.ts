@@ -124,8 +124,8 @@ describe('the Keys view of an agent without a store', () => {
   })
 })
 
-describe('a write from the dashboard', () => {
-  it('is shown arriving at each member, and can be replayed slowly', async () => {
+describe('after a key is written from the dashboard,', () => {
+  it('the page shows the write arriving at each member, and can replay this slowly', async () => {
     await put(here, 'followed', 'one')
     const page = await pages.open(`${here.url}/#/keys/followed`)
     await page.getByLabel('Value', { exact: true }).fill('two')

@@ -60,7 +60,7 @@ describe('the Members view', () => {
   })
 })
 
-describe('a member that is suspended', () => {
+describe('a member whose process is suspended and later resumed', () => {
   it('is shown first as suspect, with a countdown and the members that suspect it, then as failed, and finally as alive again', async () => {
     const page = await pages.open(watched.url)
     await row(page, 'node-2').click()

@@ -23,8 +23,8 @@ afterAll(async () => {
   await cluster.stop()
 })
 
-describe('the Now view with a member that is not an agent', () => {
-  it('does not pretend to know how that member sees the cluster, and explains how to share keys with it', async () => {
+describe('the Now view, when one member is not an agent,', () => {
+  it('says that this member cannot be asked for its view of the cluster, and explains how to share keys with it', async () => {
     const demo = new Cluster()
     onTestFinished(() => demo.stop())
     const [agent] = (await demo.start(['node-1', 'node-2'])) as [Agent]
@@ -73,7 +73,7 @@ describe('the Now view', () => {
     await expect.poll(() => page.locator('.cell-lost').count()).toBe(5)
   })
 
-  it("jumps to the start of a failure, and shows a single member's view", async () => {
+  it('can jump to the start of a failure, and can show the cluster as one chosen member sees it', async () => {
     const page = await pages.open(url)
     await page.locator('.cell-lost').first().waitFor()
     await page.getByRole('button', { name: /^Since \d\d:\d\d:\d\d/ }).click()
@@ -83,7 +83,7 @@ describe('the Now view', () => {
     await expect.poll(() => page.locator('.lane .lost').count()).toBe(1)
   })
 
-  it('fits a phone, in the dark theme and in Chinese', async () => {
+  it('fits a phone screen when it is shown in Chinese with the dark theme', async () => {
     const viewport = { width: 390, height: 844 }
     const page = await pages.open(url, { viewport, colorScheme: 'dark', locale: 'zh-CN' })
     await expect.poll(() => page.locator('h1').innerText()).toBe('cache-1 已崩溃。')

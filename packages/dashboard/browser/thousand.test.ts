@@ -33,7 +33,7 @@ describe('the member table with 1,000 members', () => {
     }
   })
 
-  it('fills the width of a phone, where some columns are hidden', async () => {
+  it('fills the width of a phone screen, although some columns are hidden there', async () => {
     const page = await pages.open(agent.url, { viewport: { width: 390, height: 844 } })
     await page.locator('tbody tr.gap').first().waitFor()
     const free = await page.locator('.table-box').evaluate((box) => {
@@ -61,7 +61,7 @@ describe('the member table with 1,000 members', () => {
     expect(frames[Math.floor(frames.length / 2)]).toBeLessThan(100)
   })
 
-  it('can be navigated by keyboard from the first row to the last, with problems first', async () => {
+  it('lists a failed member first, and can be navigated by keyboard from the first row to the last', async () => {
     const page = await pages.open(agent.url)
     await page.locator('tbody tr').first().waitFor()
     await page.locator('tbody tr[tabindex="0"]').focus()

@@ -53,7 +53,7 @@ afterAll(async () => {
 const cellsOf = (page: Parameters<typeof row>[0], name: string) => () =>
   row(page, name).locator('td').allInnerTexts()
 
-it('the Work view lists locks, singletons, jobs and objects, the longest held first', async () => {
+it('the Work view lists locks, singletons, jobs and objects, starting with the one that has been held longest', async () => {
   const page = await pages.open(`${agent.url}/#/work`, { viewport: { width: 1280, height: 800 } })
   const held: unknown = expect.stringMatching(/^\d+ (s|min)/)
   await expect
@@ -70,7 +70,7 @@ it('the Work view lists locks, singletons, jobs and objects, the longest held fi
   await screenshot(page, 'work-light', /is stuck at/)
 })
 
-it('the Work view and its verdicts appear in Chinese, and fit a phone in the dark theme', async () => {
+it('the dashboard translates the Work view and its diagnoses into Chinese, and the view fits a phone screen in the dark theme', async () => {
   const viewport = { width: 360, height: 740 }
   const page = await pages.open(`${agent.url}/#/work`, {
     locale: 'zh-CN',

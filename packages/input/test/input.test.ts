@@ -11,7 +11,7 @@ describe.each(['', '\uFEFF'])('TextReader, with the byte order mark %j,', (mark)
     ['UTF-8', Buffer.from(mark + text)],
     ['UTF-16LE', Buffer.from(mark + text, 'utf16le')],
     ['UTF-16BE', Buffer.from(mark + text, 'utf16le').swap16()],
-  ])('decodes %s wherever the input is split into chunks', (_, bytes) => {
+  ])('decodes %s correctly, no matter where the input is split into chunks', (_, bytes) => {
     for (let at = 0; at <= bytes.length; at++) {
       const reader = new TextReader('stdin')
       expect(reader.read(bytes.subarray(0, at)) + reader.read(bytes.subarray(at), true)).toBe(text)

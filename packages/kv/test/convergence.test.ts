@@ -58,7 +58,7 @@ it('replicas neither resurrect deleted keys nor lose keys when members are offli
   )
 })
 
-it('a clock that is wrong by hours or days does not cause the loss of a key that another member holds, even a key with a time to live', () => {
+it('a key survives as long as another member holds it, even if it has a time to live and a clock is wrong by hours or days', () => {
   const steps = fc.array(wrongClock, { minLength: 5, maxLength: 60 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) => endsTheSame(...drawn)),
@@ -66,7 +66,7 @@ it('a clock that is wrong by hours or days does not cause the loss of a key that
   )
 })
 
-it('rolling back disks or copying them between members does not cause the loss of a key that is still on another disk', () => {
+it('a key survives as long as one disk holds it, even if disks are rolled back or copied between members', () => {
   const steps = fc.array(restored, { minLength: 5, maxLength: 60 })
   fc.assert(
     fc.property(seed, disks, steps, (...drawn) => endsTheSame(...drawn)),

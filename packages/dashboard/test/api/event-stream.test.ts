@@ -74,7 +74,7 @@ describe('an event stream', () => {
     expect(data).toEqual(['a'])
   })
 
-  it('resumes from its opening position if it ends before the first event', async () => {
+  it('resumes from the id that the agent sent on connecting, if the connection ends before the first event', async () => {
     const { stream, send, end, data, asked, clock } = setUp()
     stream.start()
     await settled()
@@ -132,7 +132,7 @@ describe('an event stream', () => {
     expect(phases()).toEqual(['connecting', 'waiting'])
   })
 
-  it('counts as lost after 35 s without data, but not while keep-alives arrive', async () => {
+  it('treats the connection as lost after 35 s of silence, but not while keep-alives arrive', async () => {
     const { stream, send, phases, clock } = setUp()
     stream.start()
     await settled()

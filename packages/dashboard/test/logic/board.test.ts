@@ -34,7 +34,7 @@ describe("the layout of the Now view's board", () => {
     ])
   })
 
-  it("gives each of 61 members a line within its zone's row", () => {
+  it('groups 61 members into one row per zone, and still draws a line for each member', () => {
     const board = boardWith(61)
     expect(board.hasLines).toBe(true)
     expect(namesAndAbout(board)).toEqual([
@@ -43,7 +43,7 @@ describe("the layout of the Now view's board", () => {
     ])
   })
 
-  it('lists the unreachable members of a large cluster first, in rows labelled with the metadata that only those members have', () => {
+  it('lists the unreachable members of a large cluster first, and labels their rows with the metadata that sets them apart', () => {
     const verdict = (members: string[]): View['verdicts'][number] => {
       return { code: 'hangs', text: '', why: '', agree: 1, of: 1, steps: [], members }
     }

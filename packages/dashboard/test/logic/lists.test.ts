@@ -17,7 +17,7 @@ describe('the search for folders', () => {
   const large = Array.from('abcdefghijkl', (letter) => `app/${letter}`)
   const keys = [...large, 'flags/x', 'jobs/1/state', 'plain', 'users/7']
 
-  it('finds all folders, skipping the remaining keys of each', async () => {
+  it('finds all folders without reading every key in them', async () => {
     const names = ['app/', 'flags/', 'jobs/', 'users/']
     expect(await search(keys, 4)).toEqual({ names, mayHaveMore: false })
     expect(await search(keys, 4, 'jobs/')).toEqual({ names: ['jobs/1/'], mayHaveMore: false })
@@ -44,7 +44,7 @@ describe('mergeHistory', () => {
     expect(mergeHistory(merged, history([903], [1])).columns.time).toEqual([903])
   })
 
-  it('starts over when the interval changes, and fills missing values with null', () => {
+  it('discards the old rows when the sampling interval changes, and fills missing values with null', () => {
     const other = { ...history([9], [1]), intervalMs: 5_000 }
     expect(mergeHistory(history([1], [5]), other)).toBe(other)
     const more = { intervalMs: 1_000, columns: { time: [2], kvKeys: [4] } }
@@ -70,7 +70,7 @@ describe("the report on a write's propagation", () => {
     expect(summary.order.map(({ name }) => name)).toEqual(['a', 'c', 'b'])
   })
 
-  it('is not replaced by a late report with fewer members', () => {
+  it('is not replaced by a report that arrives later but lists fewer members', () => {
     const late = spread({ a: 1 })
     const full = spread({ a: 1, b: 2 })
     expect(newerSpread(full, late)).toBe(full)

@@ -29,8 +29,8 @@ const names = (members: readonly Member[]): string[] => members.map(({ name }) =
 const sorted = (members: readonly Member[], column: MemberColumn, descending = false) =>
   names(sortMembers(members, { column, descending }))
 
-describe('sorting members', () => {
-  it('by name compares numbers numerically', () => {
+describe('the member list', () => {
+  it('compares numbers in names numerically when sorted by name', () => {
     expect(sorted([member('n-10'), member('n-9'), member('n-1')], 'name')).toEqual([
       'n-1',
       'n-9',
@@ -38,19 +38,19 @@ describe('sorting members', () => {
     ])
   })
 
-  it('by state puts failed and suspect members first, and breaks ties by name', () => {
+  it('puts failed and suspect members first when sorted by state, and breaks ties by name', () => {
     const states: MemberState[] = ['left', 'alive', 'failed', 'suspect', 'failed']
     const members = states.map((state, index) => member(`n-${5 - index}`, { state }))
     expect(sorted(members, 'state')).toEqual(['n-1', 'n-3', 'n-2', 'n-4', 'n-5'])
   })
 
-  it('by round-trip time puts unknown values last in both directions', () => {
+  it('puts unknown values last when sorted by round-trip time in either direction', () => {
     const members = [member('a'), member('b', { roundTripMs: 2 }), member('c', { roundTripMs: 1 })]
     expect(sorted(members, 'roundTrip')).toEqual(['c', 'b', 'a'])
     expect(sorted(members, 'roundTrip', true)).toEqual(['b', 'c', 'a'])
   })
 
-  it('by address compares the host and then the port', () => {
+  it('compares the host and then the port when sorted by address', () => {
     const members = [
       member('a', { host: '10.0.0.10' }),
       member('b', { host: '10.0.0.2', port: 9 }),
@@ -83,7 +83,7 @@ describe('the member search', () => {
   })
 })
 
-describe('member updates from events', () => {
+describe('when events update the member list,', () => {
   const known = member('a', { incarnation: 5, since: '2026-01-01T00:00:10.000Z' })
 
   it.each([

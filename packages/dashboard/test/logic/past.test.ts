@@ -44,7 +44,7 @@ describe("a member's timeline", () => {
     expect(pastOf({ a: {}, b: {} }, ...twice('a'), ...twice('b')).failures('d')).toBe(2)
   })
 
-  it('is kept after the member is removed, and shows its last incident as ending when it failed', () => {
+  it('is kept after the member is removed, and its last incident ends at the time of the failure', () => {
     const past = pastOf({ a: {} }, { ...change(5_000, 'a', 'failed'), member: 'replaced' })
     expect([past.members, past.failures('replaced')]).toEqual([['replaced'], 1])
     expect(past.lastDoubt('replaced')?.until).toBe(now - 5_000)
@@ -60,7 +60,7 @@ describe("a member's timeline", () => {
     expect(past.lastDoubt('d')).toEqual({ at: now - 9_000, by: 'b', until: now - 2_000 })
   })
 
-  it("can show how one particular member saw it, instead of the majority's view", () => {
+  it("can show one chosen observer's view of the member instead of the majority's view", () => {
     const view: View = {
       members: ['a', 'b', 'c', 'd'],
       sees: { a: failed(5_000), b: {}, c: {} },

@@ -53,12 +53,15 @@ describe('virtualWindow', () => {
   })
 })
 
-describe('scrolling to a row', () => {
+describe('scrollToShow', () => {
   it.each([
     ['above', 2, 320, 64],
     ['in sight', 12, 320, 320],
     ['below', 30, 320, 672],
-  ])('that is %s moves as little as possible', (_where, index, scrollTop, expected) => {
-    expect(scrollToShow(index, { ...base, scrollTop })).toBe(expected)
-  })
+  ])(
+    'scrolls as little as possible when the target row is %s',
+    (_where, index, scrollTop, expected) => {
+      expect(scrollToShow(index, { ...base, scrollTop })).toBe(expected)
+    },
+  )
 })

@@ -49,7 +49,7 @@ describe('a member that has just failed', () => {
     expect(doubted.value.map(({ name }) => name)).toEqual(['db-1'])
   })
 
-  it('is ignored if it was a CLI command that joined briefly', () => {
+  it('is ignored if it was only the temporary member of a CLI command', () => {
     replaceMembers([{ ...known, name: visitorName('0badcafe'), state: 'failed' }], 0)
     expect(doubted.value).toEqual([])
   })

@@ -61,7 +61,7 @@ describe('A write to the Go example store', () => {
     ['failed', 2],
     ['left', 0],
   ])(
-    'is reported as missed if its stream fails, unless the member has left (member state: %s)',
+    'is reported as missed if the stream to a member fails, unless that member has left (member state: %s)',
     async (state, missed) => {
       const { one, oneList, twoList } = await cluster('one', 'two')
       const warnings: KvEventMap['warning'][] = []
@@ -76,7 +76,7 @@ describe('A write to the Go example store', () => {
     },
   )
 
-  test('is gossiped under its key, and also sent to every member in a packet', async () => {
+  test('is gossiped with its key as the subject, and is also sent directly to every member in a packet', async () => {
     const { one, oneList, stores } = await cluster('one', 'two', 'three')
     await put(one, 'foo', 'bar')
     const message = 'd[{"Action":"add","Data":{"foo":"bar"}}]'
@@ -142,7 +142,7 @@ describe('A write to the Go example store', () => {
     expect(store.stats().writesRefused).toEqual({ ERR_KV_UNSUPPORTED: 1 })
   })
 
-  test('is refused if the value is not UTF-8, and keeps a byte order mark', async () => {
+  test('is refused if the value is not UTF-8, but is stored unchanged if the value starts with a byte order mark', async () => {
     const store = await open()
     await expect(store.put('key', Buffer.of(0x66, 0xff))).rejects.toMatchObject({
       code: 'ERR_KV_UNSUPPORTED',
@@ -176,8 +176,8 @@ describe('A write to the Go example store', () => {
   })
 })
 
-describe('A join of two Go example stores', () => {
-  test('gives each store the keys of the other', async () => {
+describe('When two Go example stores join each other,', () => {
+  test('each store receives the keys of the other', async () => {
     const { one, two } = await cluster('one', 'two')
     const apart = await open()
     await put(one, 'a', '1')
@@ -189,7 +189,7 @@ describe('A join of two Go example stores', () => {
     expect(two.get('b')).toBeUndefined()
   })
 
-  test('keeps the greater value of a key that both had, and gossips that value', async () => {
+  test('the greater value wins for a key that both had, and is gossiped', async () => {
     const { one, oneList } = await cluster('one', 'two')
     const apart = await open()
     await put(one, 'greater here', 'b')
@@ -209,7 +209,7 @@ describe('A join of two Go example stores', () => {
     ])
   })
 
-  test("exchanges the stores' contents, whereas a periodic push/pull does not", async () => {
+  test('they exchange their contents, which they do not do in a periodic push/pull', async () => {
     const store = await open()
     await put(store, 'a', '1')
     expect(store.delegate.localState?.(false)).toHaveLength(0)
@@ -273,7 +273,7 @@ describe('The Go example store', () => {
     expect(twoList.sent).toEqual([])
   })
 
-  test('keeps local and received entries across a restart if it has a storage', async () => {
+  test('keeps local and received entries across a restart if it has persistent storage', async () => {
     const storage = new MemoryStorage()
     const store = await openGoExampleStore({ storage })
     const [list] = FakeList.connected('one', 'two')
@@ -304,7 +304,7 @@ describe('The Go example store', () => {
     expect(text(store, 'kept')).toBe('1')
   })
 
-  test('refuses to open a storage that another wire protocol has written', async () => {
+  test('refuses to open storage that was written by a store with a different wire protocol', async () => {
     const storage = new MemoryStorage()
     await storage.write({ entries: [{ key: Buffer.from('k'), record: Buffer.of(1, 2, 3) }] })
     await expect(openGoExampleStore({ storage })).rejects.toMatchObject({

@@ -52,7 +52,7 @@ test('Spreader delivers each large update exactly once, even if there are more t
   expect(missed).toEqual({})
 })
 
-test('Spreader keeps batching other updates while new updates to some keys wait for earlier updates to those keys', async () => {
+test('Spreader keeps batching updates even when some of them must wait for an earlier update to the same key', async () => {
   const { spreader, underWay, write, receive } = start()
   const hotKeys = Array.from({ length: 50 }, (_, index) => `hot/${index}`)
   for (const letter of 'ab') {

@@ -30,7 +30,7 @@ it('the limit on tombstones for keys that never existed applies across members a
   expect(flood(two, 'b')).toBe(32)
 })
 
-it('a replica that has reached its limit on tombstones for nonexistent keys accepts repeated deletes of those keys, but not deletes of other nonexistent keys', () => {
+it('a replica that has reached its limit on deletes of nonexistent keys accepts repeats of those deletes, but refuses new ones', () => {
   const { one } = pair()
   flood(one, 'a')
   expect(flood(one, 'a')).toBe(32)
@@ -57,7 +57,7 @@ it('deleting an expired key counts towards the limit on deletes of nonexistent k
   expect(flood(one, 'a')).toBe(31)
 })
 
-it('deleting a key that is missing locally still takes effect after a partition, despite a flood of other deletes of missing keys', () => {
+it('a delete made during a partition by a member that lacks the key takes effect after healing, even if many other missing keys were deleted too', () => {
   const { world, one, two } = pair()
   world.partition((index) => index)
   one.write('key', Buffer.from('v'))
@@ -69,7 +69,7 @@ it('deleting a key that is missing locally still takes effect after a partition,
   expect([one.read('key'), two.read('key')]).toEqual([undefined, undefined])
 })
 
-it('deleting a key that is missing locally takes effect immediately on a member whose clock is behind', () => {
+it('a delete by a member that lacks the key takes effect immediately on a member whose clock is behind', () => {
   const { world, one, two } = pair()
   one.clockOffsetMs = -900
   one.write('key', Buffer.from('v'))
@@ -78,7 +78,7 @@ it('deleting a key that is missing locally takes effect immediately on a member 
   expect(one.read('key')).toBeUndefined()
 })
 
-it('a write takes effect even if the same member deleted the then missing key earlier in the same millisecond', () => {
+it('a write takes effect even if, earlier in the same millisecond, the same member deleted the key before it existed', () => {
   const { world, one, two } = pair()
   one.write('key', undefined)
   one.write('key', Buffer.from('v'))

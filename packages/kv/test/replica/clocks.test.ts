@@ -39,12 +39,12 @@ function writeLeases(node: WorldNode, ttlMs: number): void {
   for (let index = 0; index < 50; index++) node.write(`lease/${index}`, text('v'), ttlMs)
 }
 
-describe('Keys with a time to live survive a wrong clock', () => {
+describe('Keys with a time to live', () => {
   const cases = [1, 2, 3, 5].flatMap((members) =>
     [HOUR, DAY, 30 * DAY, -DAY].map((aheadMs) => ({ members, aheadMs, hours: aheadMs / HOUR })),
   )
   it.each(cases)(
-    'among $members members, when one clock is $hours h ahead for 12 s',
+    'survive in a cluster of $members when one clock jumps ahead by $hours h and is corrected 12 s later',
     { tags: 'slow' },
     ({ members, aheadMs }) => {
       const { world, nodes } = cluster(members)
@@ -62,7 +62,7 @@ describe('Keys with a time to live survive a wrong clock', () => {
     },
   )
 
-  it('that stays wrong for hours while its member is partitioned and restarted', {
+  it('survive when a member’s clock stays wrong for hours, during which that member is partitioned and restarted', {
     tags: 'slow',
   }, () => {
     const { world, nodes } = cluster(3)

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { openNativeStore, openStorage } from '../../src/index.ts'
 import { temporaryDirectory } from '../storage/contents.ts'
 
-it('a store ignores its saved history of seen writes if the storage reports damage, since entries may be lost', async () => {
+it('a store ignores its saved write history if the storage reports damage, since entries may have been lost', async () => {
   const directory = temporaryDirectory()
   {
     await using store = await openNativeStore({ storage: await openStorage(directory) })

@@ -32,7 +32,7 @@ it('a replica acknowledges a write only after its disk has stored it', () => {
   expect(writer.isHeldElsewhere(write)).toBe(true)
 })
 
-it('a replica persists a peer’s write history even if it received no entries with it, so that a deleted key does not reappear after a crash', () => {
+it('a replica saves a peer’s write history to disk even if no entries came with it, so a deleted key does not reappear after a crash', () => {
   const world = new World(1)
   const [witness, away, newcomer] = world.cluster(3)
   newcomer.crash()

@@ -33,7 +33,7 @@ describe('Evicting expired keys from a full store', () => {
     }
   })
 
-  test('does not make a member whose clock is slightly behind write those keys again', {
+  test('does not cause those keys to be rewritten when the members’ clocks differ by a second', {
     tags: 'slow',
   }, () => {
     const { world, nodes } = cluster(2)

@@ -38,7 +38,7 @@ describe('Handing over the store to a peer before leaving', () => {
     },
   )
 
-  test('takes one round trip if the peer already has all entries, and under a second if such a peer has stopped answering', () => {
+  test('takes one round trip if the peer already has all entries, and completes within a second even if that peer has stopped answering', () => {
     const { world, handOver } = onlyCopy(100, 1)
     world.heal()
     world.run(10_000)

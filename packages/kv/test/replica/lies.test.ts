@@ -63,7 +63,7 @@ function expectHonestWritesToArrive(world: World, honest: readonly WorldNode[]):
   for (const node of honest) expect(canonicalBytes(node)).toBe(canonicalBytes(honest[0]))
 }
 
-describe('Writes by honest members still replicate after a malicious member has sent', () => {
+describe('Writes by honest members still replicate', () => {
   const lies: Readonly<Record<string, (victims: readonly WorldNode[]) => readonly KvMessage[]>> = {
     'writes with the highest sequence number in the name of each member': (victims) =>
       victims.map(({ replica }) => {
@@ -104,16 +104,20 @@ describe('Writes by honest members still replicate after a malicious member has 
       })),
   }
 
-  it.each(Object.entries(lies))('%s', { tags: 'slow' }, (_name, make) => {
-    const { world, nodes } = cluster()
-    const [one, two, three, liar] = nodes
-    const honest = [one, two, three]
-    for (const message of make(honest)) lie(liar, honest, message)
-    world.run(5_000)
-    expectHonestWritesToArrive(world, honest)
-  })
+  it.each(Object.entries(lies))(
+    'after a malicious member sends %s',
+    { tags: 'slow' },
+    (_name, make) => {
+      const { world, nodes } = cluster()
+      const [one, two, three, liar] = nodes
+      const honest = [one, two, three]
+      for (const message of make(honest)) lie(liar, honest, message)
+      world.run(5_000)
+      expectHonestWritesToArrive(world, honest)
+    },
+  )
 
-  it('a history that claims every possible write of every member', () => {
+  it('after a malicious member sends a history that claims every possible write of every member', () => {
     const { world, nodes } = cluster()
     const [one, two, three, liar] = nodes
     const honest = [one, two, three]

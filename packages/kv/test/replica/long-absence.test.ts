@@ -101,7 +101,7 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
   })
 
   it.each(['is idle', 'is busy', 'has a large value'])(
-    'a new member prevents deleted keys from reappearing after it has copied the store from a peer that %s',
+    'deleted keys stay deleted when an offline member returns and finds only a new member, which copied the store while the peer %s',
     { tags: 'slow' },
     (situation) => {
       const { world, nodes } = cluster(3)
@@ -133,7 +133,7 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
     expect(nodes.map((node) => node.read(key))).toEqual([undefined, undefined])
   })
 
-  it('a returning member keeps all of its keys if the peer lacks more keys than could have been deleted while the member was away', {
+  it('a returning member keeps all of its keys if the peer lacks more keys than the missed deletions can explain', {
     tags: 'slow',
   }, () => {
     const { world, nodes, member, peer } = pair()
@@ -145,7 +145,7 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
   })
 })
 
-it('a replica does not mistake the overwritten writes of a busy key for missed deletions', () => {
+it('a replica does not conclude that it missed deletions when a peer overwrites one key many times', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   const { replica } = peer
@@ -359,7 +359,7 @@ describe('A deletion whose tombstone was evicted early to free memory', () => {
     return { world, stale, newcomer, expectDeleted }
   }
 
-  it('takes effect immediately on a new member, and on a member that missed it once the deleted value is old enough', () => {
+  it('takes effect on a new member at once, but on a member that missed the deletion only when the deleted value is old enough', () => {
     const { world, stale, newcomer, expectDeleted } = forgetEarly()
     stale.restart()
     world.run(5_000)
@@ -367,7 +367,7 @@ describe('A deletion whose tombstone was evicted early to free memory', () => {
     expectDeleted()
   })
 
-  it('is not undone when a member that missed it restores other keys that a peer has lost', () => {
+  it('stays in effect when a member that missed the deletion restores other keys that a peer has lost', () => {
     const { world, stale, newcomer, expectDeleted } = forgetEarly()
     loseKeys(newcomer, 5)
     // Only the stale member sees the loss.
@@ -377,7 +377,7 @@ describe('A deletion whose tombstone was evicted early to free memory', () => {
   })
 })
 
-describe('A returning member whose peer lacks more keys than could have been deleted in its absence', () => {
+describe('When a peer lacks more keys than the missed deletions can explain, a returning member', () => {
   it.each([
     ['starts a little later', 10_000],
     ['is listed but does not answer yet', 70_000],
@@ -399,7 +399,7 @@ describe('A returning member whose peer lacks more keys than could have been del
     },
   )
 
-  it('still drops no key if later overwrites make the number of missing keys match the number of missed deletions', () => {
+  it('drops no key, even if a later overwrite makes the number of missing keys equal the number of missed deletions', () => {
     const { world, nodes } = cluster(2)
     const [member, peer] = nodes
     deleteWithout(world, [member], peer, 1)
@@ -412,7 +412,7 @@ describe('A returning member whose peer lacks more keys than could have been del
   })
 })
 
-it('a replica drops no keys when it has received only the first part of the list of deleted keys from a peer on an older release', () => {
+it('a replica drops no keys if a peer on an older release has sent only the first part of its list of deleted keys', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   answerAsOlderRelease(peer)
@@ -442,7 +442,7 @@ it('a deleted key stays deleted if a new member first receives its expired tombs
   expect(counts(nodes)).toEqual([KEYS - 1, KEYS - 1, KEYS - 1])
 })
 
-it('a replica sends a tombstone to a peer on an older release if the peer’s value was overwritten by one that has since expired and been evicted', () => {
+it('a peer on an older release drops its outdated value even if the newer value expired and was evicted while that peer was offline', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   answerAsOlderRelease(peer)
@@ -485,7 +485,7 @@ it('a returning member drops deleted keys while clients write continuously', {
   expect(counts(nodes)).toEqual([100, 100])
 })
 
-it('a later write by a partitioned member wins against an older value that was restored because a peer had lost it', {
+it('a partitioned member’s newer write still wins after the other members have restored a lost, older value of the key', {
   tags: 'slow',
 }, () => {
   const { world, nodes } = cluster(3)
@@ -503,13 +503,13 @@ it('a later write by a partitioned member wins against an older value that was r
   expect(nodes.map((node) => node.read('k0'))).toEqual(['later', 'later', 'later'])
 })
 
-describe('No key is lost or has to be rewritten after', () => {
+describe('No key is lost or has to be rewritten', () => {
   function expectNoDoubt(nodes, keys = KEYS) {
     expect(counts(nodes)).toEqual(nodes.map(() => keys))
     expect(nodes.map(({ replica }) => replica.counters.rewritten)).toEqual(nodes.map(() => 0))
   }
 
-  it('a new member has copied the store with a clock that was a year ahead', () => {
+  it('when a new member copies the store while its clock is a year ahead', () => {
     const { world, nodes } = cluster(2, 86_400_000)
     const [, newcomer] = nodes
     newcomer.crash()
@@ -524,7 +524,7 @@ describe('No key is lost or has to be rewritten after', () => {
   })
 
   it.each(['this', 'an older'])(
-    'a peer on %s release has restarted with an empty disk, unnoticed by the new member that was copying from it',
+    'when a peer on %s release restarts with an empty disk, and the new member that is copying from it does not notice',
     { tags: 'slow' },
     (release) => {
       const { world, nodes } = cluster(3, 0, Buffer.alloc(5_000))
@@ -548,7 +548,7 @@ describe('No key is lost or has to be rewritten after', () => {
     },
   )
 
-  it('a clock that was ahead is corrected in the middle of a copy', () => {
+  it('when a new member’s clock is ahead and is corrected while the member copies the store', () => {
     const { world, nodes } = cluster(2, 86_400_000, Buffer.alloc(2_000))
     const [, newcomer] = nodes
     newcomer.clockOffsetMs = 365 * 86_400_000
@@ -559,7 +559,7 @@ describe('No key is lost or has to be rewritten after', () => {
     expectNoDoubt(nodes)
   })
 
-  it('a new member has copied from a member whose wrong clock had expired all keys', () => {
+  it('when a new member copies from a peer that has expired all keys because its clock is wrong', () => {
     const { world, nodes } = cluster(3, 86_400_000)
     const [healthy, ahead, newcomer] = nodes
     for (const node of nodes) node.crash()
@@ -574,7 +574,7 @@ describe('No key is lost or has to be rewritten after', () => {
     expectNoDoubt([healthy, newcomer])
   })
 
-  it('a value from a peer was superseded by a local write that the disk then rejected', () => {
+  it('when a local write supersedes a peer’s value and the disk then rejects that write', () => {
     const { world, nodes } = cluster(2)
     const [member, newcomer] = nodes
     newcomer.crash()
@@ -592,7 +592,7 @@ describe('No key is lost or has to be rewritten after', () => {
   })
 })
 
-describe('A write from a peer that is superseded by a local write that is not yet on disk', () => {
+describe('When a peer’s write is superseded by a local write that is not yet on disk,', () => {
   function race(isRefused, ttlMs = 0, unstored = 1) {
     const { world, nodes } = cluster(2)
     const [member, peer] = nodes
@@ -608,7 +608,7 @@ describe('A write from a peer that is superseded by a local write that is not ye
   }
 
   it.each([1, 3])(
-    'becomes the key’s value immediately if the disk rejects the %i pending local writes',
+    'the peer’s write takes effect immediately if the disk rejects the %i pending local writes',
     (unstored) => {
       const { world, member } = race(true, 0, unstored)
       expect(member.read('k0')).toBe('theirs')
@@ -619,7 +619,7 @@ describe('A write from a peer that is superseded by a local write that is not ye
     },
   )
 
-  it('prevents the key’s previous value from reappearing if the local write fails and the peer’s write later expires', () => {
+  it('the key’s previous value does not reappear if the local write fails and the peer’s write later expires', () => {
     const { world, nodes } = race(true, 2_000)
     world.run(LIFE_MS + 10_000)
     world.heal()
@@ -627,7 +627,7 @@ describe('A write from a peer that is superseded by a local write that is not ye
     expect(nodes.map((node) => node.read('k0'))).toEqual([undefined, undefined])
   })
 
-  it('has its value fetched after the local write is rolled back, if it arrived without the value', () => {
+  it('the replica fetches the peer’s value if the local write is rolled back and the peer’s write arrived without its value', () => {
     const { world, nodes } = cluster(2)
     const [member, peer] = nodes
     const writes = [peer.write('k0', Buffer.from('theirs')).withoutValue()]
@@ -644,7 +644,7 @@ describe('A write from a peer that is superseded by a local write that is not ye
     expect(member.read('k0')).toBe('theirs')
   })
 
-  it('is discarded once the local write is stored', () => {
+  it('the peer’s write is discarded once the local write is stored', () => {
     const { world, member } = race(false)
     member.write('k0', undefined)
     world.run(LIFE_MS + 5_000)
@@ -661,7 +661,7 @@ it.each([
   ['no expiry', { expiresAt: 0 }],
   ['the flag of a delete', { expiresAt: 0, isDelete: true, value: undefined }],
 ])(
-  'replicas converge after one of them receives a forged copy of a write that has %s',
+  'replicas converge after one of them receives a copy of a write that was forged to have %s',
   (_name, change) => {
     const world = new World(5, { tombstoneLifeMs: 86_400_000 })
     const nodes = world.cluster(3)

@@ -100,7 +100,7 @@ it('deleted keys stay deleted no matter how many processes add keys while a memb
   expect(keysAfterReturn()).toEqual([0, 0])
 })
 
-it('deleted keys stay deleted if every other key from a large earlier import is deleted while a member is offline', {
+it('deleted keys stay deleted if a member is offline while every second key of a large import is deleted', {
   tags: 'slow',
 }, () => {
   const half = kvLimits.ranges + 50
@@ -126,7 +126,7 @@ describe('A write history that tracks the maximum number of writers', () => {
     return history
   }
 
-  it('takes newer writers from another history into account when comparing and merging, but ignores writers that it has already evicted', () => {
+  it('includes another history’s newer writers when comparing and merging, but ignores writers that it has already evicted', () => {
     const [earlier, later] = [historyFrom(1), historyFrom(1)]
     for (let index = 0; index < 10; index++) later.add(idOf(5_000 + index), 1)
     expect(earlier.countMissed(later, new Map(), [])).toBe(10)
@@ -145,7 +145,7 @@ describe('A write history that tracks the maximum number of writers', () => {
     )
   })
 
-  it('keeps the newer half of its writers when it merges histories that have entirely different writers', () => {
+  it('keeps the newer half of all writers when it is merged with a history that has entirely different writers', () => {
     const history = historyFrom(5_000)
     for (const first of [1, 2_000]) history.merge(historyFrom(first).list())
     expect(history.has(idOf(5_000 + kvLimits.origins / 2), 1)).toBe(true)

@@ -37,7 +37,7 @@ describe('A write to a replica', () => {
     expect(nodes.map((node) => node.read('k'))).toEqual(['v', 'v', 'v', 'v'])
   })
 
-  it('wins on every member against other writes in the same millisecond if its writer has the highest id', () => {
+  it('wins on every member if its writer has the highest id among those that wrote the key in the same millisecond', () => {
     for (let seed = 0; seed < 5; seed++) {
       const world = new World(seed)
       const nodes = world.cluster(3)
@@ -78,7 +78,9 @@ describe('A write to a replica', () => {
     expect(nodes[0].replica.counters.messagesSent - before).toBeLessThan(100)
   })
 
-  it('of 16 MiB arrives intact even if 30 % of the messages are lost', { tags: 'slow' }, () => {
+  it('arrives intact even if its value is 16 MiB and 30 % of the messages are lost', {
+    tags: 'slow',
+  }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 64 * 1_024 * 1_024 })
     const value = new Uint8Array(kvLimits.valueBytes).map((_byte, index) => index % 251)
     world.network.change({ loss: 0.3, duplication: 0, delayMs: [0, 5] })
@@ -90,7 +92,7 @@ describe('A write to a replica', () => {
     }
   })
 
-  it('with a large value is fetched only once, although several peers have it', {
+  it('is fetched only once if its value is large, even though several peers have it', {
     tags: 'slow',
   }, () => {
     const { world, nodes } = cluster(5, { maxBytes: 64 * 1_024 * 1_024 })
@@ -321,7 +323,7 @@ describe('A full store', () => {
   })
 
   it.each([false, true])(
-    'still receives a missed overwrite that needs no extra space (whether it has rejected a write before: %s)',
+    'still receives a missed overwrite that needs no extra space (after refusing a local write: %s)',
     (hasRefused) => {
       const { world, nodes } = cluster(2, { maxBytes: 200_000 })
       const [one, other] = nodes
@@ -350,7 +352,7 @@ describe('A full store', () => {
     expect([other.replica.state.isFull, other.replica.counters.refused.full]).toEqual([true, 1])
   })
 
-  it('fetches a large overwrite soon after it has room again, however long it was full', () => {
+  it('fetches a large new value for an existing key soon after space is freed, no matter how long the store was full', () => {
     const { world, nodes } = cluster(2)
     const [one, other] = nodes
     one.write('large', new Uint8Array(1))
@@ -442,7 +444,7 @@ describe('Restoring a data directory from a backup', () => {
     expect(canonicalBytes(back)).toBe(canonicalBytes(one))
   })
 
-  it('on several members from the same copy loses none of the writes that they make afterwards', {
+  it('loses no later writes when the same backup is restored on several members', {
     tags: 'slow',
   }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 16 * 1_024 * 1_024 })

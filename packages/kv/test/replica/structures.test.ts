@@ -66,7 +66,7 @@ describe('The order of keys', () => {
     expect(compareKeys('\u{1f600}', '\u{ffff}')).toBeGreaterThan(0)
   })
 
-  it('is kept by KeyIndex through any additions and removals', () => {
+  it('is preserved by KeyIndex after any sequence of additions and removals', () => {
     const step = fc.record({ key, add: fc.boolean() })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), key, fc.boolean(), (steps, from, after) => {
@@ -97,7 +97,7 @@ it('KeyIndex stays sorted as its chunks split and become empty', () => {
 })
 
 describe('HashTree', () => {
-  it('has checksums that depend only on its current writes, and adding a write changes the checksum of one group of leaves', () => {
+  it('has checksums that depend only on its current writes, and changes the checksum of one group of leaves when a write is added', () => {
     const names = fc.uniqueArray(fc.nat(400), { maxLength: 60 })
     fc.assert(
       fc.property(names, names, (kept, gone) => {

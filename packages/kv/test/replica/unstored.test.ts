@@ -67,7 +67,7 @@ class Member {
   }
 }
 
-test('an acknowledged write still reaches a peer if it was overwritten in memory and a crash then lost the newer write', () => {
+test('an acknowledged write still reaches a peer when a newer write replaces it in memory and is then lost in a crash', () => {
   let now = 0
   const at = (): Instant => ({ now, wallMs: 1_000_000 + now })
   let one = new Member('one')

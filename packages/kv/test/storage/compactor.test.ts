@@ -68,7 +68,7 @@ describe('The database files on disk', () => {
     expect(await contents(storage)).toEqual({ a: 'tombstone', kept: 'value' })
   })
 
-  test('are compacted only once the disk has enough free space, even if that is after a restart', async () => {
+  test('are not compacted while the disk is nearly full, but are compacted after a restart with enough free space', async () => {
     const directory = temporaryDirectory()
     const { last } = await sizesDuring(directory, [values, deletions], { freeMiB: 1 })
     expect(last).toBeGreaterThan(6e6)
@@ -87,7 +87,7 @@ describe('The database files on disk', () => {
     ['about twice the size of its records', Number.POSITIVE_INFINITY, 48],
     ['a little more than its size limit if it is full', 20 * MIB, 34],
   ])(
-    'stay at %s, when keys are written and deleted in order',
+    'stay at %s while keys are written and deleted in order',
     { tags: 'slow', timeout: 60_000 },
     async ([, maxBytes, mostMiB]) => {
       const { largest } = await sizesDuring(temporaryDirectory(), orderedKeys(80, 20), { maxBytes })
@@ -111,7 +111,7 @@ describe('The database files on disk', () => {
     expect(compactions).toHaveLength(1)
   })
 
-  test('do not include an ever-growing LOG file of LevelDB', async () => {
+  test('do not fill up with LevelDB’s LOG file, which is cut back when it grows too large', async () => {
     const directory = temporaryDirectory()
     {
       await using storage = await openSettling(directory)

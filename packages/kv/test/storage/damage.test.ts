@@ -129,7 +129,7 @@ describe('Opening a damaged storage', () => {
   )
 
   test.each([0, 1, 2])(
-    'keeps the other blocks of a table whose sector %i is zeroed',
+    'keeps a table’s other blocks when its sector %i is zeroed',
     { tags: 'slow' },
     async (sector) => {
       const directory = temporaryDirectory()
@@ -183,7 +183,7 @@ describe('Opening a damaged storage', () => {
     expect([damage.kept, found]).toEqual([0, {}])
   })
 
-  test("keeps the entries of a long log when the manifest is lost, although LevelDB's repair compresses them", {
+  test('keeps all entries of a long log when the manifest is lost, even though LevelDB compresses them during the repair', {
     tags: 'slow',
   }, async () => {
     const directory = temporaryDirectory()
@@ -213,7 +213,7 @@ describe('Opening a damaged storage', () => {
     expect([damage, Object.keys(found).length]).toEqual([undefined, keys.length])
   })
 
-  test('reports no damage for a new, unused table file that was only partly written before a power failure', async () => {
+  test('reports no damage if a power failure left a new, unused table file partly written', async () => {
     const directory = copyOfOriginal()
     const torn = readFileSync(join(directory, files().table)).fill(0, 512, 1_024)
     writeFileSync(join(directory, 'entries', '000099.ldb'), torn)
@@ -284,7 +284,7 @@ describe('Opening a damaged storage', () => {
     )
   })
 
-  test('refuses the files of a later version, and leaves them unchanged', async () => {
+  test('refuses files that a later version wrote, and leaves them unchanged', async () => {
     const directory = copyOfOriginal()
     const { openDatabase } = await import('../../src/storage/database.ts')
     const { ledgerKey } = await import('../../src/storage/inspection.ts')

@@ -25,10 +25,10 @@ describe('A storage on a full or read-only disk', { timeout: 60_000 }, () => {
     ['retries writing without reading its tables again', 'retried'],
     ['opens, and accepts writes once there is room', 'at the start'],
     [
-      'removes its dead values, so that the write which found no room succeeds',
+      'frees the space of obsolete values, so that a write that did not fit succeeds',
       'dead values under writes',
     ],
-    ['removes its dead values after a restart', 'dead values at the start'],
+    ['frees the space of obsolete values after a restart', 'dead values at the start'],
     ['says how much free space it needs, and works with that much', 'needed room'],
     ['can be read although a failed compaction has left tables behind', 'leftover tables'],
     ['opens for the first time although no file can be written', 'at the very first start'],

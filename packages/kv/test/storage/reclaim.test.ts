@@ -46,7 +46,7 @@ async function storeWithDeadRecords() {
 }
 
 describe('Reclaiming the disk space of obsolete records', { timeout: 60_000 }, () => {
-  test('keeps every current record, also through a later compaction', async () => {
+  test('keeps every current record, even after a later compaction', async () => {
     const { directory, path, expected } = await storeWithDeadRecords()
     const before = allocatedBytes(path)
     expect([await reclaim(path), await reclaim(path)]).toEqual([true, false])

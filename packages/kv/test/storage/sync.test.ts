@@ -5,7 +5,7 @@ import { batchOf, temporaryDirectory } from './contents.ts'
 
 // Only a loss of power shows a missing sync, so this watches the two ways into LevelDB.
 test.for([10, 100_000])(
-  'A storage syncs a batch with a record of %i bytes to the disk',
+  'A storage syncs a batch to disk when the batch holds a record of %i bytes',
   async (bytes) => {
     await using storage = await openStorage(temporaryDirectory())
     const { batch } = ClassicLevel.prototype

@@ -7,7 +7,7 @@ import { repairTables } from '../../src/storage/table-repair.ts'
 import { FOOTER_BYTES } from '../../src/storage/tables.ts'
 import { temporaryDirectory } from './contents.ts'
 
-test('A small table that ends with a long key is repaired after damage to its index', async () => {
+test('A small table file with a damaged index is repaired even if its last key is long', async () => {
   const path = temporaryDirectory()
   const key = storedKey(spaces.entry, Buffer.alloc(512, 'k'))
   const value = storedValue(key, Buffer.from('value'))

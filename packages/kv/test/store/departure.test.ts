@@ -54,7 +54,7 @@ async function end(...parts) {
   for (const part of parts) await part[Symbol.asyncDispose]()
 }
 
-describe('A leaving store whose only peer has not finished copying its keys', () => {
+describe('When a store leaves while its only peer is still copying its keys,', () => {
   async function copying() {
     const [goes] = await start(openNativeStore, 'goes')
     await cluster.finish(write(goes, 150, 100_000))
@@ -69,21 +69,21 @@ describe('A leaving store whose only peer has not finished copying its keys', ()
     return { goes, stays, lost, leave }
   }
 
-  test('can hand over its keys for longer than the timeout of leave()', async () => {
+  test('the handover can take longer than the timeout of leave()', async () => {
     const { goes, stays, lost, leave } = await copying()
     await cluster.finish(handOverKeys(goes.store, 24_000))
     await leave()
     expect([stays.store.stats().keys, lost, goes.warnings]).toEqual([150, [], []])
   })
 
-  test('causes that peer to report that it lost the member it was copying from, if the store leaves too early', async () => {
+  test('the peer reports that it has lost its source if the store leaves before the copy is complete', async () => {
     const { stays, lost, leave } = await copying()
     await leave()
     expect(stays.store.stats().keys).toBeLessThan(150)
     expect(lost).toEqual(['goes'])
   })
 
-  test('ends the handover long before its timeout if the copy stalls', async () => {
+  test('the store gives up the handover long before the timeout if the copy stalls', async () => {
     const { goes } = await copying()
     cut.add('stays').add('goes')
     await cluster.finish(handOverKeys(goes.store, 3_600_000))
@@ -145,7 +145,7 @@ describe.each([
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  test('sends writes made by a beforeLeave task to the other members, and logs no warning', async () => {
+  test('replicates the writes that a beforeLeave task makes, and logs no warning', async () => {
     const [stays, goes] = await start(open, 'stays', 'goes')
     loseUpdates()
     goes.list.beforeLeave(async () => {
@@ -173,7 +173,7 @@ test('A leaving native store stops at the timeout if a live member does not answ
   expect(goes.warnings).toEqual([expect.stringMatching(/reached deaf within 600 ms/)])
 })
 
-test('A closed native store no longer counts as a peer, although its member keeps running', async () => {
+test('A native store no longer counts as a peer once it is closed, even though its member keeps running', async () => {
   const [stays, closes] = await start(openNativeStore, 'stays', 'closes')
   await cluster.finish(end(closes.store))
   await cluster.elapse(200)

@@ -77,7 +77,7 @@ describe.each([1, 2, '2-0.2.0'])('A data directory of format %s', (format) => {
 })
 
 test.each([0, 1, 2, 3, 4, 5, 6])(
-  'A migration that stops after %i batches loses nothing',
+  'A data directory loses nothing if its migration is interrupted after %i batches',
   async (batches) => {
     const storage = await inMemory(copyOf(1))
     const entries = await entriesOf(storage)

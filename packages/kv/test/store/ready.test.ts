@@ -31,14 +31,14 @@ async function readiness(cluster, store, options = {}) {
 }
 
 describe.each(stores)('ready() of the %s store', (_, open) => {
-  it('resolves with "alone" after 6 s without other members, and immediately on later calls', async () => {
+  it('resolves with "alone" if no other member appears within 6 s, and resolves immediately on later calls', async () => {
     const { cluster, start } = virtualHosts()
     const { store } = await start(1, open())
     expect(await readiness(cluster, store)).toMatchObject({ outcome: 'alone', ms: 6_000 })
     expect(await readiness(cluster, store)).toMatchObject({ outcome: 'alone', ms: 0 })
   })
 
-  it("waits until a restarted seed has the cluster's keys, even if the seed's only join address is its own", async () => {
+  it("waits for the cluster's keys on a restarted seed, even if the seed's only join address is its own", async () => {
     const { cluster, start } = virtualHosts()
     const [seed, other] = [await start(1, open()), await start(2, open())]
     await other.join(1)
@@ -122,7 +122,7 @@ describe('ready() during a long copy', () => {
     expect(seen).toMatchObject({ outcome: 'copied', keys: 101 })
   })
 
-  it('times out with the name of a member that has stopped answering, and succeeds once that member is back', async () => {
+  it('times out and names the member that has stopped answering, then succeeds once that member is back', async () => {
     const { cluster, cut, newcomer } = await copying()
     cut.add('host1')
     const { error } = await readiness(cluster, newcomer.store, { timeoutMs: 8_000 })
@@ -192,8 +192,8 @@ describe.each(stores)('The %s store', (_, open) => {
   })
 })
 
-describe("A member's links-blocked warning", () => {
-  it('reaches the listeners of the store only if the unreachable member has a store', async () => {
+describe('A links-blocked warning about an unreachable member', () => {
+  it("is passed to the store's listeners only if that member also has a store", async () => {
     const { cluster, start } = virtualHosts()
     const [first, second] = [await start(1, openNativeStore()), await start(2, openNativeStore())]
     const warnings = []

@@ -68,7 +68,7 @@ describe('writes that arrive while the disk is busy', () => {
     expect(outcomes).toEqual(['a', 'b', 'c'])
   })
 
-  it('start a new batch after a time limit if the disk is slow', async () => {
+  it('are split into separate batches if the disk stays busy beyond a time limit', async () => {
     const { batches, outcomes, sync, timers, write } = saverOf()
     await write('abc')
     for (const fire of timers) fire()

@@ -90,7 +90,7 @@ describe('store.watch()', () => {
     expect(empty).toMatchObject({ type: 'reset', last: true })
   })
 
-  it('yields a reset only if the change log has dropped a change to the watched key, rather than to other keys', {
+  it('yields a reset if the change log has dropped a change to the watched key, but not if it has dropped only changes to other keys', {
     tags: 'slow',
   }, async () => {
     await using store = await openNativeStore()
@@ -119,8 +119,8 @@ describe('store.watch()', () => {
   })
 })
 
-describe('the cursor of a watch that has not yielded any change yet', () => {
-  it('resumes with the first change after the watch began', async () => {
+describe('resuming from the cursor of a watch that has not yielded anything yet', () => {
+  it('yields the first change made after the original watch began', async () => {
     await using store = await openNativeStore()
     await store.put('before', bytes('v'))
     const since = cursorOf(store.watch())
@@ -130,7 +130,7 @@ describe('the cursor of a watch that has not yielded any change yet', () => {
     }
   })
 
-  it('resumes with a reset if the original watch would have started with a reset', async () => {
+  it('yields a reset if the original watch would have started with one', async () => {
     await using store = await openNativeStore()
     await store.put('a', bytes('v'))
     const since = cursorOf(store.watch({ since: '0' }))

@@ -28,7 +28,7 @@ describe('Replication messages', () => {
     )
   })
 
-  it('with an unknown version are refused with the reason "version"', () => {
+  it('are refused with the reason "version" if their version is unknown', () => {
     const bytes = encodeMessage({ type: 'deleted', writes: [] })
     bytes[0] = 2
     expect(decodeMessage(bytes)).toEqual({ refusal: 'version' })
@@ -50,7 +50,7 @@ describe('Replication messages', () => {
     )
   })
 
-  it('that are corrupted or truncated are refused, or decode to a message within the limits', {
+  it('are either refused or decoded within the limits when they are corrupted or truncated', {
     tags: 'slow',
   }, () => {
     const spoil = fc.record({ at: fc.nat(), byte: fc.nat(255), cut: fc.boolean() })
@@ -66,7 +66,7 @@ describe('Replication messages', () => {
     )
   })
 
-  it('whose count exceeds their length are refused as malformed', () => {
+  it('are refused as malformed if they claim more items than their length allows', () => {
     const claims = [1, 8, 0xff, 0xff, 0xff, 0xff, 0x0f]
     expect(decodeMessage(Uint8Array.from(claims))).toEqual({ refusal: 'malformed' })
   })

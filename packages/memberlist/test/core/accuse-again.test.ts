@@ -32,44 +32,44 @@ function accusing(names: readonly string[], options: BenchOptions = {}, by = 'me
 
 const OURS = ['l at 10.0.0.22:7946 by me']
 
-describe('a suspicion that the local member raised', () => {
-  it('is sent to the suspected member again in every probe interval', () => {
+describe('resending a suspicion to the suspected member', () => {
+  it('happens in every probe interval if the local member raised the suspicion', () => {
     const scene = accusing(['l'])
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
   })
 
-  it('is not sent again once the member has refuted it', () => {
+  it('stops once the member has refuted the suspicion', () => {
     const scene = accusing(['l'])
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
     scene.me.hear([alive('l', { host: at('l'), incarnation: 6 })])
     expect(accusedAtNextProbe(scene)).toEqual([])
   })
 
-  it('is still resent after another member confirms it, since that confirmation may only echo our own suspicion', () => {
+  it('continues after another member confirms the suspicion, since that confirmation may only echo our own', () => {
     const scene = accusing(['l'])
     scene.me.hear([suspect('l', 5, 'b')])
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
   })
 
-  it('is resent, unlike a suspicion that another member started', () => {
+  it('does not happen if another member raised the suspicion', () => {
     const scene = accusing(['l'], {}, 'b')
     expect(accusedAtNextProbe(scene)).toEqual([])
   })
 
-  it('is sent again in a cluster that is too small to confirm it', () => {
+  it('also happens in a cluster that is too small to confirm the suspicion', () => {
     const scene = accusing(['b'], { names: ['a', 'b'] })
     expect(accusedAtNextProbe(scene)).toEqual([`b at ${at('b')}:7946 by me`])
   })
 
-  it('is resent to only a limited number of suspected members per probe interval', () => {
+  it('is limited to a fixed number of members per probe interval', () => {
     const many = letters(12).slice(1)
     const scene = accusing(many)
     expect(many.length).toBeGreaterThan(limits.accusationsAgain)
     expect(accusedAtNextProbe(scene)).toHaveLength(limits.accusationsAgain)
   })
 
-  it("is not sent again under Go's rules", () => {
+  it("does not happen under Go's rules", () => {
     const scene = accusing(['l'], { rules: goRules })
     expect(accusedAtNextProbe(scene)).toEqual([])
   })

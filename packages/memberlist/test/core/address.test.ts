@@ -40,7 +40,7 @@ describe('an alive message with a new address for a known member', () => {
     ['the same address in sixteen bytes', { address: mapped, incarnation: 6 }],
     ['another address, with an older incarnation', { ...moved, incarnation: 1 }],
   ])(
-    '(%s) is reported as a conflict and dropped if the old address still answers',
+    'is dropped and reported as a conflict if the old address still answers (%s)',
     (_what, fields) => {
       const bench = knowing({ at: ['10.0.0.2', '10.0.0.3', '10.0.0.2:7947'] })
       bench.me.hear([alive('a', fields)])
@@ -74,7 +74,7 @@ describe('an alive message with a new address for a known member', () => {
     expect(hostOf(bench)).toBe('10.0.0.2')
   })
 
-  it('is gossiped before the check ends if the old address is slow to answer, and is corrected when it does answer', () => {
+  it('is gossiped provisionally if the old address is slow to answer a ping, and is corrected once that address answers', () => {
     const bench = knowing({ at: ['10.0.0.2', '10.0.0.3'] })
     const [, holder] = bench.world.nodes
     holder.pause(700)
@@ -114,7 +114,7 @@ describe('a member that left', () => {
     expect(bench.me.told()).toEqual(['join a'])
   })
 
-  it('is not brought back by a replayed alive message, for any address', () => {
+  it('is not brought back by a replayed alive message, whichever address the message contains', () => {
     const bench = knowing({ said: [dead('a', 5, 'a')] })
     bench.me.hear([alive('a', old), alive('a', { ...moved, incarnation: 2 })])
     bench.world.run(60_000)

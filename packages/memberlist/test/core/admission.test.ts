@@ -43,7 +43,7 @@ describe('an unknown member', () => {
     expect(me.core.registry.size).toBe(2)
   })
 
-  it('must answer a ping first if its incarnation is a start time in the future', () => {
+  it('must answer a ping first if its incarnation implies that it started in the future', () => {
     const { me } = wary()
     me.hear([alive('a', { incarnation: 200 })])
     expect(me.state('a')).toBe('unknown')
@@ -68,17 +68,20 @@ describe('a new member whose process is blocked', () => {
     node.pause(pauseMs, { noticed: false })
   }
 
-  it.each([1_800, 5_000, 25_000])('for %i ms is admitted as soon as it resumes', (pauseMs) => {
-    const { world, me } = wary()
-    stalled(world, 'a', { host: '10.0.0.2' }, pauseMs)
-    me.hear([alive('a', { host: '10.0.0.2', incarnation: 1 })])
-    world.run(pauseMs - 10)
-    expect(me.state('a')).toBe('unknown')
-    world.run(30)
-    expect(me.told()).toEqual(['join a'])
-    world.run(60_000)
-    expect(me.rejectedFor('unanswered')).toBe(0)
-  })
+  it.each([1_800, 5_000, 25_000])(
+    'is admitted as soon as it resumes from a pause of %i ms',
+    (pauseMs) => {
+      const { world, me } = wary()
+      stalled(world, 'a', { host: '10.0.0.2' }, pauseMs)
+      me.hear([alive('a', { host: '10.0.0.2', incarnation: 1 })])
+      world.run(pauseMs - 10)
+      expect(me.state('a')).toBe('unknown')
+      world.run(30)
+      expect(me.told()).toEqual(['join a'])
+      world.run(60_000)
+      expect(me.rejectedFor('unanswered')).toBe(0)
+    },
+  )
 
   it('is admitted within two seconds even if the first pings to it were lost', () => {
     const { world, me } = wary()
@@ -136,7 +139,7 @@ describe('a flood of alive messages about members that do not exist', () => {
     expect(me.core.registry.size).toBe(1)
   })
 
-  it('gets only a few fake members admitted, and they are suspected within seconds', {
+  it('adds only a few fake members to the table, and those are suspected within seconds', {
     tags: 'slow',
   }, () => {
     const { world, me } = wary()

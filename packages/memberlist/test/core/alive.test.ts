@@ -4,7 +4,7 @@ import { alive, dead, packetFrom, suspect, VERSIONS } from './messages.ts'
 import { LONGEST_MS, solo } from './solo.ts'
 
 describe('an alive message about an unknown member', () => {
-  it('adds the member, emits join, and is gossiped on', () => {
+  it('adds the member, emits a join event, and is gossiped to others', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 7, host: '10.0.0.2', port: 1_234, meta: 'blue' })])
     expect(me.state('a')).toBe('alive')
@@ -23,7 +23,7 @@ describe('an alive message about an unknown member', () => {
     ])
   })
 
-  it('is gossiped with nil metadata and a 16-byte address unchanged', () => {
+  it('keeps its nil metadata and its 16-byte address unchanged when it is gossiped', () => {
     const { me } = solo()
     const address = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 10, 0, 0, 2)
     me.hear([alive('a', { address, meta: undefined }), alive('b', { meta: '' })])
@@ -54,7 +54,7 @@ describe('an alive message about an unknown member', () => {
     ['highest is 0', [1, 0, 2, 0, 0, 0]],
     ['lowest is above its highest', [4, 3, 3, 0, 0, 0]],
     ['lowest is above its highest, with nothing after', [4, 3, 3]],
-  ])('is rejected if it announces protocol versions whose %s', (_what, versions) => {
+  ])('is rejected if it announces a range of protocol versions whose %s', (_what, versions) => {
     const { me } = solo()
     me.hear([alive('a', { versions })])
     expect(me.state('a')).toBe('unknown')
@@ -62,7 +62,7 @@ describe('an alive message about an unknown member', () => {
   })
 
   it.each([[undefined], [[]], [[1, 5]], [[1, 5, 2]], [[1, 5, 2, 0, 0]]])(
-    'with the incomplete versions %j is accepted, and gossiped without versions',
+    'is accepted if its version list %j is incomplete, and is then gossiped without versions',
     (versions) => {
       const { me } = solo()
       me.hear([alive('a', { versions })])
@@ -86,7 +86,7 @@ describe('an alive message about a known member', () => {
     expect(me.incarnation('a')).toBe(5)
   })
 
-  it('with a newer incarnation replaces the metadata and emits update', () => {
+  it('replaces the metadata and emits an update event if its incarnation is newer', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5, meta: 'blue' })])
     me.told()
@@ -97,7 +97,7 @@ describe('an alive message about a known member', () => {
     expect(me.queued()).toMatchObject([{ node: 'a', incarnation: 6, meta: 'red' }])
   })
 
-  it('emits no update if only the incarnation is newer', () => {
+  it('emits no update event if only the incarnation has changed', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5, meta: 'blue' })])
     me.told()
@@ -106,7 +106,7 @@ describe('an alive message about a known member', () => {
     expect(me.incarnation('a')).toBe(6)
   })
 
-  it('emits update if the protocol versions changed, which Go does not', () => {
+  it('emits an update event if the protocol versions have changed, unlike in Go', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 })])
     me.told()
@@ -130,7 +130,7 @@ describe('an alive message about a known member', () => {
     expect(me.queued()).toMatchObject([{ meta: 'new', versions: undefined }])
   })
 
-  it('with a newer incarnation ends a suspicion and emits alive', () => {
+  it('ends a suspicion and emits an alive event if its incarnation is newer', () => {
     const { world, me } = solo()
     me.hear([alive('a', { incarnation: 5 }), suspect('a', 5, 'b')])
     me.told()
@@ -147,7 +147,7 @@ describe('an alive message about a known member', () => {
     expect(me.state('a')).toBe('suspect')
   })
 
-  it('brings back a dead member only with a newer incarnation, and emits join', () => {
+  it('brings back a dead member only if its incarnation is newer, and then emits a join event', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 }), dead('a', 5, 'b'), alive('a', { incarnation: 5 })])
     expect(me.state('a')).toBe('dead')
@@ -157,7 +157,7 @@ describe('an alive message about a known member', () => {
     expect(me.told()).toEqual(['join a'])
   })
 
-  it('brings back a member that left only with a newer incarnation, and emits join', () => {
+  it('brings back a member that left only if its incarnation is newer, and then emits a join event', () => {
     const { me } = solo()
     me.hear([alive('a', { incarnation: 5 }), dead('a', 5, 'a'), alive('a', { incarnation: 5 })])
     expect(me.state('a')).toBe('left')
@@ -232,7 +232,7 @@ describe('the hook judgeAlive', () => {
     expect(me.core.counters.aliveMessages).toBe(1)
   })
 
-  it('does not undo a newer message that arrived while it was deciding', () => {
+  it('does not let a delayed decision override a newer message that arrived in the meantime', () => {
     let answer: 'accept' | 'later' = 'later'
     const { world, me } = solo({ hooks: { judgeAlive: () => answer } })
     me.hear([alive('a', { incarnation: 5, meta: 'old' })])

@@ -17,20 +17,23 @@ describe('the local health score', () => {
     { deltas: [10], score: 7 },
     { deltas: [10, -1], score: 6 },
     { deltas: [10, -20], score: 0 },
-  ])('is $score after the changes $deltas, with a multiplier of 8', ({ deltas, score }) => {
-    expect(health(8, deltas).score).toBe(score)
-  })
+  ])(
+    'is $score after the changes $deltas when the maximum multiplier is 8',
+    ({ deltas, score }) => {
+      expect(health(8, deltas).score).toBe(score)
+    },
+  )
 
   it('emits an event only when it actually changes', () => {
     const before = health(3, []).changes
     expect(health(3, [-1, 5, 1, -1]).changes - before).toBe(2)
   })
 
-  it('always stays 0 with a multiplier of 1', () => {
+  it('always stays 0 when the maximum multiplier is 1', () => {
     expect(health(1, [5]).score).toBe(0)
   })
 
-  it('stays between 0 and the multiplier minus one', () => {
+  it('stays between 0 and the maximum multiplier minus one', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 20 }), fc.array(fc.integer()), (most, deltas) => {
         const { score } = health(most, deltas)

@@ -50,8 +50,8 @@ function tellings({ me, world }: ReturnType<typeof crowd>, durationMs: number) {
 const nameIn = (message: Message): string | undefined =>
   message.type === 'alive' ? message.node : undefined
 
-describe('a congested gossip queue', () => {
-  it('is sent to one member per round, while a short queue is sent to gossipNodes members', () => {
+describe('the gossip queue', () => {
+  it('is sent to one member per round while congested, and to gossipNodes members while short', () => {
     const congested = crowd(COUNT)
     congested.world.run(200)
     expect(congested.me.sent()).toHaveLength(1)
@@ -60,7 +60,7 @@ describe('a congested gossip queue', () => {
     expect(calm.me.sent()).toHaveLength(3)
   })
 
-  it('does not hold up user messages, which still go to gossipNodes members', () => {
+  it('does not hold up user messages while congested, so they still go to gossipNodes members', () => {
     const { me, world } = crowd(COUNT)
     me.engine.broadcast(world.now, Buffer.from('config'), undefined, () => undefined)
     world.run(200)
@@ -72,7 +72,7 @@ describe('a congested gossip queue', () => {
     ])
   })
 
-  it('triggers an extra push/pull after a twelfth to a quarter of the usual interval', () => {
+  it('triggers an extra push/pull when congested, after a delay of between 1/12 and 1/4 of the usual interval', () => {
     const { me, world } = crowd(COUNT)
     world.run(2_500)
     expect(exchanges(me)).toEqual([])
@@ -80,7 +80,7 @@ describe('a congested gossip queue', () => {
     expect(exchanges(me)).toHaveLength(1)
   })
 
-  it('triggers the extra push/pull even if the congestion has ended by then', () => {
+  it('triggers the extra push/pull even if the congestion ends before the push/pull is due', () => {
     const { me, world } = crowd(COUNT)
     world.run(200)
     me.core.membership.clear()
@@ -90,7 +90,7 @@ describe('a congested gossip queue', () => {
     expect(exchanges(me)).toHaveLength(1)
   })
 
-  it('triggers a push/pull without user state, and does not delay the regular one', () => {
+  it('triggers a push/pull without user state when congested, and does not delay the regular push/pull', () => {
     const { me, world } = crowd(COUNT)
     world.run(200)
     me.core.membership.clear()
@@ -100,7 +100,7 @@ describe('a congested gossip queue', () => {
     expect(exchanges(me)).toEqual(['members', 'all'])
   })
 
-  it('does not take on alive messages for new members learned from a push/pull, unless periodic push/pulls are off', () => {
+  it('skips new members learned from a push/pull while congested, unless periodic push/pulls are off', () => {
     const { me } = crowd(COUNT)
     const queued = me.core.membership.length
     expect(queued).toBeLessThan(COUNT * 0.7)
@@ -110,7 +110,7 @@ describe('a congested gossip queue', () => {
     expect(crowd(COUNT, ourRules, 0).me.core.membership.length).toBe(COUNT)
   })
 
-  it('still queues a refutation that arrives in a push/pull', () => {
+  it('still accepts a refutation from a push/pull while congested', () => {
     const bench = crowd(COUNT)
     bench.me.hear([suspect('member-197', INCARNATION, 'x')])
     bench.me.merge([{ ...entry(197), incarnation: INCARNATION + 1 }])
@@ -120,14 +120,11 @@ describe('a congested gossip queue', () => {
   it.each([
     ['a short queue', 20, ourRules],
     ["Go's rules", COUNT, goRules],
-  ])(
-    'is needed to trigger that extra push/pull, which does not happen with %s',
-    (_, count, rules) => {
-      const { me, world } = crowd(count, rules)
-      world.run(20_000)
-      expect(exchanges(me)).toEqual([])
-    },
-  )
+  ])('triggers no extra push/pull in the case of %s', (_, count, rules) => {
+    const { me, world } = crowd(count, rules)
+    world.run(20_000)
+    expect(exchanges(me)).toEqual([])
+  })
 })
 
 describe('receiving a duplicate of an alive message that we have queued for gossip', () => {

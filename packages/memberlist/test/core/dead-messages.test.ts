@@ -32,8 +32,8 @@ describe.each([
   ['has refuted a suspicion', [suspect('b', 5, 'c'), aliveAt('b', 6)]],
   ['has refuted a dead message', [dead('b', 5, 'c'), aliveAt('b', 6)]],
   ['has refuted an accusation that we never received', [aliveAt('b', 6)]],
-])('a dead message that originates from a member that %s', (_what, messages) => {
-  it('is neither applied nor gossiped if the supposedly dead member answers our ping', () => {
+])('a dead message whose accuser %s', (_what, messages) => {
+  it('is neither applied nor gossiped if the accused member answers our ping', () => {
     const { me, world } = verdictAfter(messages)
     me.hear([ack(pingOf(me).sequence)], at('a'))
     world.run(10 * CHECK_MS)
@@ -42,7 +42,7 @@ describe.each([
     expect(me.said().filter(({ type }) => type === 'dead')).toEqual([])
   })
 
-  it('is applied, still attributed to its original sender, if the supposedly dead member does not answer', () => {
+  it('is applied and attributed to that accuser if the accused member does not answer our ping', () => {
     const { me, world } = verdictAfter(messages)
     world.run(CHECK_MS - 1)
     expect(me.told()).toEqual([])
@@ -51,7 +51,7 @@ describe.each([
   })
 })
 
-it('a dead message is verified with a ping if it originates from a member that has failed and been forgotten', () => {
+it('a dead message is verified with a ping if its accuser has failed and been forgotten', () => {
   const world = new World()
   const [a, b, c] = world.cluster(['a', 'b', 'c'])
   world.partition([b], [a, c])
@@ -62,7 +62,7 @@ it('a dead message is verified with a ping if it originates from a member that h
   expect(c.told().filter((text) => text.startsWith('fail'))).toEqual([])
 })
 
-describe('a dead message that we are verifying by pinging the supposedly dead member', () => {
+describe('a dead message that we are verifying by pinging the accused member', () => {
   const doubted = [suspect('b', 5, 'c')]
 
   it('is forwarded to that member only once, however many copies arrive', () => {
@@ -81,7 +81,7 @@ describe('a dead message that we are verifying by pinging the supposedly dead me
     expect(me.state('a')).toBe('alive')
   })
 
-  it('makes the failure final no later than it would without the ping, even if a suspicion starts in the meantime', () => {
+  it('makes the failure final at the same time as an unverified message would, even if a suspicion starts during the ping', () => {
     const finalAt = ({ events }: WorldNode): number[] =>
       events.flatMap(({ at, event }) =>
         event.type === 'fail' && event.from === 'b' ? [at + event.provisionalMs] : [],
@@ -109,7 +109,7 @@ describe('a dead message that we are verifying by pinging the supposedly dead me
     expect(me.told()).toEqual(['update a'])
   })
 
-  it('does not delay a dead message that originates from another member', () => {
+  it('does not delay a dead message from a different accuser', () => {
     const { me, world } = verdictAfter(doubted)
     me.hear([dead('a', 5, 'c')])
     expect(me.told()).toEqual(['fail a by c'])
@@ -124,27 +124,27 @@ describe('a dead message that we are verifying by pinging the supposedly dead me
   })
 })
 
-describe('a dead message is applied without a ping', () => {
+describe('a dead message', () => {
   it.each([
     ['has only changed its metadata', [alive('b', { host: at('b'), incarnation: 6, meta: 'new' })]],
     ['has left', [dead('b', 5, 'b')]],
     ['has left and joined again', [dead('b', 5, 'b'), aliveAt('b', 6)]],
-  ])('if the member that it originates from %s', (_what, messages) => {
+  ])('is applied without a verifying ping if its accuser %s', (_what, messages) => {
     expect(verdictAfter(messages).me.told()).toEqual(['fail a by b'])
   })
 
-  it('if the member that it originates from recovered longer ago than the maximum suspicion timeout', () => {
+  it('is applied without a verifying ping once the maximum suspicion timeout has passed since its accuser recovered', () => {
     expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS).me.told()).toEqual([])
     expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS + 1).me.told()).toEqual(['fail a by b'])
   })
 
-  it("under Go's rules", () => {
+  it("is applied without a verifying ping under Go's rules", () => {
     const { me } = verdictAfter([suspect('b', 5, 'c')], { rules: goRules })
     expect(me.told()).toEqual(['fail a by b'])
   })
 })
 
-describe('a partition of five members that heals', () => {
+describe('when a partitioned cluster of five members heals,', () => {
   const failuresWithin = (side: readonly WorldNode[]): string[] =>
     side
       .flatMap((node) => node.told())
@@ -169,7 +169,7 @@ describe('a partition of five members that heals', () => {
     [1, 26_000],
     [1, 45_000],
   ])(
-    'causes no member of the majority to be declared dead, after %i members were cut off for %i ms',
+    'no member on the majority side is declared dead (%i members cut off for %i ms)',
     { tags: 'slow' },
     (cutOff, durationMs) => {
       const seeds = Array.from({ length: 60 }, (_, index) => index + 1)

@@ -12,7 +12,7 @@ function withA(): ReturnType<typeof solo> {
 }
 
 describe('a dead message about another member', () => {
-  it('marks the member as dead, emits fail with the accuser, and is gossiped on', () => {
+  it('marks the member as dead, emits a fail event that names the accuser, and is gossiped to others', () => {
     const { me } = withA()
     me.hear([dead('a', 5, 'b')])
     expect(me.state('a')).toBe('dead')

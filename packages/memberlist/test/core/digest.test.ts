@@ -83,7 +83,7 @@ describe('the digest of a member table', () => {
     [1_000, 64],
     [10_000, 512],
     [1_000_000, limits.digestParts],
-  ])('is divided, for %d members, into %d parts', (size, parts) => {
+  ])('is split according to the table size, so %d members give %d parts', (size, parts) => {
     const { core } = solo().me
     Object.defineProperty(core.members, 'size', { value: size })
     expect(new Digest(core).parts).toBe(parts)
@@ -98,7 +98,10 @@ describe('the digest of a member table', () => {
     [64, 8],
     [8 * limits.digestParts, limits.digestParts],
     [16 * limits.digestParts, 0],
-  ])('that arrives from a peer as %d bytes has %d parts that can be compared', (length, parts) => {
-    expect(partsOf(new Uint8Array(length))).toBe(parts)
-  })
+  ])(
+    'is read according to its length, so %d bytes from a peer give %d comparable parts',
+    (length, parts) => {
+      expect(partsOf(new Uint8Array(length))).toBe(parts)
+    },
+  )
 })

@@ -148,7 +148,7 @@ describe('leaving', () => {
     expect(me.queued()).toMatchObject([{ type: 'dead' }])
   })
 
-  it('is reported as leave, and not as fail, by all other members', () => {
+  it('causes a leave event, and no fail event, on all other members', () => {
     const world = new World(3)
     const nodes = world.cluster(['a', 'b', 'c', 'd', 'e'])
     nodes[0].engine.leave(world.now, () => undefined)
@@ -178,8 +178,8 @@ describe('leaving', () => {
   })
 })
 
-describe('updating our metadata', () => {
-  it('gossips it with the next incarnation, and emits update', () => {
+describe('updating the local member', () => {
+  it('gossips new metadata with the next incarnation, and emits an update event', () => {
     const { me, world } = solo({ meta: 'old' })
     const outcomes: BroadcastOutcome[] = []
     me.hear([alive('a')])
@@ -195,7 +195,7 @@ describe('updating our metadata', () => {
     expect(outcomes).toEqual(['sent'])
   })
 
-  it('works the same way for a new address', () => {
+  it('gossips a new address with the next incarnation, and emits an update event', () => {
     const { me, world } = solo({ meta: 'kept' })
     me.engine.move(world.now, addressOf('10.0.0.9'), '10.0.0.9')
     expect(me.told()).toEqual(['update me'])
@@ -234,7 +234,7 @@ describe('updating our metadata', () => {
 })
 
 describe('a user message', () => {
-  it('that is broadcast reaches several members directly', () => {
+  it('reaches several members directly when it is broadcast', () => {
     const world = new World(5)
     const nodes = world.cluster(Array.from({ length: 12 }, (_, index) => `n${index}`))
     for (const node of nodes) node.told()
@@ -247,7 +247,7 @@ describe('a user message', () => {
     expect(heard.length).toBeGreaterThanOrEqual(4)
   })
 
-  it('that arrives is emitted with its source address, even if it is empty', () => {
+  it('is emitted with its source address when it arrives, even if it is empty', () => {
     const { me } = solo()
     me.hear([user('hello'), user('')], '10.0.0.8', 99)
     expect(me.told()).toEqual(['message hello from 10.0.0.8:99', 'message  from 10.0.0.8:99'])
@@ -265,7 +265,7 @@ describe('a user message', () => {
     expect(me.present()).toEqual(['me', 'web-1'])
   })
 
-  it('to one member is sent alone, with a checksum if that member supports one', () => {
+  it('is sent in a packet of its own when addressed to one member, with a checksum if that member supports one', () => {
     const { me, world } = solo()
     me.hear([alive('a'), alive('old', { versions: [1, 4, 2, 0, 0, 0] })])
     const send = (name: string): boolean =>
@@ -278,7 +278,7 @@ describe('a user message', () => {
     expect(me.said()).toEqual(new Array(3).fill({ type: 'user', text: 'x' }))
   })
 
-  it('that is too large for a packet is not sent', () => {
+  it('is not sent if it is too large for a packet', () => {
     const { me } = solo()
     const size = (bytes: number): boolean =>
       me.engine.sendUserMessage(0, new Uint8Array(bytes), peer)
@@ -314,7 +314,7 @@ describe('encryption and labels', () => {
     expect(world.agrees(nodes)).toBe(true)
   })
 
-  it('are read for each packet, so an added key takes effect at once', () => {
+  it('use the current keyring for each packet, so an added key takes effect at once', () => {
     const keyring = new Keyring([new Uint8Array(16)])
     const { me } = solo({ security: { keyring } })
     const later = new Keyring([new Uint8Array(16).fill(1)])

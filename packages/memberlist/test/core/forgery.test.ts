@@ -35,7 +35,7 @@ const meta = (node: WorldNode, name: string): string => {
 
 describe.each(cases)('a forged %s message with the maximum incarnation', (kind) => {
   it.each(['all', 'the victim', 'the others'] as const)(
-    'that is sent to %s is rejected, and no member is suspected',
+    'is rejected when it is sent to %s, and no member is suspected',
     (whom) => {
       const { world, nodes, victim, others } = cluster(1)
       const targets = { all: nodes, 'the victim': [victim], 'the others': others }[whom]
@@ -63,7 +63,7 @@ describe.each(cases)('a forged %s message with the maximum incarnation', (kind) 
 
 describe.each(cases)('a forged %s message with the highest plausible incarnation', (kind) => {
   it.each(['all', 'the victim', 'the others', 'one other'] as const)(
-    'that is sent to %s removes no member permanently',
+    'removes no member permanently when it is sent to %s',
     (whom) => {
       const { world, nodes, victim, others } = cluster(3)
       const targets = {
@@ -100,7 +100,7 @@ describe('when forged messages have forced a member to raise its incarnation ver
     expect(nodes[0].incarnation('c')).toBe(BOUND + 1)
   })
 
-  it("members that already know it reject the new incarnation in a packet or in a third member's push/pull", () => {
+  it("members that already know that member reject the new incarnation if it arrives in a packet or in a third member's push/pull", () => {
     const { nodes, victim } = cluster(5)
     const claim = { name: 'c', host: victim.host, incarnation: BOUND + 1 }
     nodes[0].merge([claim], { host: nodes[1].host })
@@ -109,7 +109,7 @@ describe('when forged messages have forced a member to raise its incarnation ver
     expect(nodes[0].rejectedFor('incarnation-jump')).toBe(2)
   })
 
-  it("members that do not know it yet accept it from a third member's push/pull, unless the incarnation is near the maximum", () => {
+  it("members that do not know that member yet accept it from a third member's push/pull, unless the incarnation is near the maximum", () => {
     const { nodes } = cluster(6, { trusting: true })
     nodes[0].hear([alive('x', { incarnation: BOUND + 1 })])
     expect(nodes[0].state('x')).toBe('unknown')
@@ -121,7 +121,7 @@ describe('when forged messages have forced a member to raise its incarnation ver
     expect(nodes[0].state('y')).toBe('alive')
   })
 
-  it('the member learns that incarnation from the reply to its join after a restart, and picks a higher one', () => {
+  it('the member learns its old incarnation when it restarts and rejoins, and picks a higher one', () => {
     const { world, nodes, victim } = cluster(9)
     for (const node of nodes) node.hear([suspect('c', BOUND, 'b')])
     world.runUntil(() => world.agrees(nodes), MINUTE)
@@ -184,8 +184,8 @@ describe('a forged suspicion with the right incarnation', () => {
   })
 })
 
-describe('a member whose incarnation is too high to accept from third parties', () => {
-  it('is contacted directly by a member that first learns of it in a push/pull', () => {
+describe("when a member's incarnation is too high to accept from third parties,", () => {
+  it('a peer contacts the member directly after first learning of it in a push/pull', () => {
     const world = new World(4)
     const settings = { reconnectIntervalMs: 5_000, pushPullIntervalMs: 0 }
     const [a] = world.cluster(['a', 'b', 'c'], { settings })
@@ -200,7 +200,7 @@ describe('a member whose incarnation is too high to accept from third parties', 
     expect(a.state('late')).toBe('alive')
   })
 
-  it('is contacted directly in the next reconnect interval by a member that missed one of its incarnation increases', () => {
+  it('a peer that missed one of the increases contacts the member directly within the next reconnect interval', () => {
     const world = new World(3)
     const settings = { reconnectIntervalMs: 5_000, pushPullIntervalMs: 0 }
     const nodes = world.cluster(['a', 'b', 'c', 'd', 'e'], { settings })
@@ -222,7 +222,7 @@ describe('a member whose incarnation is too high to accept from third parties', 
   })
 })
 
-describe('forged metadata with the same incarnation as a later, genuine update', () => {
+describe('forged metadata that has the same incarnation as a later, genuine update', () => {
   it('is corrected in the next reconnect interval, after a push/pull has revealed the mismatch', () => {
     const world = new World(6)
     const settings = { reconnectIntervalMs: 5_000, pushPullIntervalMs: 0, probeIntervalMs: 0 }

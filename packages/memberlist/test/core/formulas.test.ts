@@ -27,10 +27,13 @@ describe('retransmitLimit', () => {
     [9_999, 4],
     [10_000, 5],
     [100_000, 6],
-  ])('is the multiplier times ceil(log10(n + 1)): %d members, %d times', (members, times) => {
-    expect(retransmitLimit(1, members)).toBe(times)
-    expect(retransmitLimit(4, members)).toBe(4 * times)
-  })
+  ])(
+    'is the multiplier times ceil(log10(n + 1)), so for %d members it is %d times the multiplier',
+    (members, times) => {
+      expect(retransmitLimit(1, members)).toBe(times)
+      expect(retransmitLimit(4, members)).toBe(4 * times)
+    },
+  )
 })
 
 describe('gossipRoundsNeeded', () => {
@@ -78,7 +81,7 @@ describe('suspicionTimeoutMs', () => {
     [3, 5, 1_000, 3_000],
     [5, 2_000, 333, 5_496.165],
   ])(
-    'multiplies after truncating: multiplier %d, %d members, interval %d ms',
+    'truncates the logarithm before multiplying (multiplier %d, %d members, interval %d ms)',
     (multiplier, n, interval, expected) => {
       expect(suspicionTimeoutMs(multiplier, n, interval)).toBe(expected)
     },
@@ -131,7 +134,7 @@ describe('suspicionLengthMs', () => {
     [6, 7, 5_284],
     [7, 7, 4_000],
   ])(
-    'after %d of %d confirmations is %d ms, for a range of 4 s to 24 s',
+    'shrinks from 24 s to 4 s as confirmations arrive, so %d of %d confirmations give %d ms',
     (count, expected, length) => {
       expect(suspicionLengthMs(count, expected, 4_000, 24_000)).toBe(length)
     },
@@ -163,9 +166,12 @@ describe('pushPullIntervalMs', () => {
     [1_025, 7],
     [4_096, 8],
     [100_000, 13],
-  ])('with %d members is %d times the interval', (members, times) => {
-    expect(pushPullIntervalMs(30_000, members)).toBe(30_000 * times)
-  })
+  ])(
+    'grows with the cluster, so %d members give %d times the configured interval',
+    (members, times) => {
+      expect(pushPullIntervalMs(30_000, members)).toBe(30_000 * times)
+    },
+  )
 })
 
 describe('isPlausibleIncarnation', () => {

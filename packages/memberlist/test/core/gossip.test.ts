@@ -60,7 +60,7 @@ describe('a gossip round', () => {
     expect(new Set(targets(bench.me))).toEqual(new Set([host(1)]))
   })
 
-  it('sends a message exactly the retransmit limit of times, over several rounds', () => {
+  it('sends a message exactly as often as the retransmit limit allows, spread over several rounds', () => {
     const bench = among(5)
     say(bench, 'hello')
     bench.world.run(60_000)
@@ -201,14 +201,14 @@ describe('an outgoing packet', () => {
     expect(bench.me.sent()[0].messages).toHaveLength(127)
   })
 
-  it('with a single message has no compound header', () => {
+  it('has no compound header if it holds a single message', () => {
     const bench = among(1)
     say(bench, 'x')
     bench.world.run(INTERVAL)
     expect([...bench.me.packets[0].bytes.subarray(CHECKSUM_LENGTH)]).toEqual([8, 120])
   })
 
-  it("that contains an ack also carries queued gossip, which counts towards that gossip's retransmit limit", () => {
+  it("carries queued gossip along with an ack, and this counts towards the gossip's retransmit limit", () => {
     const bench = among(3)
     say(bench, 'hello')
     for (let index = 0; index < 4; index++) bench.me.hear([ping(index, 'me')], host(0))
@@ -216,7 +216,7 @@ describe('an outgoing packet', () => {
     expect(bench.me.core.userMessages.length).toBe(0)
   })
 
-  it('that is too small for a queued message causes that message to be dropped', () => {
+  it('never carries a queued message that is too large for it, and that message is dropped', () => {
     const bench = among(1, { settings: { udpBufferSize: 512 } })
     bench.me.hear([alive('a', { host: host(7), meta: 'm'.repeat(500) })])
     say(bench, 'x'.repeat(600))

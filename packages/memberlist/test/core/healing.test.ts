@@ -76,8 +76,8 @@ describe('a partition', () => {
   })
 })
 
-describe('a join address', () => {
-  it('is joined as soon as a member starts there, even ten minutes later', () => {
+describe('a member whose join address does not answer', () => {
+  it('joins once another member starts at that address, even ten minutes later', () => {
     const world = new World(5)
     const early = world.node('early')
     early.join('10.7.7.7:7946')
@@ -87,8 +87,8 @@ describe('a join address', () => {
   })
 })
 
-describe('an unreliable network', () => {
-  it('causes no failure with 10% packet loss, duplication and reordering', () => {
+describe('on an unreliable network,', () => {
+  it('no member is declared dead despite 10% packet loss, duplication and reordering', () => {
     const world = new World(6)
     const nodes = world.cluster(names(8))
     world.network.change({ loss: 0.1, duplication: 0.1, delayMs: [5, 150] })
@@ -98,7 +98,7 @@ describe('an unreliable network', () => {
     world.runUntil(() => world.agrees(nodes), MINUTE)
   })
 
-  it('causes no failure if one direction between two members is cut, thanks to indirect pings', () => {
+  it('indirect pings keep members from being declared dead when one direction between two members is cut', () => {
     const world = new World(7)
     const nodes = world.cluster(names(5))
     world.cutLink(nodes[0], nodes[1])
@@ -106,7 +106,7 @@ describe('an unreliable network', () => {
     expect(failures(nodes)).toEqual([])
   })
 
-  it('causes no failure, and reports udp-blocked, if it drops only the UDP packets to one member', () => {
+  it('a member that receives TCP but no UDP is reported as udp-blocked instead of being declared dead', () => {
     const world = new World(8)
     const nodes = world.cluster(names(3))
     const { carry } = world
@@ -130,7 +130,7 @@ describe('a crash', () => {
     expect(failures(world.live).filter((text) => text.startsWith('fail n3'))).toHaveLength(7)
   })
 
-  it('of most of the cluster is detected by the remaining members', () => {
+  it('is detected by the remaining members even if it takes down most of the cluster', () => {
     const world = new World(10)
     const nodes = world.cluster(names(12))
     for (const node of nodes.slice(3)) node.crash()

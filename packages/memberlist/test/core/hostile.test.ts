@@ -89,7 +89,9 @@ function known(options: Parameters<typeof solo>[0] = {}) {
 }
 
 describe('hostile packets', () => {
-  it('never throw, and the member still answers pings afterwards', { tags: 'slow' }, () => {
+  it('never cause an exception, and the member still answers pings afterwards', {
+    tags: 'slow',
+  }, () => {
     const bits = bitsOf(1)
     const { me, world } = known({ settings: { probeIntervalMs: 1_000 } })
     for (let round = 0; round < 6_000; round++) {
@@ -109,7 +111,7 @@ describe('hostile packets', () => {
     expect(me.said()[0]).toMatchObject({ type: 'ack', sequence: 99 })
   })
 
-  it('of random bytes never throw, with or without a key', () => {
+  it('never cause an exception when they consist of random bytes, with or without an encryption key', () => {
     const bits = bitsOf(2)
     for (const security of [{}, { keyring: new Keyring([new Uint8Array(16)]) }]) {
       const { me } = known({ security })
@@ -150,7 +152,9 @@ describe('hostile packets', () => {
 })
 
 describe('hostile push/pull messages', () => {
-  it('never throw, and change nothing if they fail verification', { tags: 'slow' }, () => {
+  it('never cause an exception, and change nothing if they fail verification', {
+    tags: 'slow',
+  }, () => {
     const bits = bitsOf(3)
     const { me } = known({ settings: { maxMembers: 64 } })
     let failed = 0
@@ -185,7 +189,7 @@ describe('hostile push/pull messages', () => {
 })
 
 describe('a flood', () => {
-  it('of new names fills the table only up to maxMembers, and they are later forgotten', {
+  it('of new member names fills the table only up to maxMembers, and those members are later forgotten', {
     tags: 'slow',
   }, () => {
     const { me, world } = known({
