@@ -10,13 +10,13 @@ async function afterReplacement(deployment, options) {
   old.powerOff()
 }
 
-describe('When DNS is out of date', () => {
+describe('Out-of-date DNS', () => {
   test.each([
     ['lists a dead address', undefined, 10_500],
     ['does not know the name', 'ENOTFOUND', 6_500],
     ['does not answer', 'ETIMEOUT', 10_500],
   ])(
-    "and %s, processes become ready using only the coordinator's list of processes",
+    "does not keep processes from becoming ready when it %s, because they rely on the coordinator's list of processes",
     { tags: 'slow' },
     async (_, failure, readyMs) => {
       await using deployment = new Deployment(1)
@@ -31,7 +31,7 @@ describe('When DNS is out of date', () => {
     },
   )
 
-  test('a process without a coordinator waits, and warns that the listed processes may have ended', async () => {
+  test('makes a process without a coordinator wait, and warn that the processes listed in DNS may have ended', async () => {
     await using deployment = new Deployment(1)
     await afterReplacement(deployment, {})
     const { cluster, warnings } = deployment.start()
@@ -41,7 +41,7 @@ describe('When DNS is out of date', () => {
   })
 })
 
-describe("A new process does not rely only on the coordinator's list of processes to become ready", () => {
+describe("A new process does not treat the coordinator's list of processes as enough to become ready", () => {
   test('while another process may be running without the coordinator', async () => {
     await using deployment = new Deployment(1)
     deployment.partition([await deployment.join()])
@@ -51,7 +51,7 @@ describe("A new process does not rely only on the coordinator's list of processe
   })
 
   test.each([5_000, 15_000])(
-    'while a pending DNS lookup that takes %i ms may still find the only process that has the replicated maps',
+    'while a DNS lookup is pending (for %i ms) and may still find the only process that has the replicated maps',
     { tags: 'slow' },
     async (delayMs) => {
       await using deployment = new Deployment(1)

@@ -26,7 +26,7 @@ describe('a process whose service mesh sidecar starts late', () => {
     expect([pod.cluster.map('m').get('key'), await claiming]).toEqual([1, false])
   })
 
-  it('keeps joining through a discovery round in which all its UDP packets are lost', async () => {
+  it('keeps trying to join when all its UDP packets are lost during one round of discovery', async () => {
     const { world, pod } = await start()
     pod.machine.sendPacket = () => undefined
     await world.advance(1_800)
@@ -41,7 +41,7 @@ describe('a process whose service mesh sidecar starts late', () => {
   })
 })
 
-describe('the first process of a cluster, when another host in its join list runs no process yet,', () => {
+describe('the first process of a cluster, whose join list names a host on which no process runs yet,', () => {
   async function start() {
     const { world } = await deploy(0)
     const other = await world.join({ join: [] })
@@ -58,7 +58,7 @@ describe('the first process of a cluster, when another host in its join list run
     expect(world.now - since).toBeLessThan(500)
   })
 
-  it('warns about a mesh sidecar if that host accepts connections and closes them', async () => {
+  it('warns about a possible service mesh sidecar if that host accepts connections and then closes them', async () => {
     const { world, join } = await start()
     const proxy = await world.join({ join: [] }, { host: '10.0.0.1' })
     const accepted = (socket) => socket.close()
@@ -79,7 +79,7 @@ describe('publish() in a process that has just started', () => {
   }
 
   it.each([1, 2])(
-    'counts a subscriber whose event loop is blocked as a receiver, and warns that the count may be too high (%i peers)',
+    'includes a subscriber in the receiver count even if its event loop is blocked, and warns that the count may be too high (%i peers)',
     async (count) => {
       const { world, all, heard } = await start(count)
       all[0].block(12_000)
@@ -97,7 +97,7 @@ describe('publish() in a process that has just started', () => {
     },
   )
 
-  it('does not count a process that refuses links', async () => {
+  it('leaves a process out of the receiver count if that process refuses connections', async () => {
     const { world, all } = await start(1)
     all[0].machine.listeners.delete(8946)
     all[0].machine.filteredOutboundPorts.add(8946)

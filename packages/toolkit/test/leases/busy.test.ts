@@ -53,7 +53,7 @@ describe('processes whose event loops are all blocked at the same moment', () =>
     },
   )
 
-  it('keep a singleton running through repeated 3 s blocks, with `minimum: 2`', {
+  it('keep a singleton running when they repeatedly block for 3 s and `minimum` is 2', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
@@ -100,7 +100,7 @@ describe('a lease holder', () => {
     expect(await codeOf(busyLock(holder, 2_500))).toBe('held')
   })
 
-  it('keeps its lock while its event loop blocks for longer, if it has set a longer leaseMs than the other processes', {
+  it('keeps its lock even when its event loop blocks for long periods, if its leaseMs is longer than that of the other processes', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -119,7 +119,7 @@ describe('a lease holder', () => {
     [3, 0, 1],
     [3, 1, 0],
   ])(
-    'in a cluster of %i keeps its lock while the event loop of process %i is blocked, and waits at most about 10 s for a claim',
+    'keeps its lock, and waits at most about 10 s for a claim, when another process is blocked (%i processes, process %i blocked)',
     { tags: 'simulation' },
     async (count, blocked, index) => {
       const { world, all } = await deploy(count)
@@ -152,7 +152,7 @@ describe('a lease holder', () => {
     expect([runs.running.length, runs.started.length]).toEqual([1, 2])
   })
 
-  it('keeps its lock and singleton during a shutdown until their work has ended', {
+  it('keeps its lock and its singleton during a shutdown until their callbacks have ended', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)

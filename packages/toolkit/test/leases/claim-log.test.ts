@@ -14,7 +14,7 @@ function copy(from: ClaimLog, to: ClaimLog) {
   return count
 }
 
-it('claim logs that are merged in any order end up with the holder from the latest epoch and with the latest expiry time', () => {
+it('merging claim logs in any order gives each claim its most recent holder (by epoch) and its latest expiry time', () => {
   const log = fc.nat(2)
   const write = fc.record({ log, key: fc.nat(2), seconds: fc.integer({ min: 1, max: 9 }) })
   fc.assert(
@@ -38,7 +38,7 @@ it('claim logs that are merged in any order end up with the holder from the late
   )
 })
 
-it('a claim log is not sent the claims that it has already copied from a third log', () => {
+it('copying from one claim log to another skips the claims that the receiver already got from a third log', () => {
   const [leader, one, other] = ['a', 'b', 'c'].map((id) => new ClaimLog(id))
   for (let index = 0; index < 2_500; index++) leader.write(0, `job ${index}`, 'holder', 1e9, 1)
   expect([copy(leader, one), copy(leader, other)]).toEqual([2_500, 2_500])
@@ -46,7 +46,7 @@ it('a claim log is not sent the claims that it has already copied from a third l
   expect([copy(leader, one), copy(one, other)]).toEqual([1, 1])
 })
 
-it('paging through a claim log returns each unexpired claim once, even while the log is swept', () => {
+it('paging through a claim log returns each unexpired claim once, even if expired claims are removed meanwhile', () => {
   const log = new ClaimLog('self')
   const live: string[] = []
   for (let index = 0; index < 5_500; index++) {

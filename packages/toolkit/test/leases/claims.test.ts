@@ -6,7 +6,7 @@ import { MESSAGES } from '../../src/leases/peers/protocol.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import { anHour, codesOf, deploy, LINK_PORT, winners } from './support.ts'
 
-describe('the lease store that the processes form without a coordinator', () => {
+describe('the lease store that the processes run among themselves when there is no coordinator', () => {
   let deployed: Awaited<ReturnType<typeof deploy>>
   const checks = leaseStoreChecks(async () => ({
     stores: deployed.all.map(({ node }) => node.use(Leasing).peers),
@@ -52,7 +52,7 @@ describe('a claim never has two winners', () => {
   )
 
   it.each([2, 3, 5])(
-    'while the oldest of %i processes is blocked, or when it resumes',
+    'when the oldest of %i processes blocks and later resumes',
     { tags: 'simulation' },
     async (count) => {
       const { world, all } = await deploy(count)
@@ -75,7 +75,7 @@ describe('a claim never has two winners', () => {
     expect(await winners(all, 'report', { ttlMs: 20_000 })).toBe(1)
   })
 
-  it('when no link port is open, and health() reports the cause', {
+  it('when the link ports of all processes are closed, a problem that health() reports', {
     tags: 'simulation',
   }, async () => {
     const { world } = await deploy(0)
@@ -153,7 +153,7 @@ describe('a claim stays taken', () => {
     expect([await winners([all[4]], 'report'), await winners([all[4]], 'new')]).toEqual([0, 1])
   })
 
-  it('when the only process that knows it leaves during a short link outage', async () => {
+  it('when the only process that has a copy of it leaves during a short link outage', async () => {
     const { world, all } = await deploy(2)
     for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
     all[0].machine.resetConnections()
@@ -163,7 +163,7 @@ describe('a claim stays taken', () => {
     expect(await winners([all[1]], 'report')).toBe(0)
   })
 
-  it('when all processes that know it leave together during a short link outage', {
+  it('when all processes that have a copy of it leave together during a short link outage', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -209,7 +209,7 @@ it('a claim that cannot be decided returns false after timeoutMs, and logs a war
   expect(all[0].warnings).toContainEqual(expect.stringMatching(/"job".*`minimum`/))
 })
 
-it('a leaving process does not win a claim, and warns about that only if no other process claims the same key', async () => {
+it('a leaving process does not win a claim, and logs a warning only if no other process claims the same key', async () => {
   const { world, all } = await deploy(3)
   const [worker, web, otherWorker] = all
   await world.during(worker.node.drain(100))
@@ -230,7 +230,7 @@ it('a process that exits with an undecided claim logs a warning', async () => {
   expect(all[0].warnings).toContainEqual(expect.stringContaining('exits with 1 undecided claim,'))
 })
 
-it('a claim that is still undecided when drainTimeoutMs expires returns false, and a warning is logged before leave() resolves', async () => {
+it('a claim returns false if it is still undecided when drainTimeoutMs expires, and the process logs a warning before leave() resolves', async () => {
   const { world, all } = await deploy(3, { drainTimeoutMs: 100 })
   world.partition([all[2]])
   const results = []
@@ -253,7 +253,7 @@ it('claims without timeoutMs keep waiting while an unreachable seed host delays 
 })
 
 it.each([0, Number.NaN, Number.POSITIVE_INFINITY])(
-  'a claim rejects a ttlMs of %d',
+  'claim() rejects when ttlMs is %d',
   async (ttlMs) => {
     const { all } = await deploy(1)
     await expect(all[0].cluster.claim('job', { ttlMs })).rejects.toMatchObject({

@@ -38,7 +38,7 @@ function engineIn(world: Deployment) {
   return { coordinator, state }
 }
 
-it('adding a coordinator in a rolling deploy runs no job twice, and keeps the existing claims', {
+it('no job runs twice, and existing claims stay taken, when a rolling deploy adds a coordinator', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)
@@ -97,7 +97,7 @@ it('two idle processes with 100 singletons send the coordinator less than one qu
   expect(state.queries).toBeLessThan(30)
 })
 
-it('a lock release is retried after a short coordinator outage, and even an idle process reports a long outage', async () => {
+it('a process retries a lock release after a short coordinator outage, and reports a long outage even when it is idle', async () => {
   const { world } = await deploy(0)
   const { coordinator, state } = engineIn(world)
   const one = await world.join({ coordinator })

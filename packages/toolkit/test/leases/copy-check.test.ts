@@ -61,7 +61,7 @@ describe('a restored copy of the coordinator database', () => {
     expect([runs.running.length, runs.overlaps]).toEqual([1, 0])
   })
 
-  it('does not give a claim a second winner when another copy is also in use and the processes that used the original have left', async () => {
+  it('does not let a claim be won twice when a second copy is also in use and all processes that used the original database have left', async () => {
     const { world, original, copy } = await inUse()
     const old = await world.join({ coordinator: original })
     const join = [old.machine.host]
@@ -72,7 +72,7 @@ describe('a restored copy of the coordinator database', () => {
     expect(await winners(both, 'report')).toBe(1)
   })
 
-  it('is detected when processes on the copy and on the original start together', async () => {
+  it('is detected when some processes use the copy, others use the original, and all of them start together', async () => {
     const { world, original, copy } = await inUse()
     const stores = [original, copy()]
     const all = [0, 1, 0, 1].map((index) => world.start({ coordinator: stores[index] }))
@@ -142,7 +142,7 @@ describe('a restored copy of the coordinator database', () => {
 })
 
 describe('a coordinator database that all processes share', () => {
-  it('is not mistaken for a restored copy when a failover loses the test claim that the processes use to detect copies', {
+  it('is not mistaken for a restored copy when a failover loses the marker claim that the processes write to detect copies', {
     tags: 'slow',
   }, async () => {
     const { world, original, copy } = await inUse()
@@ -157,7 +157,7 @@ describe('a coordinator database that all processes share', () => {
     expect(both.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('decides claims without delay after a failover that the processes notice one by one', {
+  it('decides claims without delay after a failover, even if the processes notice the failover at different times', {
     tags: 'slow',
   }, async () => {
     const { world, original } = await inUse()
@@ -174,7 +174,7 @@ describe('a coordinator database that all processes share', () => {
     expect(both.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('causes a warning within a minute of being emptied', async () => {
+  it('triggers a warning within a minute after its contents are deleted', async () => {
     const { world, original } = await inUse()
     const web = await world.join({ coordinator: original })
     original.records.clear()

@@ -33,7 +33,7 @@ async function withNamesake({ world, all }, options = {}) {
   return { paused, holder, leases, goodbyes }
 }
 
-describe('a process that gossip wrongly reports as having left, because an earlier process with the same name announced its leave,', () => {
+describe('a running process that gossip wrongly reports as having left (the leave announcement came from an earlier process with the same name)', () => {
   const links = ['intact', 'cut before', 'reset after']
   it.each(links.flatMap((link) => [0, 1].map((waiter) => ({ link, waiter }))))(
     'does not lose its lock to a waiting process (links: $link, waiting process: $waiter)',
@@ -55,7 +55,7 @@ describe('a process that gossip wrongly reports as having left, because an earli
     },
   )
 
-  it('does not cause a second lock holder or claim winner when it leads a cluster of two, even if its links are cut', {
+  it('does not cause a lock or a claim to be granted twice when it is the leader of a two-process cluster, even if its links are cut', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -113,46 +113,43 @@ describe('a process that gossip wrongly reports as having left, because an earli
   })
 })
 
-describe.each(['stop', 'exit'])(
-  'a lock holder whose links are cut, and that then calls %s(),',
-  (end) => {
-    async function waitAfterEnd(count, index, arrange) {
-      const { world, all } = await deploy(count)
-      const [holder, waiter] = [all[index], all[1 - index]]
-      holder.cluster.lock('x', untilAborted).catch(() => undefined)
-      await world.advance(2_000)
-      const ran = waiter.cluster.lock('x', () => world.now)
-      let leftAt = Number.NaN
-      waiter.cluster.on('leave', () => (leftAt = world.now))
-      arrange?.(all)
-      cutLinks(holder)
-      await holder[end]()
-      return (await ran) - leftAt
+describe.each(['stop', 'exit'])('a lock holder that calls %s() after its links were cut', (end) => {
+  async function waitAfterEnd(count, index, arrange) {
+    const { world, all } = await deploy(count)
+    const [holder, waiter] = [all[index], all[1 - index]]
+    holder.cluster.lock('x', untilAborted).catch(() => undefined)
+    await world.advance(2_000)
+    const ran = waiter.cluster.lock('x', () => world.now)
+    let leftAt = Number.NaN
+    waiter.cluster.on('leave', () => (leftAt = world.now))
+    arrange?.(all)
+    cutLinks(holder)
+    await holder[end]()
+    return (await ran) - leftAt
+  }
+
+  it.each([
+    [2, 0],
+    [2, 1],
+    [3, 0],
+    [3, 1],
+  ])(
+    'frees its lock by announcing its leave over gossip (%i processes, holder %i)',
+    { tags: 'simulation' },
+    async (count, index) => {
+      expect(await waitAfterEnd(count, index)).toBeLessThan(end === 'stop' ? 500 : 2_000)
+    },
+  )
+
+  it('frees its lock even if the first packet that announces its leave is lost', {
+    tags: 'simulation',
+  }, async () => {
+    const loseFirst = (all) => {
+      for (const { node } of all) vi.spyOn(node.membership.byes, 'emit').mockReturnValueOnce()
     }
-
-    it.each([
-      [2, 0],
-      [2, 1],
-      [3, 0],
-      [3, 1],
-    ])(
-      'frees its lock by announcing its leave over gossip (%i processes, holder %i)',
-      { tags: 'simulation' },
-      async (count, index) => {
-        expect(await waitAfterEnd(count, index)).toBeLessThan(end === 'stop' ? 500 : 2_000)
-      },
-    )
-
-    it('frees its lock even if the first packet that announces its leave is lost', {
-      tags: 'simulation',
-    }, async () => {
-      const loseFirst = (all) => {
-        for (const { node } of all) vi.spyOn(node.membership.byes, 'emit').mockReturnValueOnce()
-      }
-      expect(await waitAfterEnd(3, 1, loseFirst)).toBeLessThan(end === 'stop' ? 1_000 : 2_000)
-    })
-  },
-)
+    expect(await waitAfterEnd(3, 1, loseFirst)).toBeLessThan(end === 'stop' ? 1_000 : 2_000)
+  })
+})
 
 describe('a lease holder that exits', () => {
   it('keeps its lock until its gossip port closes, if its links are cut', {
@@ -203,7 +200,7 @@ describe('a lease holder that exits', () => {
     expect(await leader.cluster.lock('x', () => 'ran', { timeoutMs: 3_500 })).toBe('ran')
   })
 
-  it('has its singleton taken over promptly, even if another process joins meanwhile', async () => {
+  it('loses its singleton to another process promptly, even if a new process joins meanwhile', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     const runs = new Runs()
     for (const each of all) {
@@ -276,7 +273,7 @@ describe('a lease holder that exits', () => {
   })
 })
 
-it("a running holder's lock is not freed by a new leader that wrongly believes the holder has left", {
+it('a new leader does not free the lock of a running process, even if it wrongly believes that the process has left', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)

@@ -4,7 +4,7 @@ import { anHour, deploy, Runs, untilAborted } from './support.ts'
 
 describe('after a network split heals', () => {
   it.each([1, 2, 3, 4])(
-    'only the instance of a singleton with the highest fencing token keeps running (seed %i)',
+    'only the singleton instance that has the highest fencing token keeps running (seed %i)',
     async (seed) => {
       const { world, all } = await deploy(2, {}, seed)
       const runs = new Runs()

@@ -12,7 +12,7 @@ async function withInvoice(count: number) {
   return deployed
 }
 
-it('a new process waits to copy the replicated maps from a blocked process before it takes a lock, but does not wait before it makes a claim', {
+it('when the process that has the replicated maps is blocked, a new process waits for the maps before it takes a lock, but makes claims without waiting', {
   tags: 'slow',
 }, async () => {
   const { world, coordinator, all } = await withInvoice(1)
@@ -55,7 +55,7 @@ it('a new process does not wait for a blocked process once it has copied the rep
   expect(await read(newcomer, { timeoutMs: 5_000 })).toBe('paid')
 })
 
-it('the first process takes a lock without waiting to copy the replicated maps from a process that starts later', async () => {
+it('the first process does not wait for the replicated maps of a process that starts later before it takes a lock', async () => {
   const { world, coordinator, all } = await deployWithCoordinator(1)
   filterLinks(world.start({ coordinator }))
   await world.advance(1_000)

@@ -70,7 +70,7 @@ it('A new process whose connections are briefly refused receives the existing cl
   expect(await winners([newcomer], 'job')).toBe(0)
 })
 
-it('The last process logs no warning if its discovery has been closed and it leaves long after SIGTERM', async () => {
+it('The last process logs no warning when it leaves long after SIGTERM and its peer discovery has already been closed', async () => {
   const { world } = await deploy(0)
   let isClosed = false
   const join = () => (isClosed ? Promise.reject(new Error('The pool has ended.')) : listOf(1))
@@ -83,7 +83,7 @@ it('The last process logs no warning if its discovery has been closed and it lea
   expect(last.warnings).toEqual([])
 })
 
-describe('When the last process leaves, its wait for a new process to take over its state', () => {
+describe('Before the last process leaves, it waits for a new process to take over its state. This wait', () => {
   async function lastOf(world, options, hasClaim = true) {
     const [first, last] = await start(world, 2, options)
     if (hasClaim) expect(await winners([last], 'job')).toBe(1)

@@ -46,7 +46,7 @@ describe.each([
 })
 
 it.each(['claims', 'maps'])(
-  'joining continues past bootstrapTimeoutMs while %s are still being copied',
+  'a new process keeps joining past bootstrapTimeoutMs while it is still copying %s',
   async (kind) => {
     const { world, all } = await deploy(1)
     const map = all[0].cluster.map('large')
@@ -64,7 +64,7 @@ it.each(['claims', 'maps'])(
   },
 )
 
-it('a singleton keeps running through a rolling deploy that has many claims to copy', async () => {
+it('a singleton keeps running during a rolling deploy in which many claims must be copied', async () => {
   const { world, all } = await deploy(3)
   fill(all[0], 30_000)
   await world.advance(2_000)
@@ -103,7 +103,7 @@ describe('a backlog of claims', () => {
     expect(await backlog).not.toContain(false)
   })
 
-  it('does not retry every claim while the cluster cannot decide', async () => {
+  it('does not cause a retry of every waiting claim while the cluster is unable to decide', async () => {
     const { world, all } = await deploy(1, { minimum: 2 })
     const attempts = vi.spyOn(all[0].node.use(Leasing).backend, 'obstacle', 'get')
     const backlog = burst(all[0])
@@ -114,7 +114,7 @@ describe('a backlog of claims', () => {
   })
 })
 
-it('a new process waits for the claims of the only other process while that process is blocked', async () => {
+it('a new process waits to copy the existing claims when the only process that has them is blocked', async () => {
   const { world, all } = await deploy(1)
   fill(all[0], 5_000)
   world.network.change({ delayMs: [20, 20] })

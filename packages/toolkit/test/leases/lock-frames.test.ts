@@ -79,7 +79,7 @@ describe('locks without a coordinator', () => {
     expect(results).toEqual([undefined, true])
   })
 
-  it('keep working after a malformed frame, which is counted', async () => {
+  it('keep working after a malformed frame arrives, and count that frame', async () => {
     const { world, all } = await deploy(2)
     const [leader, other] = all
     expect(other.node.sendDirect(leader.name, leader.node.instanceId, Uint8Array.of(9))).toBe(true)

@@ -47,7 +47,7 @@ describe('a lock', () => {
   })
 
   it.each([0, 1])(
-    'lets waiters in process %i give up without affecting the next waiter',
+    'goes to the next waiter as usual when earlier waiters in process %i give up',
     async (index) => {
       const { world, all } = await deploy(2)
       const { cluster } = all[index]
@@ -66,7 +66,7 @@ describe('a lock', () => {
     },
   )
 
-  it('rejects with the error of its work, and is free afterwards', async () => {
+  it('rejects with the error that its callback throws, and is free afterwards', async () => {
     const { all } = await deploy(2)
     await expect(all[0].cluster.lock('job', () => Promise.reject(new Error('no')))).rejects.toThrow(
       'no',
@@ -74,7 +74,7 @@ describe('a lock', () => {
     expect(await all[1].cluster.lock('job', () => 1, { ifAvailable: true })).toBe(1)
   })
 
-  it('aborts a holder that is cut off from the cluster before another process gets it', {
+  it('aborts its holder before another process can acquire it, when the holder is cut off from the cluster', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
@@ -181,7 +181,7 @@ it.each([1, 40, 150])(
   },
 )
 
-it('taking a free lock needs at most four socket writes, and handing over a contended lock about three', {
+it('taking a free lock needs at most four socket writes, and handing over a contended lock needs about three', {
   tags: 'slow',
 }, async () => {
   const { all } = await deploy(5)

@@ -88,7 +88,7 @@ describe.each([false, true])(
   (hasCoordinator) => {
     const large = 'x'.repeat(200_000)
 
-    it("delays another process's first lock release after a map write by about 100 ms, and barely delays later releases", async () => {
+    it('adds about 100 ms to the first lock release that follows a map write in another process, and almost nothing to later releases', async () => {
       const { network, all, first, warnings, timed } = await setUp({ hasCoordinator })
       all[4].block(8_000)
       const write = () => void first.map('m').set('k', 1)
@@ -132,7 +132,7 @@ describe.each([false, true])(
       },
     )
 
-    it("delays another process's unlock until it has the map writes, if it runs an older hearsay version or is the only peer", async () => {
+    it('makes another process wait to release a lock until the map writes have reached the blocked process, if the blocked process runs an older hearsay version or is the only peer', async () => {
       const { network, all, first, timed } = await setUp({ hasCoordinator })
       const write = () => void first.map('m').set('k', 1)
       all[4].node.state.set('write-notices', undefined)
@@ -172,7 +172,7 @@ describe('releasing a lock', () => {
     expect((await timed(() => undefined)) - plainMs).toBeLessThan(5)
   })
 
-  it('waits 2 s for an unreachable member and warns, and does not wait for that member again until it has reconnected', async () => {
+  it('waits 2 s for an unreachable member and logs a warning, then stops waiting for that member until it reconnects', async () => {
     const { network, first, next, warnings, timed, cut } = await setUp()
     const write = (value) => () => void first.map('m').set('k', value)
     cut()

@@ -17,8 +17,8 @@ function firewall({ machine }) {
   machine.forgetConnections()
 }
 
-describe('among nine processes', () => {
-  it('no lock is lost, and no recovery is needed, when the two oldest processes are lost', {
+describe('in a cluster of nine processes', () => {
+  it('losing the two oldest processes causes no lost lock and requires no recovery', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(9)
@@ -73,7 +73,7 @@ it('acceptors are chosen from different hosts where possible', { tags: 'simulati
   expect(current.acceptors.map(nameOf)).toEqual(['member-1', 'member-4', 'member-5'])
 })
 
-describe('with `minimum` set, a process that restarts on the other side of a network split', () => {
+describe('a process that restarts on the other side of a network split while `minimum` is set', () => {
   async function split() {
     const { world, all } = await deploy(3, { minimum: 2 })
     world.partition([all[0], all[1]])
@@ -132,7 +132,7 @@ it('with `minimum` set, new processes that never met the old ones get a lock onl
   expect(await stranger.cluster.lock('ledger', () => first.signal.aborted)).toBe(true)
 })
 
-describe('new processes that know nothing of the previous acceptors warn that claims may be lost, and wait for one lease duration before they grant locks,', () => {
+describe('new processes that know nothing about the previous acceptors warn that claims may be lost, and delay locks by one lease duration,', () => {
   const options = { minimum: 3 }
 
   async function expectRecovery(world, newcomers) {
@@ -155,14 +155,14 @@ describe('new processes that know nothing of the previous acceptors warn that cl
     return { world, last: all[2], newcomers }
   }
 
-  it('if the last old acceptor is unreachable and has no claims', {
+  it('when the last old acceptor is unreachable and has no claims', {
     tags: 'simulation',
   }, async () => {
     const { world, newcomers } = await besideUnknown({ hasClaims: false })
     await expectRecovery(world, [...newcomers, world.start(options)])
   })
 
-  it('but only after the last old acceptor has crashed, if that acceptor has claims', {
+  it('when the last old acceptor crashes, and not earlier if that acceptor has claims', {
     tags: 'simulation',
   }, async () => {
     const { world, last, newcomers } = await besideUnknown()
@@ -177,7 +177,7 @@ describe('new processes that know nothing of the previous acceptors warn that cl
     expect(newcomers.flatMap(recoveriesOf)).toHaveLength(1)
   })
 
-  it('if the last old acceptor failed before its member state arrived', {
+  it('when the last old acceptor failed before they received its shared state', {
     tags: 'simulation',
   }, async () => {
     const { world, last, newcomers } = await besideUnknown()
@@ -186,7 +186,7 @@ describe('new processes that know nothing of the previous acceptors warn that cl
     await expectRecovery(world, [...newcomers, world.start(options)])
   })
 
-  it('if the process that proposes the new acceptors joined only after the last old acceptor had failed', {
+  it('when the process that proposes the new acceptors joined after the last old acceptor had failed', {
     tags: 'simulation',
   }, async () => {
     const { world, last, newcomers } = await besideUnknown()
@@ -229,8 +229,8 @@ it('no claim is decided while all links are cut, however long that lasts', {
   expect(await winners(all, 'next report')).toBe(1)
 })
 
-describe('a process whose links are all blocked', () => {
-  describe.each(['a newcomer', 'an acceptor'])('and that was %s', (role) => {
+describe('a process whose links are all blocked by a firewall', () => {
+  describe.each(['a newcomer', 'an acceptor'])('when it is %s', (role) => {
     async function walled() {
       const { world, all } = await deploy(role === 'a newcomer' ? 2 : 3)
       firewall(all[2] ?? world.start())
@@ -329,7 +329,7 @@ describe('after all acceptors have left', () => {
     return { world, walled }
   }
 
-  it('a process that the acceptors could not reach warns that their claims may be lost', {
+  it('a process that was unreachable for them warns that their claims may be lost', {
     tags: 'simulation',
   }, async () => {
     const { walled } = await besideWalled()
@@ -337,7 +337,7 @@ describe('after all acceptors have left', () => {
     expect(recoveriesOf(walled)).toHaveLength(1)
   })
 
-  it('a new process warns that claims may be lost if it learns of their departure only from a process that they could not reach', {
+  it('a new process warns that claims may be lost if it learns of the departure only from a process that was unreachable for the acceptors', {
     tags: 'simulation',
   }, async () => {
     const { world, walled } = await besideWalled()
@@ -376,7 +376,7 @@ it('after a recovery from lost acceptors, a process whose clock is behind still 
   expect(await cluster.lock('ledger', ({ token }) => token)).toBeGreaterThan(before)
 })
 
-it('a failed process counts as lost no sooner than 5 s after its last message, even if gossip reports it earlier', async () => {
+it('a failed process is not treated as lost until 5 s after its last message, even if gossip reports the failure earlier', async () => {
   const { world, all } = await deploy(2)
   const { driver } = all[1].node.use(Leasing)
   const leader = driver.machine.epochs.current.acceptors[0]
@@ -393,7 +393,7 @@ it('a failed process counts as lost no sooner than 5 s after its last message, e
   expect(world.now - since).toBeGreaterThanOrEqual(5_000)
 })
 
-it('when one of two processes is lost, the other is healthy again before an alert with a one-minute threshold would fire', async () => {
+it('when one of two processes is lost, the other becomes healthy again soon enough not to trigger an alert with a one-minute threshold', async () => {
   const { world, all } = await deploy(2)
   all[0].crash()
   await world.advance(15_000)

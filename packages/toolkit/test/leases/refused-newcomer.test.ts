@@ -51,7 +51,7 @@ describe('a new process whose connections to the running processes are refused f
     },
   )
 
-  it('does not let a second new process, which knows only its address, win an existing claim', {
+  it('does not let a second new process win an existing claim when the second process knows only the address of the first', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(2)
@@ -76,7 +76,7 @@ describe('a new process whose connections to the running processes are refused f
     expect(await winners(pair, 'old')).toBe(0)
   })
 
-  it('does not win an existing claim at a coordinator that the running processes do not use', {
+  it('does not win an existing claim by asking a coordinator that the running processes do not use', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(2)
@@ -89,7 +89,7 @@ describe('a new process whose connections to the running processes are refused f
 })
 
 it.each([0, 7_000])(
-  'with `minimum` set, new processes get a lock only after its unreachable holder has been aborted (DNS lags by %i ms)',
+  'when a lock holder is unreachable and `minimum` is set, new processes get the lock only after that holder has been aborted (DNS lags by %i ms)',
   { tags: 'slow' },
   async (dnsLagMs) => {
     const options = { minimum: 2, leaseMs: 20_000 }
@@ -106,7 +106,7 @@ it.each([0, 7_000])(
   },
 )
 
-describe('the first process of a cluster, when an address in its join list refuses connections,', () => {
+describe('the first process of a cluster, whose join list contains an address that refuses connections,', () => {
   it('is ready at once, and is assigned keys', async () => {
     const { first, elapsedMs } = await startFirst()
     expect(elapsedMs()).toBeLessThan(500)
@@ -114,7 +114,7 @@ describe('the first process of a cluster, when an address in its join list refus
     expect(first.cluster.owner('key')?.name).toBe(first.name)
   })
 
-  it('decides claims and locks after 6 s, without any call timing out meanwhile', async () => {
+  it('starts deciding claims and locks after 6 s, and no call times out meanwhile', async () => {
     const { first, elapsedMs } = await startFirst()
     const { cluster } = first
     const results = await Promise.all([
@@ -152,7 +152,7 @@ describe('the first process of a cluster, when an address in its join list refus
     expect(first.warnings).toEqual([expect.stringContaining('goes on alone')])
   })
 
-  it('decides claims at once with a coordinator that the application has used before', async () => {
+  it('decides claims at once if it has a coordinator that the application has used before', async () => {
     const { world } = await deploy(0)
     const coordinator = world.coordinator()
     const former = await world.join({ coordinator }, { dnsLagMs: 3_000 })

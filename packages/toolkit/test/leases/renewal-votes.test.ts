@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { PeerLiveness } from '../../src/leases/peers/machine/liveness.ts'
 import { RenewalVotes } from '../../src/leases/peers/machine/renewal-votes.ts'
 
-it('a lease renewal that only previously stalled acceptors have voted for needs the votes of all remaining acceptors, and the vote of an acceptor that has left does not count', () => {
+it('a lease renewal needs the votes of all remaining acceptors when every vote so far comes from an acceptor that had stalled, and ignores the vote of an acceptor that has left', () => {
   const statuses = { a: 'up', b: 'up', c: 'unreachable' }
   const host = { holderNow: () => 0, statusOf: (id) => statuses[id] }
   const epoch = { number: 1, lineage: 1, minimum: 1, acceptors: ['a', 'b', 'c'] }

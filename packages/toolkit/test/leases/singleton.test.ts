@@ -87,7 +87,7 @@ describe('a singleton', () => {
     expect(all[0].warnings).toEqual([expect.stringMatching(/"outbox" is aborted.*not be renewed/)])
   })
 
-  it('whose function does not return after stop() moves to another process, with a warning, once drainTimeoutMs has passed', {
+  it('moves to another process after drainTimeoutMs if its function does not return after stop(), and logs a warning', {
     tags: 'slow',
   }, async () => {
     const { world, all, runs, stop } = await running(2, 1, () => new Promise(() => undefined))
@@ -118,14 +118,14 @@ describe('a singleton', () => {
     expect(runs.started.map(({ name }) => name)).toEqual(['member-5', 'member-1'])
   })
 
-  it('restarts after a pause that doubles each time its function throws', async () => {
+  it('restarts when its function throws, after a pause that doubles each time', async () => {
     const { world, all } = await running(1, 1, () => Promise.reject(new Error('no')))
     await world.advance(62_000)
     const pauses = all[0].warnings.map((text) => Number(/again in (\d+)/.exec(text)?.[1]) / 1_000)
     expect(pauses).toEqual([1, 2, 4, 8, 16, 30, 30])
   })
 
-  it('is not restarted in the same process after its function returns, but starts in another process when that one leaves', {
+  it('does not restart in the same process after its function returns, but starts in another process when the first process leaves', {
     tags: 'slow',
   }, async () => {
     const { world, all, runs } = await running(2, 1, () => undefined)

@@ -19,7 +19,7 @@ function workInSteps(process: VirtualProcess, stepMs: number) {
 }
 
 it.each([0, 700, 1_400, 2_100])(
-  'a lock holder keeps a 12 s lease while its event loop repeatedly blocks for 4.8 s, starting after %i ms',
+  'a lock holder keeps a 12 s lease while its event loop repeatedly blocks for 4.8 s (first block after %i ms)',
   { tags: 'simulation' },
   async (delayMs) => {
     const { world, all } = await deploy(3, { leaseMs: 12_000 })
@@ -35,7 +35,7 @@ it.each([0, 700, 1_400, 2_100])(
 )
 
 it.each([0, 1])(
-  'a lock holder whose event loop repeatedly blocks for 2.4 s keeps its lease while acceptor %i leaves',
+  "a lock holder keeps its lease when acceptor %i leaves, although the holder's event loop repeatedly blocks for 2.4 s",
   { tags: 'simulation' },
   async (index) => {
     const { world, all } = await deploy(7)
@@ -55,7 +55,7 @@ describe('a lock holder with a lease of one minute', () => {
   const options = { leaseMs: 60_000 }
 
   it.each([0, 1])(
-    'never overlaps with the next holder, even if its event loop blocks for 25 s at a time (process %i of two)',
+    'never holds the lock at the same time as the next holder, even if its event loop blocks for 25 s at a time (process %i of two)',
     { tags: 'simulation' },
     async (index) => {
       const { world, all } = await deploy(2, options)
@@ -184,43 +184,46 @@ describe.each([
   )
 })
 
-describe.each(['stop', 'exit'])('after the %s and restart of the only other process', (how) => {
-  it.each([
-    { leaseMs: 12_000, stepMs: 4_800, index: 0 },
-    { leaseMs: 12_000, stepMs: 4_800, index: 1 },
-    { leaseMs: 20_000, stepMs: 8_000, index: 0 },
-    { leaseMs: 20_000, stepMs: 8_000, index: 1 },
-  ])(
-    'an acceptor keeps its own lock although its event loop blocks repeatedly: %o',
-    { tags: 'simulation' },
-    async ({ leaseMs, stepMs, index }) => {
-      const { world, all } = await deploy(2, { leaseMs })
-      const [holder, other] = [all[index], all[1 - index]]
-      const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
-        await world.advance(1_000)
-        const stop = workInSteps(holder, stepMs)
-        await world.advance(300)
-        await other[how]()
-        await world.advance(1_500)
-        world.start({ leaseMs, name: other.name }, { host: other.machine.host })
-        await world.advance(3 * leaseMs)
-        stop()
-        return signal.aborted
-      })
-      expect(isAborted).toBe(false)
-    },
-  )
-})
+describe.each(['stop', 'exit'])(
+  'after the only other process has ended (by %s) and restarted',
+  (how) => {
+    it.each([
+      { leaseMs: 12_000, stepMs: 4_800, index: 0 },
+      { leaseMs: 12_000, stepMs: 4_800, index: 1 },
+      { leaseMs: 20_000, stepMs: 8_000, index: 0 },
+      { leaseMs: 20_000, stepMs: 8_000, index: 1 },
+    ])(
+      'an acceptor keeps its own lock although its event loop blocks repeatedly: %o',
+      { tags: 'simulation' },
+      async ({ leaseMs, stepMs, index }) => {
+        const { world, all } = await deploy(2, { leaseMs })
+        const [holder, other] = [all[index], all[1 - index]]
+        const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
+          await world.advance(1_000)
+          const stop = workInSteps(holder, stepMs)
+          await world.advance(300)
+          await other[how]()
+          await world.advance(1_500)
+          world.start({ leaseMs, name: other.name }, { host: other.machine.host })
+          await world.advance(3 * leaseMs)
+          stop()
+          return signal.aborted
+        })
+        expect(isAborted).toBe(false)
+      },
+    )
+  },
+)
 
 describe.each(['stop', 'exit', 'crash'])(
-  'in a cluster of two, the %s of the idle process',
+  'in a cluster of two, ending the idle process (by %s)',
   (how) => {
     it.each([
       { leaseMs: 10_000, stepMs: 4_000, index: 0, afterMs: 9_600 },
       { leaseMs: 20_000, stepMs: 8_000, index: 0, afterMs: 19_200 },
       { leaseMs: 20_000, stepMs: 8_000, index: 1, afterMs: 44_000 },
     ])(
-      "does not make the other process lose its lease, although that process's event loop blocks repeatedly: %o",
+      'does not make the busy process lose its lease, although its event loop blocks repeatedly: %o',
       { tags: 'simulation' },
       async ({ leaseMs, stepMs, index, afterMs }) => {
         const { world, all } = await deploy(2, { leaseMs })
@@ -253,7 +256,7 @@ it('a lock holder whose event loop repeatedly blocks for 12 s does not make the 
   })
 })
 
-describe('a lock callback whose lease expired before the callback could start', () => {
+describe('a lock callback that could not start before its lease expired', () => {
   async function blockBeforeTurn(options, blocks = 1) {
     const { world, all } = await deploy(3)
     const { node, cluster, warnings } = all[2]

@@ -17,7 +17,7 @@ async function cutOffTask(options: JoinClusterOptions = {}) {
   return { world, web, task, startedAt }
 }
 
-describe('a process with a coordinator that cannot reach the other members', () => {
+describe('a process that has a coordinator but cannot reach the other members', () => {
   it('decides claims and locks within a second, while it is still joining', async () => {
     const { world, web, task, startedAt } = await cutOffTask()
     expect(await winners([task], 'report')).toBe(1)
@@ -59,7 +59,7 @@ describe('a process with a coordinator that cannot reach the other members', () 
     expect(task.warnings).toContainEqual(expect.stringMatching(/"report".*Only 1 of the 2/))
   })
 
-  it('wins claims without peer discovery if it has `join: []`, but does not mark the coordinator as the only lease store', async () => {
+  it('wins claims when it has `join: []` and peer discovery fails, but does not mark the coordinator as the only lease store', async () => {
     const { world } = await deploy(0)
     const coordinator = world.coordinator()
     const connect: typeof coordinator.connect = async (context) => {
@@ -72,7 +72,7 @@ describe('a process with a coordinator that cannot reach the other members', () 
     expect(recordOf(coordinator)?.isEstablished).toBe(false)
   })
 
-  it('waits for the other members before it decides a claim whenever a deploy is adding the coordinator, including after a rollback', {
+  it('waits for the other members before it decides a claim if a deploy is adding the coordinator, even for the second time after a rollback', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(1)
@@ -116,7 +116,7 @@ describe('processes with different coordinator stores', () => {
     return { world, one: world.coordinator(), two: world.coordinator() }
   }
 
-  it('win no claim or singleton twice, and both report the two stores in health()', {
+  it('never both win the same claim or singleton, and each reports the two stores in health()', {
     tags: 'slow',
   }, async () => {
     const { world, one, two } = await twoStores()
@@ -149,7 +149,7 @@ describe('processes with different coordinator stores', () => {
   })
 
   it.each([false, true])(
-    'win no claim or singleton twice even without a link between them (store used before: %s)',
+    'never both win the same claim or singleton, even without a link between them (store used before: %s)',
     { tags: 'slow' },
     async (isUsed) => {
       const { world, one, two } = await twoStores()
@@ -184,7 +184,7 @@ describe('processes with different coordinator stores', () => {
     },
   )
 
-  it('report no conflict if they really share one store whose identifying record was deleted and recreated', async () => {
+  it('report no conflict if the stores are really one store whose identifying record was deleted and recreated', async () => {
     const { world, one } = await twoStores()
     const web = await world.join({ coordinator: one })
     one.records.clear()
@@ -195,7 +195,7 @@ describe('processes with different coordinator stores', () => {
 })
 
 // To the newcomer, the former store looks as if it were merely cut off from other users of that store.
-describe('a new process with a coordinator, after an earlier deploy removed the coordinator without recording that in its store,', () => {
+describe('when an earlier deploy removed the coordinator without recording that in the store, a new process that has a coordinator', () => {
   it.each([
     ['waits for the peers if it uses an empty store', true, 0],
     ['wins a claim a second time if it uses the former store, as the manual warns', false, 1],

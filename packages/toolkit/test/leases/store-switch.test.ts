@@ -109,7 +109,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
   const hearOldGoodbye = ({ node }: VirtualProcess, name: string) =>
     node.membership.receive({ type: 'absent', name, how: 'left' })
 
-  it("keeps waiting for a lock holder even if it receives the leave announcement of an earlier process with the holder's name", {
+  it('keeps waiting for a lock holder even if it receives a leave announcement from an earlier process that had the same name as the holder', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -120,7 +120,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     expect(newcomer.node.use(Leasing).backend.gate.obstacle).toContain(all[2].name)
   })
 
-  it("is told to wait for a process whose name appears in an earlier process's leave announcement, but not for a process that really left", {
+  it('is told to wait for a running process even if an earlier process with the same name announced its leave, but not for a process that really left', {
     tags: 'simulation',
   }, async () => {
     const { all } = await deployWithCoordinator(3)
@@ -134,7 +134,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     expect(announcedWait(all[0])).toBeGreaterThan(10_000)
   })
 
-  it('never holds a lock at the same time as a suspected holder that it never met, and tells later processes to wait too', {
+  it('never holds a lock at the same time as a holder that it never met and that is suspected of having failed, and tells later processes to wait too', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -154,7 +154,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
   })
 
   it.each([0, 60_000])(
-    'never holds a lock at the same time as a holder that a network split cut off %i ms earlier, if `minimum` is set',
+    'never holds a lock at the same time as a holder that was cut off by a network split %i ms earlier, if `minimum` is set',
     { tags: 'simulation' },
     async (beforeMs) => {
       const { world } = await deploy(0)
@@ -195,7 +195,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     [false, 'stop'],
     [false, 'exit'],
   ])(
-    "is recorded in the coordinator's database by a process that leaves, which warns if it cannot do so (database up: %s, ended by %s)",
+    "makes a leaving process record the new process in the coordinator's database, or warn if that fails (database up: %s, ended by %s)",
     { tags: 'simulation' },
     async (isUp, end) => {
       const { world, coordinator, all } = await deployWithCoordinator(1)
@@ -248,7 +248,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     expect(agreement.record.isEstablished).toBe(false)
   })
 
-  it('keeps its lock when a process with the coordinator joins later, even if it never had a link to the earlier processes', {
+  it('keeps its lock when a process that uses the coordinator joins later, even if it never had a link to the earlier processes', {
     tags: 'simulation',
   }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(1)
@@ -281,7 +281,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
       stall: (holder, world) => world.after(500, () => holder.pause(200_000)),
     },
   ])(
-    'waits until a long lease has fully expired if its holder $holder',
+    "waits until a long lease has fully expired if the lease's holder $holder",
     { tags: 'simulation' },
     async ({ stall }) => {
       const { world, coordinator } = await deployWithCoordinator(2)
@@ -323,7 +323,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     expect(await newcomer.cluster.lock('y', () => 'ran', { timeoutMs: 100 })).toBe('ran')
   })
 
-  it('does not make a holder lose its lease when a third process briefly reserves the same lock with the peers while polling for it', {
+  it('does not make a holder lose its lease when a third process polls for the same lock and briefly reserves it with the peers', {
     tags: 'simulation',
   }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(3)
@@ -353,7 +353,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     expect(codesOf(newcomer)).not.toContain('coordinator-mixed')
   })
 
-  it('does not make the other processes report a failure of the peers as a coordinator outage', {
+  it('does not make the other processes report a coordinator outage when it is their peers that are unreachable', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -373,7 +373,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
   })
 
   it.each([4_000, 4_500, 5_000, 5_500, 6_000, 6_500])(
-    'does not make a holder lose its lease when it joins %i ms after the cluster finished switching to the coordinator',
+    'does not make a holder lose its lease by joining %i ms after the cluster finished switching to the coordinator',
     { tags: 'simulation' },
     async (afterMs) => {
       const { world, all } = await deploy(1)
@@ -399,7 +399,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
   })
 })
 
-it('a process that was paused during the switch to a coordinator does not win its claims or locks again', {
+it('a process that was paused while the cluster switched to a coordinator does not win its claims or locks a second time', {
   tags: 'simulation',
 }, async () => {
   const { world } = await deploy(0)
@@ -428,7 +428,7 @@ describe('in a cluster without a coordinator, a new process that has a coordinat
     { end: 'powerOff', warnings: 1 },
     { end: 'stop', warnings: 0 },
   ])(
-    'decides claims without waiting for a recovery from lost acceptors, and logs $warnings warnings, after the old process ends by $end',
+    'decides claims without waiting for a recovery from lost acceptors after the old process has ended (warnings: $warnings, ended by: $end)',
     { tags: 'simulation' },
     async ({ end, warnings }) => {
       const { world, all } = await deploy(1)
@@ -445,7 +445,7 @@ describe('in a cluster without a coordinator, a new process that has a coordinat
   )
 
   it.each([0, 2])(
-    'waits until the long lease of a holder behind a network split has expired (%i processes replaced)',
+    'waits for a long lease to expire when its holder is on the other side of a network split (%i processes replaced)',
     { tags: 'simulation' },
     async (replaced) => {
       const { world } = await deploy(0)
@@ -494,7 +494,7 @@ describe('in a cluster without a coordinator, a new process that has a coordinat
     { release: 'this release', prepare: () => undefined },
     { release: 'an older release', prepare: makeOlder },
   ])(
-    'wins no claim or lock while it has no link to the existing processes, which run $release',
+    'wins no claim or lock while it has no link to the existing processes (they run $release)',
     { tags: 'simulation' },
     async ({ prepare }) => {
       const { world, all } = await deploy(2)

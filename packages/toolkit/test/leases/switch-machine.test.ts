@@ -37,7 +37,7 @@ describe('the state machine that moves leases between the peers and a coordinato
     },
   )
 
-  it("lets processes without the coordinator decide only while this process's leases are registered with the peers", () => {
+  it("lets processes that have no coordinator grant leases only while this process's own leases are registered with the peers", () => {
     expect(steps.filter(({ to, isRegistered }) => to === 'registered' && !isRegistered)).toEqual([])
   })
 
@@ -58,7 +58,7 @@ describe('the state machine that moves leases between the peers and a coordinato
   })
 })
 
-it('the switch to the coordinator finishes one lease duration after the last process without the coordinator is confirmed to have crashed', () => {
+it('when the last process that has no coordinator crashes, the switch to the coordinator finishes one lease duration after the crash is confirmed', () => {
   const machine = new SwitchMachine(DRAIN_MS)
   const at = (now, facts = {}) => [machine.step(now, facts), machine.state]
   expect(at(0, { hasVoter: true, isRegistered: true })).toEqual([false, 'registered'])

@@ -89,7 +89,7 @@ describe('a contended lock, in a cluster where only some processes use the coord
     { trouble: 'refuses', begin: (coordinator) => coordinator.cut() },
     { trouble: 'hangs', begin: (coordinator) => coordinator.disturb(() => ({ delayMs: 60_000 })) },
   ])(
-    'keeps being granted to the processes without the coordinator while the coordinator $trouble',
+    'is still granted to the processes that do not use the coordinator when the coordinator $trouble',
     async ({ begin }) => {
       const { world, coordinator, a, b, X } = await halfway()
       const turns = contend(a, b, X)

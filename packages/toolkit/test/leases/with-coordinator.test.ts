@@ -11,7 +11,7 @@ describe('a lease that is granted by a coordinator', () => {
     { leaseMs: 30_000, ownMs: undefined, lastsMs: 30_000 },
     { leaseMs: 30_000, ownMs: 12_000, lastsMs: 12_000 },
   ])(
-    "has the right duration when the cluster's leaseMs is $leaseMs and the coordinator's is $ownMs: $lastsMs ms",
+    "lasts for the expected time (cluster's leaseMs: $leaseMs, coordinator's leaseMs: $ownMs, expected: $lastsMs ms)",
     { tags: 'simulation' },
     async (given) => {
       const { world, all } = await deployWithCoordinator(2, { leaseMs: given.leaseMs }, given.ownMs)
@@ -44,7 +44,7 @@ describe('a lease that is granted by a coordinator', () => {
     { leaseMs: 20_000, ownMs: undefined, outageMs: 10_000, breaksConnection: false },
     { leaseMs: undefined, ownMs: 20_000, outageMs: 10_000, breaksConnection: true },
   ])(
-    "survives a coordinator outage whenever it begins (cluster's leaseMs: $leaseMs, coordinator's: $ownMs, outage: $outageMs ms)",
+    "survives a coordinator outage, no matter when the outage begins (cluster's leaseMs: $leaseMs, coordinator's: $ownMs, outage: $outageMs ms)",
     { tags: 'simulation' },
     async (given) => {
       const { leaseMs, ownMs, breaksConnection } = given
@@ -62,12 +62,12 @@ describe('a lease that is granted by a coordinator', () => {
   )
 })
 
-describe('a lease grant from the coordinator that a blocked process reads late', () => {
+describe("a process that reads the coordinator's lease grant late because its event loop is blocked", () => {
   it.each([
     { first: 'the grant', delaysMs: { acquire: 10, claim: 20, renew: 30 } },
     { first: 'the renewal', delaysMs: { renew: 10, acquire: 20, claim: 30 } },
   ])(
-    'does not make the process lose any lease while it keeps blocking, if $first is answered first',
+    'loses no lease although it keeps blocking, when the coordinator answers $first first',
     async ({ delaysMs }) => {
       const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs: 8_000 })
       const [process] = all
@@ -92,7 +92,7 @@ describe('a lease grant from the coordinator that a blocked process reads late',
     },
   )
 
-  it('does not cause extra concurrent renewals, so that database connections stay free for claims', async () => {
+  it('sends no extra concurrent renewals, so that database connections stay free for claims', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs: 6_000 })
     const [{ cluster }] = all
     coordinator.disturb(({ kind }) => ({ answerDelayMs: kind === 'acquire' ? 1_600 : 300 }))
@@ -146,7 +146,7 @@ describe('a lock that is granted by a coordinator', () => {
   })
 })
 
-describe('when a lease holder with a coordinator exits', () => {
+describe('when a process exits while it holds leases from a coordinator', () => {
   it('its lock, singleton and object move to other processes within 2 s', {
     tags: 'simulation',
   }, async () => {
@@ -180,7 +180,7 @@ describe('when a lease holder with a coordinator exits', () => {
     expect(await cluster.lock('x', () => 'ran', { ifAvailable: true })).toBe('ran')
   })
 
-  it("another process that is about to leave first releases the exited holder's leases", async () => {
+  it('another process that is about to leave releases those leases first', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     void all[0].cluster.lock('x', forever)
     await world.advance(2_000)
@@ -204,7 +204,7 @@ describe('when a lease holder with a coordinator exits', () => {
     expect(await cluster.lock('x', () => 'ran', { ifAvailable: true })).toBe('ran')
   })
 
-  it('it does not release its leases itself while the coordinator lists a process that gossip does not reach', {
+  it('it does not release its leases itself if the coordinator lists another process that gossip cannot reach', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(2)
@@ -229,7 +229,7 @@ describe('when a lease holder with a coordinator exits', () => {
   })
 })
 
-it('a process with many busy locks loses no lease during the switch to a coordinator', {
+it('a process that has many locks in constant use loses no lease while the cluster switches to a coordinator', {
   tags: 'simulation',
 }, async () => {
   const { world } = await deploy(2)
@@ -294,7 +294,7 @@ it.each([
   },
   { fault: 'ignores', since: 'now', statement: { delayMs: Infinity }, agoMs: 0, mostMs: 1_500 },
 ])(
-  "a singleton's move is not held up by a candidate process whose requests the coordinator $fault (outage since: $since)",
+  'a singleton moves without delay even if the coordinator $fault the requests of one candidate process (outage since: $since)',
   { tags: 'simulation' },
   async (given) => {
     const { world, coordinator, all } = await deployWithCoordinator(3)

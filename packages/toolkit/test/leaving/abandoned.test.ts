@@ -45,7 +45,7 @@ describe('during a shutdown, an HTTP handler whose client has disconnected', () 
     [10_000, [5, 10]],
     [20_000, [0, 0]],
   ])(
-    'and did so %i ms before the signal delays the shutdown hooks and the exit by %j s respectively',
+    'delays the shutdown for less time if the client disconnected earlier (%i ms before the signal: hooks and exit after %j s)',
     async (agoMs, seconds) => {
       const { world, request, stop } = await serve()
       request().cancel()
@@ -67,7 +67,7 @@ describe('during a shutdown, an HTTP handler whose client has disconnected', () 
     [3_000, [3, 3]],
     [9_000, [5, 9]],
   ])(
-    'and that finishes after %i ms delays the shutdown hooks and the exit by %j s respectively',
+    'stops delaying the shutdown as soon as it finishes (finishes after %i ms: hooks and exit after %j s)',
     async (endMs, seconds) => {
       const { clock, request, stop } = await serve()
       const { response, cancel } = request()
@@ -92,7 +92,7 @@ it.each([
   ['an event', '420["buy"]', 5],
   ['a heartbeat', '3', 0],
 ])(
-  'a pending Socket.IO long poll, after its client has sent %s (%s), delays the shutdown by %i s',
+  'when a Socket.IO client has sent %s (%s), its pending long poll delays the shutdown by %i s',
   async (_, body, seconds) => {
     const { warnings, request, stop } = await serve()
     request(POLL)

@@ -18,7 +18,7 @@ function open(isAlone = false) {
   return { keepAlive, isKept: () => timers.some((timer) => timer.hasRef()) }
 }
 
-it('a process that is asked to stop stays alive for its running work, but not for its subscriptions', async () => {
+it('running work keeps a process alive after it is asked to stop, but subscriptions do not', async () => {
   const { keepAlive, isKept } = open()
   keepAlive.hold()
   expect(isKept()).toBe(true)

@@ -34,7 +34,7 @@ describe('a leaving process', () => {
     expect(await wait({ endMs, finishes, patienceMs })).toEqual(expected)
   })
 
-  it('finishes draining between the release of one lock and the acquisition of the next', async () => {
+  it('finishes draining in the gap between two locks when the application takes locks in a loop', async () => {
     const { world, all } = await deploy(1)
     const [{ cluster, node }] = all
     let isLooping = true
@@ -60,8 +60,8 @@ describe('a leaving process', () => {
   })
 })
 
-describe('the processes to which a leaving process hands over its state', () => {
-  it('are those that stay, in order of age, followed by those that are still joining', {
+describe("the handover of a leaving process's state", () => {
+  it('prefers the processes that stay, in order of age, and then those that are still joining', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -79,7 +79,7 @@ describe('the processes to which a leaving process hands over its state', () => 
     expect(view.successors()).toEqual([youngest.name])
   })
 
-  it('are not waited for when all processes leave at once, so leaving is quick and causes no warning', {
+  it('waits for no other process when all processes leave at once, so leaving is quick and causes no warning', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -130,7 +130,7 @@ describe('a process that calls leave()', () => {
     expect(process.warnings).toEqual([expect.stringContaining('Leaving failed')])
   })
 
-  it('lists all state that is lost at exit in one warning', async () => {
+  it('logs a single warning that lists all the state that is lost at exit', async () => {
     const { process, calls } = await withFeature({ exit: () => '3 parcels' })
     await process.cluster.streams('answers').start('a', () => ['chunk'])
     process.node.stopNow(0)

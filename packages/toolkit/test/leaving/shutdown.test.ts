@@ -28,7 +28,7 @@ it('a shutdown runs each phase once and hands over its state twice, even if its 
   )
 })
 
-it('leave() waits for a lock that was acquired after the shutdown signal to be released before it disconnects clients', async () => {
+it('leave() does not disconnect clients until a lock is released, even if the lock was acquired after the shutdown signal', async () => {
   const { world, all } = await deploy(2, options)
   const [{ cluster, node }] = all
   const steps = []
@@ -63,7 +63,7 @@ describe('an SSE response that may be relaying an endless stream', () => {
     expect(warnings).toEqual([expect.stringContaining('still running: "GET /events"')])
   })
 
-  it('does not delay a shutdown by Ctrl-C', async () => {
+  it('does not delay a shutdown that Ctrl-C triggers', async () => {
     const { shutdown } = await withReader()
     expect(shutdown.isServing).toBe(true)
     shutdown.signalled(true, false)
@@ -71,7 +71,7 @@ describe('an SSE response that may be relaying an endless stream', () => {
   })
 })
 
-describe("during the shutdown's delayMs, distributed objects", () => {
+describe('while a shutdown waits for delayMs, distributed objects', () => {
   async function withCounters(count) {
     const { world, all } = await deploy(count, options)
     const saved = new Map()
@@ -104,7 +104,7 @@ describe("during the shutdown's delayMs, distributed objects", () => {
     expect(all[0].node.phase).toBe('ready')
   })
 
-  it('keep their lease while a call runs through the delay and on into drainTimeoutMs', {
+  it('keep their lease while a call is running, even if the call lasts beyond delayMs and into the drain phase', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(2, { drainTimeoutMs: 5_000 })

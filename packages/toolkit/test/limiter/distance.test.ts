@@ -25,7 +25,7 @@ describe.each([80, 400])('with a network round trip of %i ms', (roundTripMs) => 
     return { network, all }
   }
 
-  it('a rate limit is enforced exactly from the first request on, whether it is used directly or through an adapter', {
+  it('a rate limit is exact, starting with the first request, whether it is used directly or through an adapter', {
     tags: 'slow',
   }, async () => {
     const { all } = await regions()
@@ -52,7 +52,7 @@ describe.each([80, 400])('with a network round trip of %i ms', (roundTripMs) => 
   })
 })
 
-it('health() reports when the process that owns a rate limit key keeps answering late, but not when it pauses only once', {
+it('health() reports a process that keeps answering late for its rate limit keys, but not one that pauses only once', {
   tags: 'slow',
 }, async () => {
   const { network, members } = await virtualCluster(2)

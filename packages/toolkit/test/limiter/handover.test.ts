@@ -73,7 +73,7 @@ it('every rate limit count stays exact while processes join and leave under traf
 })
 
 it.each([500, 30_000])(
-  'blocking or deleting a rate limit key takes effect in the process that owns the key, even if it was cut off for %i ms',
+  'blocking or deleting a rate limit key takes effect in the process that owns the key, even if that process was cut off for %i ms',
   async (outageMs) => {
     const { network, members } = await virtualCluster(2)
     const [a, b] = members
@@ -121,7 +121,7 @@ it('when a process joins, the existing processes do not announce handovers of ra
   }
 })
 
-it('limiter.take() answers within 100 ms even while its process is closing the link to the stalled process that owns the key', async () => {
+it('limiter.take() answers within 100 ms when the process that owns the key is stalled, even while the link to that process is being closed', async () => {
   await using world = new Deployment(1)
   const [caller, owner] = [await world.join(), await world.join()]
   const limiter = caller.cluster.limiter('logins', { limit: 5, windowMs: 60_000 })

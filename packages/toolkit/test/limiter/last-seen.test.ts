@@ -42,7 +42,7 @@ async function start(host, size = 3, machine = {}, options = {}) {
   return { world, all, join, passed, tryAt, useUp }
 }
 
-it('a process reserves no more than its own share of a rate limit for take() calls that are awaiting an answer, even across several batches', async () => {
+it('while take() calls await an answer, a process reserves at most its own share of the rate limit for them, even across several batches', async () => {
   const { all } = await start(hosts['cluster.limiter'], 1)
   const { clock, memory } = all[0].node
   const seen = new LastSeen(clock, memory.shares.limiters)
@@ -148,7 +148,7 @@ describe.each(Object.entries(hosts))(
       expect(await tryAt([all[2]], LIMIT)).toBe(2 * keys.length)
     })
 
-    it("does not restore a count that was reset when the key's owner stalls or crashes", async () => {
+    it("does not bring back the count from before a reset when the key's owner stalls or crashes", async () => {
       const { world, all, tryAt, useUp } = await start(host)
       await useUp(all[1])
       await tryAt(all)
@@ -171,7 +171,7 @@ describe.each(Object.entries(hosts))(
       expect(await tryAt([all[1]], LIMIT)).toBe(LIMIT * keys.length)
     })
 
-    it('does not count a request twice when a stalled owner reads it only after its keys have moved to another process', async () => {
+    it("counts a request only once when the key's owner stalls and reads the request after the key has moved to another process", async () => {
       const { world, all, passed, tryAt } = await start(host)
       all[0].block(15_000)
       await tryAt([all[1]])
@@ -217,7 +217,7 @@ describe.each(NEVER_EARLY)(
 )
 
 it.each(['set', 'extend'])(
-  'correcting the estimated end of a rate limit window does not overwrite the end that a later %s operation has set',
+  'correcting the estimated end of a rate limit window has no effect if a later %s operation has already set the end',
   async (operation) => {
     const { all } = await start(hosts['cluster.limiter'], 1)
     const { clock, memory } = all[0].node
@@ -230,7 +230,7 @@ it.each(['set', 'extend'])(
   },
 )
 
-it('take() calls that never reached the process that owns the rate limit key are reported to that process later', async () => {
+it('when take() calls fail to reach the process that owns the rate limit key, the caller reports them to that process later', async () => {
   const { world, all, passed, tryAt } = await start(hosts['express-rate-limit'], 2)
   const { links } = all[1].node
   const { request, canReach } = links
@@ -288,7 +288,7 @@ describe('rate limiters in a process with a small heap', () => {
     expect(await tryAt([all[1]], LIMIT)).toBe(2 * keys.length)
   })
 
-  it('keep refusing a client that has used up its limit during a flood of new keys', async () => {
+  it('keep refusing a client that has used up its limit, even when a flood of new keys arrives', async () => {
     const { world, all, tryAt, useUp } = await start(hosts['express-rate-limit'], 2, machine)
     await useUp(all[1])
     await world.during(Promise.all(range(3_000).map((user) => all[1].limits.passes(user))))
@@ -304,7 +304,7 @@ describe('rate limiters in a process with a small heap', () => {
 
 describe.each(Object.entries(hosts))('a rate limit that is enforced through %s', (name, host) => {
   it.each(['block', 'pause'])(
-    "keeps refusing a client after a %s during which the key's owner restarted under the same name",
+    'keeps refusing a client when the process that owns its key restarts under the same name during a %s',
     async (stall) => {
       const { world, all, join, tryAt, useUp } = await start(host, 2)
       await useUp(all[1])
@@ -332,7 +332,7 @@ describe.each(Object.entries(hosts))('a rate limit that is enforced through %s',
   })
 })
 
-it("a cached rate limit count is taken from the key's owner if it has answered, otherwise from when this process owned the key, and only then from peers' unanswered calls", async () => {
+it("the cache of rate limit counts prefers an answer from the key's owner, then this process's count from when it owned the key, and then peers' unanswered calls", async () => {
   const { all } = await start(hosts['cluster.limiter'], 1)
   const { clock, memory } = all[0].node
   const seen = new LastSeen(clock, memory.shares.limiters)
@@ -356,7 +356,7 @@ it('a rate limit reset is not undone by a count that a leaving process has yet t
   expect(await tryAt([all[0]])).toBe(keys.length)
 })
 
-it("while a process does not know which hearsay version a key's owner runs, its limiter refuses only the keys that have used up their limits", async () => {
+it('a limiter refuses only keys that have used up their limits when it does not yet know the hearsay version of the process that owns them', async () => {
   const { world, all, useUp } = await start(hosts['cluster.limiter'], 2)
   await useUp(all[1])
   all[1].node.use(Limiters).counts.entries.sweep(Number.POSITIVE_INFINITY, keys.length)
@@ -421,7 +421,7 @@ describe('a rate limit key that was blocked while the process that owns it was s
 })
 
 it.each(NEVER_EARLY)(
-  '%s allows the last request within the limit even if the answer from the process that owns the key is lost',
+  "%s allows a client's last permitted request even if the answer from the process that owns the key is lost",
   async (name) => {
     const { world, all, tryAt } = await start(hosts[name], 2)
     await tryAt([all[1]], LIMIT - 1)

@@ -91,7 +91,7 @@ describe('a limiter', () => {
     expect(await processes.take(1, 'first time', 5)).toMatchObject({ allowed: true })
   })
 
-  it('refuses an exhausted key from its local cache until the window ends, without asking the process that owns the key', async () => {
+  it('uses its local cache to refuse a key that has used up its limit until the window ends, without asking the process that owns the key', async () => {
     const processes = new Processes({ limit: 5, windowMs: 1_000 })
     const take = async (cost: number): Promise<readonly [boolean | undefined, number]> => {
       const before = processes.asked
@@ -114,7 +114,7 @@ describe('a limiter', () => {
     ])
   })
 
-  it("asks a refused key's owner about the key again once a second, but only while it may have missed a reset", async () => {
+  it('rechecks a refused key once a second with the process that owns it, but only while it may have missed a reset', async () => {
     const processes = new Processes({ limit: 1, windowMs: 60_000 })
     await processes.take(0, 'ann')
     const allowed = new Set()
@@ -238,7 +238,7 @@ describe('the codec for a batch of limiter.take() calls', () => {
 })
 
 describe('a rate limit window', () => {
-  it('keeps the length that its first take() gave it, until a `set` operation starts a new window', () => {
+  it('keeps the length from its first take() call until a `set` operation starts a new window', () => {
     let now = -100
     const clock = { now: () => now, wallNow: () => now }
     const counts = new Counts(clock, nodeParts(clock).memory.shares.limiters)

@@ -6,7 +6,7 @@ import { Deployment } from '../../src/testing/deployment.ts'
 const keys = Array.from({ length: 24 }, (_, index) => `key ${index}`)
 
 it.each([80, 300])(
-  "a rate-limited request is counted once if the key's new owner stalls for %i ms before it receives the count",
+  "a rate-limited request is counted once when its key moves to a process that stalls for %i ms before it receives the key's count",
   { tags: 'slow' },
   async (stallMs) => {
     const world = new Deployment(1, 0.5)

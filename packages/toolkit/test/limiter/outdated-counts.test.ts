@@ -59,7 +59,7 @@ describe.each([
 )
 
 it.each([-60_000, 0, 60_000])(
-  "requests that were counted after a rate limit reset stay counted when the key's owner crashes, with a clock that is %i ms ahead",
+  'requests made after a rate limit reset stay counted when the process that owns the key crashes, even if a clock is %i ms ahead',
   async (wallOffsetMs) => {
     const { world, owner, third, reset, passingAt, useUp } = await start(wallOffsetMs)
     await reset()

@@ -144,7 +144,7 @@ it('reserved rate limit points are not spent after the limit was lowered, or aft
   }
 })
 
-it("while a key's owner does not answer, a process counts only the cost of the request, and not the extra points that it tried to reserve", async () => {
+it("when the process that owns a key does not answer, the caller counts only the request's cost, and not the extra points that it tried to reserve", async () => {
   const { network, members, passes, run } = await start()
   for (const other of members.slice(1)) network.pause(other, 1_000)
   const keys = Array.from({ length: 9 }, (_, index) => `key ${index}`)
@@ -183,7 +183,7 @@ describe("with `exact: false`, NestJS's throttler", () => {
     expect(passed).toBeLessThanOrEqual(limit)
   })
 
-  it('allows no more than the limit in any period of the length `ttl`', async () => {
+  it('allows no more than the limit within any period of `ttl` milliseconds', async () => {
     const { network, passes, everywhere } = await start(throttler(0))
     const times = []
     const pass = async (at) => {

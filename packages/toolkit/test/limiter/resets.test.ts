@@ -108,7 +108,7 @@ describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible']
       return passed
     }
 
-    it("counts only the requests made after a reset, when the reset and all requests are queued at the key's stalled owner", async () => {
+    it('counts only the requests made after a reset, when the reset and all requests are waiting in the queue of a stalled process that owns the key', async () => {
       const { world, all, each } = await start(hosts[name])
       const [owner, b, c] = all
       owner.block(1_800)
@@ -122,7 +122,7 @@ describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible']
     })
 
     it.each([3_000, 30_000])(
-      "admits a client again in a process that was cut off for %i ms during the client's reset",
+      'admits a client again after a reset, even in a process that was cut off (for %i ms) when the reset happened',
       async (cutMs) => {
         const { world, all, each } = await start(hosts[name])
         const [, b, c] = all
@@ -162,7 +162,7 @@ it('a process that missed a rate limit reset admits the client as soon as `peek`
   expect(await each(take)).toEqual([true])
 })
 
-it("a process keeps refusing a rate limit key even after it learns that the key's owner has evicted the count", async () => {
+it('a process keeps refusing a rate limit key even after it learns that the process that owns the key has evicted the count', async () => {
   const open = (cluster) => cluster.limiter('logins', { limit: 1, windowMs: HOUR_MS })
   const { world, all, each } = await start(open)
   const take = async (key) => (await all[2].limits.take(key)).allowed
@@ -181,7 +181,7 @@ it.each([
   ['block', 'before', ['five requests'], LIMIT + 1],
   ['five requests', 'after', [], LIMIT],
 ])(
-  "a rate limit count that was set (by %s, %s the key's owner crashed) is not overwritten when a disconnected process returns with an older reset (calls after that reset: %j)",
+  'an old rate limit reset does not overwrite a newer count when a disconnected process brings it back (count set by %s, %s the process that owns the key crashed; calls after the reset: %j)',
   async (call, when, inStall, count) => {
     const { world, all } = await start(flexible, [0, 0, 0, 0])
     const [owner, b, c, away] = all
@@ -207,7 +207,7 @@ it.each([
   },
 )
 
-it("requests that were counted while a key's owner was cut off stay counted when it returns, even though it had reset the key earlier", async () => {
+it('requests stay counted when the process that owns their key returns from being cut off, even though it had reset the key before they were made', async () => {
   const { world, all, each } = await start(flexible, [0, 0, 0, 0])
   const [away, b, c] = all
   await each((key) => b.limits.delete(key))

@@ -37,7 +37,7 @@ async function surge(deployment, count, options = {}) {
 
 describe('In a deploy that starts a new process before it stops the old ones', () => {
   test.each([1, 2])(
-    '%i old processes that are stopped at once keep running until the new process has copied the replicated map',
+    '%i old processes that are all stopped together keep running until the new process has copied the replicated map',
     async (count) => {
       await using deployment = new Deployment(count)
       const { old, next } = await surge(deployment, count)
@@ -73,7 +73,7 @@ describe('In a deploy that starts a new process before it stops the old ones', (
 })
 
 describe('A write to a map', () => {
-  test('with acks resolves when that many other processes have it, and rejects otherwise', async () => {
+  test('that sets `acks` resolves once that many other processes have received it, and rejects otherwise', async () => {
     await using deployment = new Deployment(1)
     const [a, b, c] = [await deployment.join(), await deployment.join(), await deployment.join()]
     await mapOf(a).set('k', 1, { acks: 2 })
@@ -95,7 +95,7 @@ describe('A write to a map', () => {
   })
 
   test.each([0, 60_000])(
-    'without `acks` warns once that no other process confirmed it, when it is made %i ms after its process was cut off',
+    'that does not set `acks` logs one warning if no other process confirms it (made %i ms after its process was cut off)',
     async (waitMs) => {
       await using deployment = new Deployment(1)
       const [a] = [await deployment.join(), await deployment.join()]
@@ -106,7 +106,7 @@ describe('A write to a map', () => {
     },
   )
 
-  test('in a process without peers does not warn that it is unconfirmed, but warns about `ttlMs: 0` and rejects invalid options', async () => {
+  test('that is made in a process without peers causes no warning about being unconfirmed, but warns about `ttlMs: 0` and rejects invalid options', async () => {
     await using deployment = new Deployment(1)
     const a = await deployment.join()
     for (const value of [1, 2]) await mapOf(a).set('k', value, { ttlMs: 0 })

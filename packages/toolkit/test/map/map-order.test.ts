@@ -40,7 +40,7 @@ describe.each(Object.entries(channels))(
       ['that does not wait', { acks: 0 }, 0],
       ['of 64 KiB', {}, 65_536],
     ])(
-      'even if the reader is busy, for a write %s',
+      'even if the receiving process is busy (a write %s)',
       { tags: 'slow' },
       async (_kind, options, length) => {
         const { world, writer, reader, map } = await setUp()
@@ -81,7 +81,7 @@ it("a burst of map writes that overflows a slow peer's queue still arrives befor
   expect(await world.during(size)).toBe(25_000)
 })
 
-it('if another process overwrites a map key that this process wrote, this process forwards the new value before it sends its next request', async () => {
+it('when another process overwrites a map key that this process wrote, this process forwards the new value before it sends its next request', async () => {
   const { world, writer, other, reader, map } = await setUp()
   const value = new Promise((resolve) => {
     const send = channels.request(writer.cluster, reader.cluster, () =>

@@ -35,7 +35,7 @@ function change<Value>(map: ReplicatedMap<Value>, key?: string): Promise<MapChan
 }
 
 describe('a map', () => {
-  it('replicates values and deletes unchanged, and emits `change` in every process', async () => {
+  it('replicates values exactly as they were written, replicates deletions, and emits `change` in every process', async () => {
     const [one, two] = [await join('one'), await join('two')]
     const [here, there] = [one.map('m'), two.map('m')]
     expect(one.map('m')).toBe(here)
@@ -57,7 +57,7 @@ describe('a map', () => {
     expect(await there.delete('k')).toBe(false)
   })
 
-  it('is complete as soon as a new process has joined, even if no remaining process had opened it', async () => {
+  it('has all its entries in a newly joined process, even if the only process that had opened the map has left', async () => {
     const one = await join('one')
     await join('two')
     const sets = Array.from({ length: 2_000 }, (_, index) => one.map('m').set(`k${index}`, index))

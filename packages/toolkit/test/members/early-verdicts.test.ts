@@ -31,7 +31,7 @@ function eventsOf(all: readonly VirtualProcess[]) {
 
 describe('when a process crashes', () => {
   it.each([2, 3, 5])(
-    'in a cluster of %i, the member list, key ownership and presence are updated at once',
+    'the member list, key ownership and presence are updated at once (%i processes)',
     async (size) => {
       const { world, all } = await deploy(size)
       const [victim, ...others] = all
@@ -65,7 +65,7 @@ describe('when a process crashes', () => {
     expect(world.now - crashedAt).toBeLessThan(7_000)
   })
 
-  it('a claim stops waiting once a new process has taken its name', async () => {
+  it("a claim stops waiting once a new process has taken the crashed process's name", async () => {
     const { world, all } = await deploy(2)
     const [{ name, machine }, survivor] = all
     await winners(all, 'first')
@@ -85,7 +85,7 @@ describe('a false failure report', () => {
     [3, 0],
     [5, 0],
   ])(
-    'in a cluster of %i causes no job or singleton to run twice when the network tunnel to process %i is down for 4.9 s',
+    'does not make any job or singleton run twice (%i processes, network tunnel to process %i down for 4.9 s)',
     async (size, index) => {
       const { world, all } = await deploy(size)
       const runs = new Runs()
@@ -137,7 +137,7 @@ describe('a false failure report', () => {
     expect([runs.started.length, runs.running.length]).toEqual([1, 1])
   })
 
-  it('does not let a map write be confirmed, or a lock be released, before the reported peer has received the writes', async () => {
+  it('does not let a map write be confirmed, or a lock be released, before the wrongly reported peer has received the writes', async () => {
     const { world, all } = await deploy(2)
     const [one, other] = all.map(({ cluster }) => cluster)
     const restart = stopTunnel(all[1])
@@ -229,7 +229,7 @@ describe('an unconfirmed failure report about a process whose link is still open
     expect(all[1].node.view.provisional.names).toEqual([all[0].name])
   })
 
-  it('takes effect once it is confirmed, if the link just goes silent', async () => {
+  it('takes effect only once it is confirmed, if the link goes silent without closing', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
     const events = eventsOf([all[1]])

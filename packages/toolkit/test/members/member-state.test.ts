@@ -96,7 +96,7 @@ describe('the state that each process shares with its peers', () => {
     ])
   })
 
-  it('is replaced when a new process takes its name, even at a lower version', async () => {
+  it("is replaced when a new process takes over the process's name, even if the new state has a lower version", async () => {
     const wires = new Wires()
     const a = wires.add('a')
     const before = wires.add('b')
@@ -208,7 +208,7 @@ describe('the state that each process shares with its peers', () => {
   })
 })
 
-it('a process with a known name at a new address counts as a restart only once gossip reports that address', async () => {
+it('a known process name at a new address is treated as a restart only after gossip reports that address', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
   const wires = new Wires()

@@ -33,7 +33,7 @@ describe('the member that is chosen to own a key', () => {
     expect(ownerOf('a', [])).toBeUndefined()
   })
 
-  it('is the first in a per-key ranking of the members, whose order stays the same when a member leaves', () => {
+  it('is the first member in a per-key ranking, and the order of that ranking stays the same when a member leaves', () => {
     for (const key of keys.slice(0, 200)) {
       const three = ownersOf(key, members, 3)
       expect(three[0]).toBe(ownerOf(key, members))

@@ -10,7 +10,7 @@ it.each([
   ['bytes', () => Uint8Array.of(1), (value) => value.fill(2)],
   ['nested bytes', () => ({ bytes: Uint8Array.of(1) }), (value) => value.bytes.fill(2)],
 ])(
-  'changing %s right after publish, set, ask or track does not affect what is sent',
+  'changing %s right after a call to publish(), set(), ask() or track() does not affect what is sent',
   { tags: 'slow' },
   async (_, make, change) => {
     const { network, members } = await virtualCluster(2)

@@ -91,7 +91,7 @@ it('messages that listeners publish while the process exits are still sent to pe
 })
 
 it.each([1, 32_768])(
-  'a payload of %i bytes is sent with the content that it had at the call, and arrives in its own buffer',
+  'a payload of %i bytes keeps the content that it had when it was published, and arrives in its own buffer',
   { tags: 'slow' },
   async (size) => {
     const { outbox, theirs, ours } = open()

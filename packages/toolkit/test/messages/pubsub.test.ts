@@ -84,7 +84,7 @@ describe('a slow topic listener', () => {
     expect(heard).toEqual([...range(5), 'state', ...range(100).slice(5), 'of b', 'done'])
   })
 
-  it("delays this process's own publish by a second at most", async () => {
+  it('delays a message that its own process publishes, but publish() still resolves after about a second', async () => {
     const { pubsub, heard, receive, finish } = open()
     receive(range(2_000))
     const results = []
@@ -112,7 +112,7 @@ describe('a slow topic listener', () => {
     expect(backlog).toEqual({ a: false })
   })
 
-  it('loses messages if its backlog is the largest, whichever topic overflows the queue', {
+  it('loses messages when the queue overflows and its backlog is the largest, even if another topic caused the overflow', {
     tags: 'slow',
   }, () => {
     const { pubsub, heard, receive, finish } = open(2 ** 28)

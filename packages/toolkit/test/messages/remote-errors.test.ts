@@ -38,32 +38,35 @@ const cases = {
   ],
 }
 
-describe.each(Object.entries(cases))('the cause of ERR_HANDLER for %s', (_, [make, expected]) => {
-  it('is the same for a direct request and for a chain of requests and object calls', {
-    tags: 'slow',
-  }, async () => {
-    const { world, all } = await deploy(2)
-    const [{ cluster: caller }, { cluster }] = all
-    const fail = () => {
-      throw make()
-    }
-    const rooms = cluster.objects('room', {
-      open: (id) =>
-        id === 'broken' ? fail() : { fail, via: () => caller.ask(cluster.self, 'via', 0) },
+describe.each(Object.entries(cases))(
+  'when a handler throws %s, the `cause` of the ERR_HANDLER error',
+  (_, [make, expected]) => {
+    it('is the same whether the handler was called directly or through a chain of requests and object calls', {
+      tags: 'slow',
+    }, async () => {
+      const { world, all } = await deploy(2)
+      const [{ cluster: caller }, { cluster }] = all
+      const fail = () => {
+        throw make()
+      }
+      const rooms = cluster.objects('room', {
+        open: (id) =>
+          id === 'broken' ? fail() : { fail, via: () => caller.ask(cluster.self, 'via', 0) },
+      })
+      cluster.handle('fail', fail)
+      cluster.handle('via', () => rooms.get('b').fail())
+      await world.settle()
+      const calls = [
+        caller.ask(cluster.self, 'fail', 0),
+        caller.objects('room').get('a').via(),
+        caller.objects('room').get('broken').via(),
+      ]
+      for (const { reason } of await Promise.allSettled(calls)) {
+        expect(reason.code).toBe('ERR_HANDLER')
+        const { name, message, code, stack } = reason.cause
+        expect({ name, message, code, stack }).toMatchObject(expected)
+        expect(Object.keys(reason.cause).sort()).toEqual(['code', 'message', 'name'])
+      }
     })
-    cluster.handle('fail', fail)
-    cluster.handle('via', () => rooms.get('b').fail())
-    await world.settle()
-    const calls = [
-      caller.ask(cluster.self, 'fail', 0),
-      caller.objects('room').get('a').via(),
-      caller.objects('room').get('broken').via(),
-    ]
-    for (const { reason } of await Promise.allSettled(calls)) {
-      expect(reason.code).toBe('ERR_HANDLER')
-      const { name, message, code, stack } = reason.cause
-      expect({ name, message, code, stack }).toMatchObject(expected)
-      expect(Object.keys(reason.cause).sort()).toEqual(['code', 'message', 'name'])
-    }
-  })
-})
+  },
+)

@@ -5,7 +5,7 @@ import { Topics } from '../../src/topics/topics.ts'
 import { fakeClock } from '../support/fake-clock.ts'
 import { nodeParts } from '../support/node-parts.ts'
 
-it('a `for await` loop over a topic that falls too far behind is notified of a gap for each publisher whose messages it missed', async () => {
+it('a `for await` loop that falls too far behind its topic gets one gap notification for each publisher whose messages it missed', async () => {
   const { slices, memory } = nodeParts(fakeClock)
   const warnings = []
   const topic = new Topic<number>('t', {
@@ -56,7 +56,7 @@ it('a topic frees its emitter after the last subscription has ended or was refus
   expect(heard).toEqual([1])
 })
 
-it('a message counts against memory only once for all `for await` loops over its topic, and only a loop that falls behind loses messages', {
+it('several `for await` loops over a topic share one copy of each message in the memory budget, and only a loop that falls behind loses messages', {
   tags: 'slow',
 }, async () => {
   await using world = new Deployment(1)
@@ -80,7 +80,7 @@ it('a message counts against memory only once for all `for await` loops over its
   expect(used()).toBe(0)
 })
 
-it('a `for await` loop with slow synchronous work slows the publisher down as a listener does, and loses no messages', {
+it('a `for await` loop that does slow synchronous work slows the publisher down, just as a listener does, and loses no messages', {
   tags: 'slow',
 }, async () => {
   await using world = new Deployment(1)
@@ -127,7 +127,7 @@ it('topic.ready() resolves even if the process leaves while it waits', {
   expect(isReady).toBe(true)
 })
 
-it("missed messages on an adapter's topic that has no gap handler are counted, and cause at most one warning a minute", async () => {
+it("when an adapter's topic has no gap handler, missed messages are counted and cause at most one warning a minute", async () => {
   await using world = new Deployment(1)
   const [, b] = await pair(world)
   const [heard, unheard] = ['hearsay:heard', 'hearsay:unheard'].map((name) =>

@@ -49,7 +49,7 @@ describe('tracing channels', () => {
     expect(JSON.stringify(seen)).not.toContain('secret')
   })
 
-  it('report errors, which still reach the caller', async () => {
+  it('report an error without keeping it from reaching the caller', async () => {
     await using network = createTestNetwork()
     const a = await network.join()
     const [asks, handles, publishes] = ['ask', 'handle', 'publish'].map((name) => record(name))

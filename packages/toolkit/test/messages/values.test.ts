@@ -53,14 +53,14 @@ describe('a published value', () => {
     )
   })
 
-  it('that is a Buffer arrives as a Uint8Array', () => {
+  it('arrives as a Uint8Array if it is a Buffer', () => {
     expect(travel(Buffer.from('ab'), { bytes: Buffer.from('c') })).toEqual([
       [Uint8Array.of(97, 98)],
       [{ bytes: Uint8Array.of(99) }],
     ])
   })
 
-  it("with a toJSON method arrives as that method's result", () => {
+  it('arrives as the result of its toJSON method, if it has one', () => {
     expect(
       travel({ at: new URL('http://a.example/') }, { map: { toJSON: () => 1 }, n: 1n }),
     ).toEqual([[{ at: 'http://a.example/' }], [{ map: 1, n: 1n }]])
@@ -75,7 +75,7 @@ describe('a published value', () => {
     )
   })
 
-  it('has each toJSON called once with its key, and is encoded as plain JSON if possible', () => {
+  it('is encoded with one call to each toJSON method, which receives its key, and as plain JSON if possible', () => {
     const keys = []
     const document = {
       price: Number.NaN,

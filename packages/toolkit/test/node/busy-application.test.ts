@@ -30,7 +30,7 @@ const hold = (world, { cluster }) =>
 
 describe('when the application repeatedly blocks the event loop', () => {
   it.each([30, 200, 1_000, 2_500])(
-    'for %i ms at a time, topic listeners still get half of the CPU time',
+    'topic listeners still get half of the CPU time (each block lasts %i ms)',
     async (stepMs) => {
       const { world, all } = await deploy(2)
       keepBusy(all[1], () => stepMs)
@@ -53,7 +53,7 @@ describe('when the application repeatedly blocks the event loop', () => {
     expect(heard).toBe(5_000)
   })
 
-  it("it keeps half of the CPU time during a flood of messages, and the listeners' time slices shrink once it goes idle", async () => {
+  it("the application keeps half of the CPU time during a flood of messages, and the listeners' time slices shrink once the application goes idle", async () => {
     const { world, all } = await deploy(2)
     const application = keepBusy(all[1], () => 200)
     await feed(world, all[0], all[1], 3, 4_000)
@@ -91,7 +91,7 @@ it('one slow listener call does not lengthen the time slice of later calls', asy
 })
 
 describe.each(['the peers', 'a coordinator'])(
-  'a lock holder that is flooded with messages, with leases on %s,',
+  'a lock holder that is flooded with messages (leases granted by %s)',
   (store) => {
     const start = async () => {
       const { world } = await deploy(0)
@@ -142,7 +142,7 @@ it.each([
   [1_500, 1_500],
   [2_000, 1_000],
 ])(
-  'a lock holder that blocks for %i ms at a time keeps its lease while the acceptors are flooded with messages and block for %i ms at a time',
+  'a lock holder keeps its lease when it repeatedly blocks for %i ms, even if the acceptors are flooded with messages and repeatedly block for %i ms',
   async (ownMs, stepMs) => {
     const { world, all } = await deploy(4)
     const lease = await hold(world, all[2])

@@ -26,7 +26,7 @@ describe('the memory budget', () => {
     expect([bytes, shares.calls.bytes, shares.adapters.bytes]).toEqual([32 * MIB, 8 * MIB, MIB])
   })
 
-  it('mentions the per-name limit only for the features that have one', () => {
+  it('mentions the per-name limit in its pressure report only for the features that have such a limit', () => {
     const { memory } = nodeParts({ now: () => 0 }, 64 * MIB)
     memory.shares.calls.admit(0, 8 * MIB)
     memory.shares.maps.reserve(16 * MIB)
@@ -90,7 +90,7 @@ describe('a replicated map in a process with a small heap', () => {
     expect(internalsOf(other).map('jobs').size).toBe(11)
   })
 
-  it('gives a listener that is far behind the latest value of each key', {
+  it('delivers the latest value of each key to a listener that has fallen far behind', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await withHeaps(8)
@@ -140,7 +140,7 @@ it("a limiter that is flooded with new keys does not evict another limiter's cou
   expect((await logIn()).filter(({ allowed }) => allowed)).toEqual([])
 })
 
-it("a request that is addressed to a key's owner waits while that process is killed and restarted under the same name", {
+it('a request to the process that owns a key waits while that process is killed and restarted under the same name', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)

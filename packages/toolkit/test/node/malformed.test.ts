@@ -85,7 +85,7 @@ function* damaged(value) {
   }
 }
 
-describe.each(['the peers', 'a coordinator'])('with leases on %s,', (store) => {
+describe.each(['the peers', 'a coordinator'])('when leases are granted by %s,', (store) => {
   it('every internal handler counts and refuses a request of the wrong type', {
     tags: 'slow',
   }, async () => {
@@ -108,7 +108,7 @@ describe.each(['the peers', 'a coordinator'])('with leases on %s,', (store) => {
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('no internal handler crashes on a real request with one corrupted field', {
+  it('no internal handler crashes when one field of a real request is corrupted', {
     tags: 'slow',
   }, async () => {
     const { all, samples, send } = await setUp(store)

@@ -30,7 +30,7 @@ describe('a process', () => {
     expect([...new Set(statuses)].slice(-3)).toEqual(['degraded', 'healthy', 'leaving'])
   })
 
-  it('does not become ready by meeting another new process while a listed address times out', {
+  it('does not become ready just because it meets another new process, while an address in its join list is timing out', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(1)
@@ -54,7 +54,7 @@ describe('a process', () => {
     expect(world.now - since).toBeLessThan(3_000)
   })
 
-  it('is not assigned any keys while it is stuck, or while it is leaving and a peer stays', async () => {
+  it('is not assigned any keys while it is stuck, or while it is leaving and another process can take them', async () => {
     const { world, all } = await deploy(2)
     const owning = () => all.map(({ cluster }) => keys.some((key) => cluster.owns(key)))
     all[0].block(3_000)
@@ -81,7 +81,7 @@ it('the `rebalance` event fires when registering a handler moves keys between pr
   expect(owners).toEqual([all[1].name])
 })
 
-it('owners() rejects an invalid key, and ask() names `minimum` when too few processes run', async () => {
+it('owners() rejects an invalid key, and the error of ask() mentions `minimum` when too few processes are running', async () => {
   const { cluster } = (await deploy(1, { minimum: 2 })).all[0]
   cluster.handle('edit', () => 1)
   expect(() => cluster.owners(7 as never, 2)).toThrow('must be text')

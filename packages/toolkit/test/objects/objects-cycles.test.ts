@@ -30,7 +30,7 @@ async function setUp(count, { isTracked = false } = {}) {
   return { world, all, rooms }
 }
 
-describe.each([1, 3])('the timeout error of a call to an object, in a cluster of %i,', (count) => {
+describe.each([1, 3])('in a cluster of %i, the timeout error of a call to an object', (count) => {
   it.each([
     ['before the first await', false],
     ['later, if calls are tracked', true],
@@ -78,7 +78,7 @@ describe.each([1, 3])('the timeout error of a call to an object, in a cluster of
     expect(message).toMatch(/It may have run.$/)
   })
 
-  it('does not report a cycle based on an uncertain record of a nested call, as hearsay 0.7 processes publish', async () => {
+  it('does not report a cycle when the only evidence is an uncertain record of a nested call, such as hearsay 0.7 processes publish', async () => {
     const { world, all, rooms } = await setUp(count)
     const slow = errorOf(rooms.get('a').visitAtOnce('b', 40_000))
     await world.advance(20_000)

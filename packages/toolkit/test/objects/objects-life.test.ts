@@ -53,7 +53,7 @@ async function setUp(count, definition = {}) {
 }
 
 describe('a distributed object', () => {
-  it('has life.signal aborted before close() runs, and lease.signal aborted after close() but before the object opens again', async () => {
+  it('aborts life.signal before close() runs, and aborts lease.signal after close() but before the object opens again', async () => {
     const { world, open, scripts } = await setUp(2, { idleMs: 1_000 })
     const { live, stub } = await open()
     const seen = []
@@ -68,7 +68,7 @@ describe('a distributed object', () => {
     ])
   })
 
-  it('has both life.signal and lease.signal aborted if open throws or the lease is lost', async () => {
+  it('aborts both life.signal and lease.signal if `open` throws or the lease is lost', async () => {
     const { world, open, scripts, opened, counters } = await setUp(3)
     const { home } = await open()
     home.pause(20_000)
@@ -79,7 +79,7 @@ describe('a distributed object', () => {
     expect(aborted).toEqual([true, true, true, true])
   })
 
-  it('does not close when idle until every keepOpen has ended, but still closes in a deploy', async () => {
+  it('stays open when idle as long as a keepOpen is active, but still closes in a deploy', async () => {
     const { world, open, saved } = await setUp(2, { idleMs: 1_000 })
     const { live } = await open()
     const [one, other] = [live.life.keepOpen(), live.life.keepOpen()]
@@ -97,7 +97,7 @@ describe('a distributed object', () => {
     expect([saved.get('a'), again.home.warnings]).toEqual([2, []])
   })
 
-  it('closes on life.close() after the running call, and later calls reach the next instance in order', async () => {
+  it('finishes the running call before it closes on life.close(), and passes later calls to the next instance in order', async () => {
     const { world, open, scripts, opened } = await setUp(2)
     const { stub } = await open()
     scripts.end = async (counter) => {
@@ -162,7 +162,7 @@ describe('an object with `concurrent: true` during a deploy', () => {
   })
 
   it.each(['counter', 'serial'])(
-    'still accepts calls that its own methods cause through another object (type: %s) while it closes under steady load',
+    'accepts calls that its own methods make to it through another object (type: %s), even while it is closing under steady load',
     async (type) => {
       const { world, open, scripts } = await setUp(3, { concurrent: true })
       const { home, stub } = await open()
@@ -197,7 +197,7 @@ describe('an object with `concurrent: true` during a deploy', () => {
   )
 
   it.each([1, 3])(
-    'accepts, while its close function runs, only the calls that this function causes (%i processes)',
+    'accepts only the calls that its close function causes while that function is running (%i processes)',
     async (count) => {
       const { world, open, scripts, saved, errors } = await setUp(count, { concurrent: true })
       const { home, away } = await open()
@@ -253,7 +253,7 @@ describe.each([1, 3])('when all %i processes leave', (count) => {
     expect([errors, world.now - from < 6_000]).toEqual([[], true])
   })
 
-  it('new calls to an object are refused early enough that the effect of every successful call is saved', async () => {
+  it('an object refuses new calls early enough to save the effect of every successful call', async () => {
     const { world, all, open, scripts, saved } = await setUp(count)
     const { home, stub } = await open('hanging')
     scripts.hang = never
@@ -353,7 +353,7 @@ describe('a process in which `open` keeps failing', () => {
     expect(all[3].cluster.stats().objects.open).toBeGreaterThan(25)
   })
 
-  it('is still assigned no new objects after an invalid id has failed to open in every process, and the callers get that error', async () => {
+  it('still gets no new objects after an invalid id has failed to open in every process, and the callers of that id get the error', async () => {
     const { all, scripts, fails, counters } = await setUpBroken()
     for (const id of upTo(40)) await fails(id, 0)
     scripts.open = ({ home, id }) =>

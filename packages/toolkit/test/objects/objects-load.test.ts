@@ -29,23 +29,20 @@ async function setUp(definition, machine = {}) {
   return { world, host, caller, rooms, bytes }
 }
 
-describe('objects under load', () => {
+describe('distributed objects under load', () => {
   it.each([
     ['small calls', 11_000, '', {}],
     ['large calls in a small heap', 300, 'x'.repeat(100_000), { heapBytes: 128 * MiB }],
-  ])(
-    'keep serving other objects while one object gets too many %s',
-    async (_, count, data, machine) => {
-      const { rooms } = await setUp({}, machine)
-      await Promise.all([rooms.get('hot').ping(), rooms.get('quiet').ping()])
-      const flood = Promise.all(upTo(count).map(() => codeOf(rooms.get('hot').hang(data))))
-      expect([await rooms.get('quiet').ping(), await rooms.get('new').ping()]).toEqual([
-        'pong',
-        'pong',
-      ])
-      expect(countOf(await flood, 'ERR_OVERLOAD')).toBeGreaterThanOrEqual(count / 11)
-    },
-  )
+  ])('keep answering calls when one of them gets too many %s', async (_, count, data, machine) => {
+    const { rooms } = await setUp({}, machine)
+    await Promise.all([rooms.get('hot').ping(), rooms.get('quiet').ping()])
+    const flood = Promise.all(upTo(count).map(() => codeOf(rooms.get('hot').hang(data))))
+    expect([await rooms.get('quiet').ping(), await rooms.get('new').ping()]).toEqual([
+      'pong',
+      'pong',
+    ])
+    expect(countOf(await flood, 'ERR_OVERLOAD')).toBeGreaterThanOrEqual(count / 11)
+  })
 
   it('count hanging calls against the memory budget after their callers time out, until the object is abandoned', async () => {
     const definition = { concurrent: true, stuckMs: 60_000 }
@@ -67,7 +64,7 @@ describe('objects under load', () => {
     expect([bytes(), await rooms.get('next').ping()]).toEqual([[0, 0], 'pong'])
   })
 
-  it('keep nearly their best throughput at ten times their capacity', async () => {
+  it('keep nearly their peak throughput when the load is ten times their capacity', async () => {
     const { world, rooms } = await setUp()
     const calls = []
     for (const _ of upTo(700)) {
@@ -159,7 +156,7 @@ describe('the objects of a leaving process', () => {
     ["more than Docker's 10 s", (_, { pooled }) => pooled(80)],
     ['13 s for the half that has changed', (id, { pooled }) => id % 2 && pooled(150)],
   ])(
-    'are all saved if 1,700 close functions share a connection pool that needs %s',
+    'are all saved when 1,700 close functions share one connection pool (time needed: %s)',
     async (_, save) => {
       const { saved, stopped } = await setUpCarts(save, { sender: {}, count: 1_700 })
       await stopped
@@ -167,7 +164,7 @@ describe('the objects of a leaving process', () => {
     },
   )
 
-  it("are all saved if the queue of their connection pool builds up just before Docker's kill", async () => {
+  it('are all saved when the queue of their connection pool builds up just before Docker would kill the process', async () => {
     const options = { sender: {}, delayMs: 8_000 }
     const { saved, stopped } = await setUpCarts((_, { pooled }) => pooled(100), options)
     await stopped

@@ -148,7 +148,7 @@ describe('a distributed object', () => {
     }
   })
 
-  it('is found by locate(), and stays open while idle until the result of a locate() call in its own process is disposed of', {
+  it('can be found with locate(), and stays open when idle until its own process disposes of the result of locate()', {
     tags: 'slow',
   }, async () => {
     const { world, open, events } = await setUp(2, { idleMs: 1_000 })
@@ -264,7 +264,7 @@ describe('distributed objects under faults', () => {
     },
   )
 
-  it('lose no call when their process leaves while the caller is blocked and still joining', {
+  it('lose no call when their process leaves while the calling process is blocked and still joining', {
     tags: 'slow',
   }, async () => {
     const { world, open } = await setUp(2)
