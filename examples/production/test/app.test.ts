@@ -54,7 +54,7 @@ await test('a client gets five login attempts across all replicas, and stays blo
   for (const { app } of replicas.slice(1)) assert.equal(await logIn(app), 429)
 })
 
-await test('sign-up accepts ordinary user names, and explains in a sentence why it rejects a request', async (t) => {
+await test('sign-up accepts ordinary user names, and gives a one-sentence reason when it rejects a request', async (t) => {
   const [{ app }] = (await startReplicas(t)).replicas
   const signUp = async (name: string, password = 'long enough'): Promise<string> => {
     const response = await app.inject({ method: 'POST', url: '/users', body: { name, password } })

@@ -32,7 +32,7 @@ function startApplication(name: string, more: object = {}): void {
   onTestFinished(() => application.kill())
 }
 
-it("the dashboard shows an application's joining and degraded processes, and which one runs its singleton", async () => {
+it('the dashboard shows which application processes are joining or degraded, and which process runs a singleton', async () => {
   const page = await pages.open(`${agent.url}/#/now`)
   const text = () => page.locator('main').textContent()
   startApplication('web-1', { bootstrapTimeoutMs: 600_000 })

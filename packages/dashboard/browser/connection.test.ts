@@ -42,8 +42,8 @@ describe('the dashboard of an agent that requires a token', () => {
   })
 })
 
-describe("the dashboard's connection to its agent", () => {
-  it('shows the last known data greyed out and with a timestamp while the agent is down', async () => {
+describe('the dashboard', () => {
+  it('greys out the last known data and shows its timestamp while the agent is down', async () => {
     const agent = first()
     const page = await pages.open(agent.url)
     await row(page, 'node-2').waitFor()
@@ -71,7 +71,7 @@ describe("the dashboard's connection to its agent", () => {
     await page.getByText('live', { exact: true }).first().waitFor()
   })
 
-  it('closes after a minute in a hidden page, and reopens when the page is visible', async () => {
+  it('disconnects from the agent when its tab has been hidden for a minute, and reconnects when the tab is visible again', async () => {
     const page = await pages.open(first().url)
     await row(page, 'node-2').waitFor()
     await page.clock.install()
@@ -87,7 +87,7 @@ describe("the dashboard's connection to its agent", () => {
     await page.getByText('live', { exact: true }).first().waitFor()
   })
 
-  it('closes at once in a hidden page when another tab connects', async () => {
+  it('disconnects a hidden tab from the agent as soon as another tab connects', async () => {
     const page = await pages.open(first().url)
     await row(page, 'node-2').waitFor()
     await page.evaluate(() => void Object.defineProperty(document, 'hidden', { value: true }))
@@ -109,7 +109,7 @@ describe("the dashboard's connection to its agent", () => {
 })
 
 describe('the Actions view', () => {
-  it('joins members after a confirmation, and shows why a join failed', async () => {
+  it('asks for confirmation before it joins other members, and shows the reason if the join fails', async () => {
     const agent = cluster.add(await Agent.start('lonely'))
     const page = await pages.open(agent.url)
     await page.getByText('This member is alone.').waitFor()
@@ -158,7 +158,7 @@ describe('the Actions view', () => {
     await expect.poll(() => page.locator('.key-list li').count()).toBe(1)
   })
 
-  it("leaves the cluster only after the member's name is typed", async () => {
+  it("leaves the cluster only after the user has typed the member's name to confirm", async () => {
     const agent = cluster.add(await Agent.start('leaver', '--join', first().gossip))
     const page = await pages.open(`${agent.url}/#/actions`)
     await page.getByRole('button', { name: /^Leave the cluster/ }).click()

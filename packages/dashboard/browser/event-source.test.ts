@@ -12,7 +12,7 @@ afterAll(async () => {
   await cluster.stop()
 })
 
-it("a browser's EventSource that has seen no event resumes after the agent restarts", async () => {
+it("a browser's EventSource resumes after the agent restarts, even if it had not received any event before", async () => {
   const [other, agent] = cluster.agents
   const page = await pages.open(`${agent.url}/healthz`)
   const received = await page.evaluateHandle(async () => {

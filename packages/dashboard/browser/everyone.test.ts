@@ -67,7 +67,7 @@ describe.each(['light', 'dark'] as const)('the dashboard in the %s theme', (colo
 })
 
 describe("the dashboard's language", () => {
-  it('follows the browser until the reader chooses one, and remembers that choice', async () => {
+  it("matches the browser's language until the user picks another, and then remembers that choice", async () => {
     const page = await pages.open(url, { locale: 'zh-CN' })
     await page.getByRole('heading', { name: '成员' }).waitFor()
     expect(await page.locator('html').getAttribute('lang')).toBe('zh-CN')
@@ -85,7 +85,7 @@ describe("the dashboard's language", () => {
 })
 
 describe("the dashboard's theme", () => {
-  it('follows the system until the reader chooses one, and remembers that choice', async () => {
+  it('matches the system theme until the user picks another, and then remembers that choice', async () => {
     const page = await pages.open(url, { colorScheme: 'dark' })
     const ground = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor)
     const scheme = () =>
@@ -161,7 +161,7 @@ describe('the dashboard on a phone', () => {
     await expect.poll(() => page.getByText('cache-1 joined.').isVisible()).toBe(true)
   })
 
-  it('replaces the list with the details, and shows the list again when they are closed', async () => {
+  it('shows the details in place of the list, and returns to the list when the details are closed', async () => {
     const page = await pages.open(url, { viewport: { width: 390, height: 844 } })
     await row(page, 'db-1').click()
     await page.locator('[data-details]').waitFor()
@@ -171,8 +171,8 @@ describe('the dashboard on a phone', () => {
   })
 })
 
-describe('events', () => {
-  it('are filtered by kind and text, and downloaded as ndjson', async () => {
+describe('the events in the dashboard', () => {
+  it('can be filtered by kind and text, and downloaded as NDJSON', async () => {
     const page = await pages.open(`${url}/#/events`)
     await page.locator('.toggle', { hasText: 'join' }).first().click()
     await page.locator('[data-search]').fill('"cache-1"')

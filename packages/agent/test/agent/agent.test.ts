@@ -46,7 +46,7 @@ function agentOf(list = new FakeMemberlist(), data?: DataDirectory) {
 }
 
 describe('An agent', () => {
-  test('emits an update event only if a field that users see has changed', () => {
+  test('emits an update event only when a user-visible field of a member has changed', () => {
     const { agent, list, told } = agentOf()
     agent.announceReady('127.0.0.1:7946', '127.0.0.1:4001')
     const previous = memberOf('b')
@@ -57,7 +57,7 @@ describe('An agent', () => {
     expect(told().map(({ event }) => event)).toEqual(['ready', 'update'])
   })
 
-  test('emits the ready event first, and delays earlier events until then', () => {
+  test('holds back all other events until it has emitted the ready event', () => {
     const { agent, list, told } = agentOf()
     list.tell({ type: 'join', member: memberOf('b') })
     expect(told()).toEqual([])
@@ -84,7 +84,7 @@ describe('An agent', () => {
     expect(told().at(-1)).toMatchObject({ event: 'joined', ...joined })
   })
 
-  test('reports ERR_NAME_TAKEN for each address that answered, if another process has its name', async () => {
+  test('fails to join with ERR_NAME_TAKEN at every address that answers when another process already uses its name', async () => {
     const { agent, list } = agentOf()
     agent.announceReady('a', 'b')
     list.joinErrors = [{ address: 'b', error: new MemberlistError('ERR_TIMEOUT', 'Too late.') }]
@@ -99,7 +99,7 @@ describe('An agent', () => {
     })
   })
 
-  test('saves the first member that joins to disk immediately, and later members at most once a second', () => {
+  test('saves its member list at once when the first peer joins, and at most once a second after that', () => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-agent-'))
@@ -173,7 +173,7 @@ describe('An agent', () => {
     expect(stderr.text).toContain('Not all heard it.')
   })
 
-  test('reports store warnings, and logs when the store becomes full and has room again', () => {
+  test('passes on the warnings of its store, and logs a message both when the store fills up and when it has room again', () => {
     const { agent, store, stderr, told } = agentOf()
     store.emit('warning', { code: 'damaged', text: 'A file was damaged.' })
     agent.announceReady('a', 'b')

@@ -36,7 +36,7 @@ async function agent(...flags) {
   return { command, get, gossip, put, reaches, stop }
 }
 
-test('An agent with the wrong gossip key stays unready, even after a write, until it gets the right key', async () => {
+test('An agent with the wrong gossip key does not become ready until it gets the right key, even if a client has written to it', async () => {
   const seed = await agent('--key', OLD)
   await seed.put('price')
   const refused = await agent('--key', NEW, '--join', seed.gossip)
@@ -52,7 +52,7 @@ test('An agent with the wrong gossip key stays unready, even after a write, unti
   expect(await seed.stop()).toContain('stops with 2 keys in memory')
 })
 
-test('An agent with stored data reports its saved gossip key, and is ready even if the cluster rejects that key', async () => {
+test('An agent that restarts with stored data prefers its saved gossip key to --key, and becomes ready even if the cluster rejects the saved key', async () => {
   const data = disk()
   const first = await agent('--key', OLD, ...data)
   await first.put('price')
@@ -69,7 +69,7 @@ test('An agent with stored data reports its saved gossip key, and is ready even 
   }
 })
 
-test('`keys use` logs a warning if the gossip key was never added, and /v1/config then lists that key', async () => {
+test('When `keys use` is given a gossip key that was never added, the agent logs how to switch back and lists the new key in /v1/config', async () => {
   const { command, get, stop } = await agent('--key', OLD)
   const wayBack = `hearsay keys use ${keyId(readKey(OLD))}`
   expect(await command('keys', 'use', NEW)).toMatchObject({

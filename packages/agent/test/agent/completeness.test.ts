@@ -18,7 +18,7 @@ function agentWith(given = {}, copy = { state: 'complete' }, wasLast = false) {
 }
 
 test.each([0, 1])(
-  'A full store with %i peers is considered to have all keys if it has rejected only writes from clients',
+  'A full store with %i peers counts as complete if the only writes that it rejected came from clients',
   async (peers) => {
     expect(await agentWith({ full: true, peers }).reason()).toBeUndefined()
   },
@@ -73,7 +73,7 @@ test.each([
   expect((await reason()) !== undefined).toBe(full)
 })
 
-test('A full store that loses the member it was copying from is considered incomplete until it has free space again', async () => {
+test('When a full store loses the member that it was copying from, it counts as incomplete until it has free space again', async () => {
   const { completeness, reason, stats } = agentWith({ full: true, refused: { full: 1 } })
   completeness.sourceLost()
   vi.advanceTimersByTime(60_000)
@@ -83,7 +83,7 @@ test('A full store that loses the member it was copying from is considered incom
   expect(await reason()).toBeUndefined()
 })
 
-test('A full store that had finished copying when it lost a peer is considered complete again a minute after it rejects a write', async () => {
+test('A full store that rejects a write counts as complete a minute later, even if it lost a peer after it had finished copying', async () => {
   const { completeness, reason, stats } = agentWith({ full: true })
   completeness.sourceLost()
   stats.refused.full++
@@ -91,14 +91,14 @@ test('A full store that had finished copying when it lost a peer is considered c
   expect(await reason()).toBeUndefined()
 })
 
-test('A store that has just become full is still considered incomplete 35 s after it rejects a write', async () => {
+test('When a store fills up and rejects a write, it still counts as incomplete 35 s later', async () => {
   const { reason, stats } = agentWith({ full: true })
   stats.refused.full++
   vi.advanceTimersByTime(35_000)
   expect(await reason()).toBe('full')
 })
 
-test('A full store is considered incomplete if it rejects a key and a member fails before the stores are next compared', async () => {
+test('A full store counts as incomplete if it rejects a key and a member then fails before the next sync', async () => {
   const { list, reason, stats } = agentWith({ full: true })
   stats.refused.full++
   list.emit('event', { type: 'fail' })

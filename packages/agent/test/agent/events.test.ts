@@ -43,7 +43,7 @@ describe('The JSON form of a member', () => {
     })
   })
 
-  test('lists the members that suspect it, and the deadline of the suspicion', () => {
+  test('lists which members suspect this member, and when the suspicion expires', () => {
     const deadline = Date.UTC(2026, 0, 2)
     const suspicion = { from: ['b', 'c'], deadline }
     const member = memberOf('a', { state: 'suspect', suspicion, roundTripMs: 1.5 })
@@ -147,7 +147,7 @@ describe('The event log', () => {
     expect(log.after(last?.id ?? '')).toEqual({ position: last?.id, missed: false, events: [] })
   })
 
-  test('keeps at most maxEvents, and reports when a reader has missed events', () => {
+  test('keeps at most maxEvents events, and tells a reader when it has missed some', () => {
     const log = logOf({ maxEvents: 3 })
     const [first, second] = fill(log, 5)
     expect(scores(log.after(first?.id ?? '').events)).toEqual([2, 3, 4])
@@ -155,7 +155,7 @@ describe('The event log', () => {
     expect(log.after(second?.id ?? '').missed).toBe(false)
   })
 
-  test('keeps at most maxBytes, but always keeps the latest event', () => {
+  test('drops old events to stay within maxBytes, but always keeps the latest event', () => {
     const log = logOf({ maxBytes: 200 })
     fill(log, 10)
     const { length } = log.append({ event: 'health', score: 10 }).json
@@ -164,7 +164,7 @@ describe('The event log', () => {
     expect(log.after('0').events).toHaveLength(1)
   })
 
-  test('returns all events for an id that is invalid or from before a restart', () => {
+  test('returns all events when the requested id is invalid or dates from before a restart', () => {
     const log = logOf()
     fill(log, 3)
     expect(scores(log.after('other-2').events)).toEqual([0, 1, 2])

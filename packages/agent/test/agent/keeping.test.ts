@@ -21,7 +21,7 @@ const first = new Uint8Array(16).fill(1)
 const second = new Uint8Array(32).fill(2)
 
 describe('A keyring file', () => {
-  test('is read back unchanged, and only its owner can access it', () => {
+  test('returns the keys that were saved in it, and is accessible only to the user who owns it', () => {
     const path = join(directory, 'new', 'keys.json')
     writeKeyringFile(path, [first, second])
     expect(readKeyringFile(path)).toEqual([first, second])
@@ -30,7 +30,7 @@ describe('A keyring file', () => {
     expect(statSync(path).mode & 0o777).toBe(0o600)
   })
 
-  test('is read as undefined if it does not exist, but is rejected if it contains no keys', async () => {
+  test('yields undefined if it does not exist, and causes an error if it contains no keys', async () => {
     expect(readKeyringFile(join(directory, 'none.json'))).toBeUndefined()
     writeFileSync(join(directory, 'empty.json'), '[]')
     const failure = await failureOf(() => readKeyringFile(join(directory, 'empty.json')))
@@ -94,7 +94,7 @@ describe('The gossip keys of an agent', () => {
     expect(unkept.list(false).keys).toHaveLength(2)
   })
 
-  test('are revealed only on request', () => {
+  test('are shown in full only when the client asks to reveal them', () => {
     expect(JSON.stringify(keys.list(false))).not.toContain(keyText(first))
     expect(keys.list(true).keys[0]?.key).toBe(keyText(first))
   })
@@ -112,7 +112,7 @@ describe('The gossip keys of an agent', () => {
     expect(saved).toEqual([])
   })
 
-  test('cannot be added to a member that does not encrypt', () => {
+  test('cannot be added when the agent runs without encryption', () => {
     const none = new Keys(undefined, () => {})
     expect(none.list(false)).toEqual({ keys: [] })
     expect(problemOf(() => none.add(keyText(first), true)).hint).toContain('--key')
@@ -137,7 +137,7 @@ describe('A data directory', () => {
     ])
   })
 
-  test('keeps the saved members when the agent ends up alone, until forgetMembers is called', () => {
+  test('keeps its saved member list when the agent has no peers left, and clears the list when forgetMembers is called', () => {
     const data = new DataDirectory(directory)
     data.saveMembers([memberOf('b')])
     data.saveMembers([memberOf('self', { local: true })])
@@ -197,14 +197,14 @@ describe('A data directory', () => {
     expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
   })
 
-  test('can be taken over if the process id of the agent that locked it now belongs to another program', async () => {
+  test('can be taken over when the process id in its lock now belongs to another program', async () => {
     needs('/proc')
     writeFileSync(join(directory, 'agent.pid'), `${process.ppid} 1\n`)
     await new DataDirectory(directory).release()
     expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
   })
 
-  test('keeps its pid file when it is released, if another agent has replaced that file', async () => {
+  test('does not delete the pid file on release if another agent has overwritten that file', async () => {
     const data = new DataDirectory(directory)
     expect(data.isGone).toBe(false)
     writeFileSync(join(directory, 'agent.pid'), '1 1\n')
@@ -219,7 +219,7 @@ describe('A data directory', () => {
     expect(failure.message).toContain(join(directory, 'file'))
   })
 
-  test('under /proc cannot be created, and causes an immediate failure with exit code 2', async () => {
+  test('fails at once with exit code 2 when its path is under /proc, where it cannot be created', async () => {
     needs('/proc')
     const failure = await failureOf(() => new DataDirectory('/proc/hearsay/data'))
     expect(failure.exitCode).toBe(2)

@@ -26,7 +26,7 @@ describe('Choosing a port', () => {
     expect(tried).toEqual([7_946, 7_947, 7_948])
   })
 
-  test('lets the system choose if 64 ports in a row are taken', async () => {
+  test('lets the operating system pick a port if 64 consecutive ports are taken', async () => {
     const all = Array.from({ length: 64 }, (_, index) => 7_946 + index)
     expect(await place(undefined, 7_946, opener(...all).open)).toBe(0)
   })

@@ -22,7 +22,7 @@ async function lagsMs() {
   return Object.fromEntries([...lines].map(([, name, value]) => [name, Math.round(1_000 * value)]))
 }
 
-it('The process metrics sample the event loop every 200 ms, and do not count that interval as event loop lag', async () => {
+it('The process metrics sample the event loop every 200 ms, and do not count the 200 ms between samples as lag', async () => {
   expect(hooks.monitorEventLoopDelay).toHaveBeenCalledExactlyOnceWith({ resolution: 200 })
   for (const betweenMs of [199, 200, 201, 280]) histogram.record(betweenMs * 1e6)
   expect(await lagsMs()).toMatchObject({ min: 0, p50: 0, mean: 20, p90: 80, p99: 80, max: 80 })

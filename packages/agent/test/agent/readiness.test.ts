@@ -19,12 +19,12 @@ function memberWith(...names: string[]) {
   return { codes, list, readiness, store, tell }
 }
 
-describe('A member that is alone', () => {
+describe('A member without reachable peers', () => {
   test('is ready if it is the first member of its cluster', () => {
     expect(memberWith().codes()).toEqual([])
   })
 
-  test('is unready during its first join attempt, and ready if no join address answered', () => {
+  test('is unready during its first join attempt, and becomes ready when that attempt ends without an answer', () => {
     const { codes, readiness } = memberWith()
     readiness.isJoining = true
     expect(codes()).toEqual(['joining'])
@@ -61,7 +61,7 @@ describe('A member that is alone', () => {
     expect(codes()).toEqual([])
   })
 
-  test('becomes unready as soon as it is diagnosed as cut off, and stays unready after reconnecting until its store has caught up', () => {
+  test('becomes unready as soon as it finds that it is cut off, and becomes ready again only when it has reconnected and its store has caught up', () => {
     const { codes, readiness, store } = memberWith('b', 'c')
     expect(codes()).toEqual([])
     readiness.foundCutOff(true)
@@ -71,14 +71,14 @@ describe('A member that is alone', () => {
     expect(codes()).toEqual(['store-behind'])
   })
 
-  test('stays ready if the failed members were only temporary agents of CLI commands', () => {
+  test('stays ready if the only peers that failed were temporary agents started by CLI commands', () => {
     const visitors = ['visitor-0badcafe', 'visitor-00c0ffee']
     const { codes, tell } = memberWith(...visitors)
     for (const name of visitors) tell('fail', name)
     expect(codes()).toEqual([])
   })
 
-  test('stays ready if its two peers fail so far apart that the first has been forgotten when the second fails', () => {
+  test('stays ready if its second peer fails only after its first failed peer has been forgotten', () => {
     const { codes, tell } = memberWith('b', 'c')
     tell('fail', 'b')
     tell('forget', 'b')
@@ -98,7 +98,7 @@ describe('With --ready-when-cut-off, a member that loses contact with all of its
     return member
   }
 
-  test('stays ready if it has copied the keys, even while it catches up after a peer returns', () => {
+  test('stays ready if it had finished copying the keys, even while it is catching up with a peer that has returned', () => {
     const { codes, readiness, store, tell } = survivor(0)
     expect(codes()).toEqual([])
     tell('fail', 'b')
@@ -125,8 +125,8 @@ describe('A name conflict', () => {
   })
 })
 
-describe('The key/value store', () => {
-  test('makes the member unready while it refuses writes', () => {
+describe('The readiness check', () => {
+  test('fails while the key/value store refuses writes', () => {
     const { codes, store } = memberWith()
     store.refusal = new KvError('ERR_KV_STORAGE', 'The disk is full.')
     expect(codes()).toEqual(['store'])
@@ -134,7 +134,7 @@ describe('The key/value store', () => {
     expect(codes()).toEqual([])
   })
 
-  test('keeps the member unready until the first time it catches up with its peers, but not if it falls behind later', () => {
+  test('fails until the store has caught up with its peers for the first time, but not when the store falls behind later', () => {
     const { codes, readiness, store } = memberWith('b', 'c')
     store.counters = { peersAhead: 2 }
     expect(codes()).toEqual(['store-behind'])
@@ -145,7 +145,7 @@ describe('The key/value store', () => {
     expect(codes()).toEqual([])
   })
 
-  test('has to catch up with its peers before a member that was cut off becomes ready again', () => {
+  test('fails when a member reconnects after being cut off, until its store has caught up', () => {
     const { codes, store, tell } = memberWith('b', 'c')
     expect(codes()).toEqual([])
     tell('fail', 'b')
@@ -155,7 +155,7 @@ describe('The key/value store', () => {
     expect(codes()).toEqual(['store-behind'])
   })
 
-  test('has to catch up before the member is ready again, if a peer appears after a failed join', () => {
+  test('fails when a peer appears after an unsuccessful join and the store has not caught up with that peer', () => {
     const { codes, readiness, store, tell } = memberWith()
     readiness.isSeeking = true
     expect(codes()).toEqual([])
@@ -164,7 +164,7 @@ describe('The key/value store', () => {
     expect(codes()).toEqual(['store-behind'])
   })
 
-  test('does not make the member unready if it lags while it is full', () => {
+  test('passes when the store is behind its peers but is full', () => {
     const { codes, store } = memberWith('b')
     store.counters = { peersAhead: 1, full: true }
     expect(codes()).toEqual([])
@@ -201,7 +201,7 @@ describe('When a peer does not advertise a key/value store,', () => {
     [0, 1_500],
     [1, 6_000],
   ])(
-    "an agent that has refuted %i suspicions waits %i ms for a message from that peer's store before it becomes ready",
+    'an agent that has refuted %i suspicions becomes ready after waiting %i ms in vain for a store message from that peer',
     async (refutations, waitMs) => {
       const { list, codes } = await joined(refutations)
       list.tell({ type: 'message', bytes: Buffer.from('from a Go program') })
@@ -213,7 +213,7 @@ describe('When a peer does not advertise a key/value store,', () => {
   )
 
   test.each([{ state: 'left' }, { speaks: { map: true } }])(
-    "the agent is unready if the peer turns out to run the store of release 0.1, and ready again once the peer's entry has %j",
+    "the agent is unready if the peer turns out to run the store of release 0.1, and becomes ready when the peer's member record changes to %j",
     async (change) => {
       const { list, other, codes, readiness } = await joined()
       list.tell({ type: 'message', bytes: Buffer.from('\xf5hkv\x01\x00\x03old', 'latin1') })

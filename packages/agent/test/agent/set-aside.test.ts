@@ -39,7 +39,7 @@ function setAside() {
 }
 
 describe('Keys that the store drops', () => {
-  test('are all saved to one file, which is valid for import each time more keys have been added', async () => {
+  test('are appended to a single file, which can be imported after each append', async () => {
     const { drop, logged, read } = setAside()
     drop('ä')
     expect(await read()).toEqual([['ä', 'of ä', undefined]])
@@ -67,7 +67,7 @@ describe('Keys that the store drops', () => {
     expect(await read()).toEqual([['b', 'of b', undefined]])
   })
 
-  test('can still be imported from their file if the disk fills up while more dropped keys are being saved', async () => {
+  test('remain importable from their file when the disk fills up during a later append', async () => {
     const { drop, path, read } = setAside()
     drop('a')
     const first = path()

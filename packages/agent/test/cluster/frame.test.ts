@@ -82,7 +82,7 @@ describe('The live view of hearsay cluster', () => {
     expect(lines[2]).toBe(' node-2  ✗ failed  12 s  127.0.0.1:7947  :4002  killed SIGKILL  1 of 2')
   })
 
-  test('switches to the view of the second agent after the first agent has exited', () => {
+  test('shows the cluster as the second agent sees it once the first agent has exited', () => {
     const dead = [member(1, 'failed'), member(2)]
     const gone = child(1, [member(1), member(2)], { code: 1, signal: null })
     const lines = frameLines(input([gone, child(2, dead)]), size, plain)
@@ -102,7 +102,7 @@ describe('The live view of hearsay cluster', () => {
     expect(lines.at(-1)).toBe(' Starting the agents …')
   })
 
-  test('says that no agent runs after all have exited', () => {
+  test('says that no agent is running once all agents have exited', () => {
     const lines = frameLines(input([child(1, all, { code: 1, signal: null })]), size, plain)
     expect(lines.at(-1)).toBe(' No agent runs.')
   })
@@ -142,14 +142,14 @@ describe('The live view of hearsay cluster', () => {
     expect(lines.length).toBeLessThan(size.rows)
   })
 
-  test('shows the latest events in the remaining rows', () => {
+  test('fills the remaining rows of the terminal with the latest events', () => {
     const latest = Array.from({ length: 20 }, (_, index) => `event ${index}`)
     const lines = frameLines(input([child(1, all)], { latest }), size, plain)
     expect(lines.slice(-6)).toEqual([14, 15, 16, 17, 18, 19].map((index) => ` event ${index}`))
   })
 })
 
-describe('The screen', () => {
+describe('The terminal screen of hearsay cluster', () => {
   test('redraws each frame in place with a single write, without clearing first', () => {
     const sink = new FakeSink({ columns: 80, rows: 24 })
     const screen = new Screen(sink)
@@ -173,7 +173,7 @@ describe('The screen', () => {
     expect(sink.text).toContain('\u001b[2J\u001b[H')
   })
 
-  test('assumes 80 by 24 if the terminal reports no size', () => {
+  test('assumes 80 columns and 24 rows if the terminal reports no size', () => {
     const sink = new FakeSink({ columns: 0, rows: 0 })
     expect(new Screen(sink).size).toEqual({ columns: 80, rows: 24 })
   })

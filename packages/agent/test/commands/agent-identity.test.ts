@@ -58,7 +58,7 @@ test.each([
   ['HEARSAY_JOIN', '10.0.0.6'],
   ['HEARSAY_COORDINATOR', 'postgres://agent:secret@db/staging'],
 ])(
-  'a CLI command treats an agent as part of another cluster if %s alone is changed to %s',
+  'a CLI command treats an agent as part of another cluster when the command has %s set to %s and all other variables match',
   { tags: 'slow' },
   async (name, value) => {
     const mismatch = await mismatchOf(production, { ...production, [name]: value })

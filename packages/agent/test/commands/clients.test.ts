@@ -115,7 +115,7 @@ describe('hearsay ping', () => {
 })
 
 describe('hearsay send and hearsay broadcast', () => {
-  test('take the message from the operand, or byte for byte from stdin', async () => {
+  test('read the message from the command line, or byte for byte from stdin', async () => {
     const { ask, list } = await listening({ list: new FakeMemberlist(others()) })
     await ask(['send', 'bob', 'hello'])
     await ask(['send', 'bob', '--reliable', '-'], 'from stdin\n')

@@ -33,7 +33,7 @@ describe('hearsay doctor', () => {
     expect(stdout).toBe('All 2 members are heard. 1 of them cannot be asked what they see.\n')
   })
 
-  test('exits with 0 if there is only a notice, which it prints first on a terminal and omits from JSON output', async () => {
+  test('exits with 0 when it finds only a notice, and prints the notice first on a terminal but leaves it out of the JSON output', async () => {
     const { agent, ask, askOnTerminal } = await listening()
     agent.readiness.isJoining = true
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
@@ -43,7 +43,7 @@ describe('hearsay doctor', () => {
     expect([piped.stdout, piped.stderr]).toEqual(['[]\n', expect.stringContaining('not ready')])
   })
 
-  test('reports an agent that is loading its keys as loading, and not as unresponsive', {
+  test('reports that an agent is still loading its keys, instead of calling it unresponsive', {
     tags: 'slow',
   }, async () => {
     const { answer } = new StartingApp(undefined, [])
@@ -60,7 +60,7 @@ describe('hearsay doctor', () => {
     expect((await askOnTerminal(['doctor'])).stdout).toContain('"outbox" runs at amy.')
   })
 
-  test('neither counts nor reports the temporary agents of other CLI commands', async () => {
+  test('ignores temporary agents that other CLI commands have started', async () => {
     const killed = memberOf('visitor-0badcafe', { state: 'failed', port: await closedPort() })
     const stopped = memberOf('visitor-00c0ffee', { state: 'suspect', port: await closedPort() })
     const list = new FakeMemberlist([killed, stopped, memberOf('amy')])
@@ -106,7 +106,7 @@ describe('hearsay doctor', () => {
     expect(stdout).toContain(`     $ hearsay forget bob --http ${environment.HEARSAY_HTTP}\n`)
   })
 
-  test('never prints the token, and says how the suggested commands get it', async () => {
+  test('never prints the API token, and explains that the suggested commands read it from HEARSAY_TOKEN', async () => {
     const { askOnTerminal } = await withCrashed()
     const { stderr, stdout } = await askOnTerminal(['doctor', '--token', 'secret'])
     expect(stdout + stderr).not.toContain('secret')
@@ -138,7 +138,7 @@ describe('hearsay forget', () => {
   )
 
   test.each(['bob', '-x', "a -- b's --http $&"])(
-    "contacts the same agent as doctor did, when doctor's suggested command for the member %s is run in a shell",
+    'reaches the agent that doctor queried when a shell runs the command that doctor suggested for the member %s',
     async (name) => {
       needs('shell')
       const { environment } = await withCrashed(name)

@@ -27,7 +27,7 @@ const appWith = (content: string | Buffer, options = {}) =>
 const check = (environment: Record<string, string>) =>
   run(['agent', '--check'], fakeSurroundings({ environment }))
 
-describe.each(['utf8', 'utf16le'] as const)('Input in %s with a byte order mark', (encoding) => {
+describe.each(['utf8', 'utf16le'] as const)('%s input with a byte order mark', (encoding) => {
   const saved = (text: string) => Buffer.from(`\uFEFF${text}\r\n`, encoding)
 
   it.each([
@@ -36,7 +36,7 @@ describe.each(['utf8', 'utf16le'] as const)('Input in %s with a byte order mark'
     ['sim replay 1 --scenario', '{"name":"café","nodes":2,"safetyMs":1000}'],
     ['inspect', '0082a44e6f6465a16ba55365714e6f01'],
   ])(
-    'gives the same result in `%s` as a file without the mark',
+    'gives `%s` the same result as input without the mark',
     { tags: 'slow' },
     async (command, text) => {
       const plain = await run([...command.split(' '), write('file', text)])
@@ -56,7 +56,7 @@ describe.each(['utf8', 'utf16le'] as const)('Input in %s with a byte order mark'
   })
 })
 
-it('An invalid package.json causes an error instead of a fallback to the name in the parent folder', () => {
+it('An invalid package.json causes an error, and the application name is not taken from the parent folder instead', () => {
   expect(() => appWith('{"name":"web",}')).toThrow('trailing comma')
   expect(appWith('{"name":"web",}', { app: 'given' })).toBe('given')
   expect(() => appWith(Buffer.from('{"name":"café"}', 'latin1'))).toThrow('UTF-8')

@@ -156,7 +156,7 @@ test('Export and import work through a pipe, and preserve the empty key that the
   expect(contents(to)).toEqual(contents(from))
 })
 
-test('An export that is cut off at any byte is reported as truncated', async () => {
+test('Import reports a backup as truncated, no matter at which byte it was cut off', async () => {
   const bytes = Buffer.from(exportOf({ key: 'a' }, { key: 'b' }))
   for (let length = 0; length < bytes.length - 1; length++) {
     const read = Readable.from(entryLines([bytes.subarray(0, length)])).toArray()
@@ -189,7 +189,7 @@ test.each([
   expect(store.stats().keys).toBe(39)
 })
 
-test('Import checks once per batch whether the keys belong to a map that the application is using, and writes nothing if they do', async () => {
+test('Import writes nothing if the keys belong to a replicated map that the application is using, and checks this only once per batch', async () => {
   const { ask, inspector, store } = await agentWith()
   const keys = numbered(100).map((key) => `users/${key}`)
   await Promise.all(keys.map((key) => store.put(key, Buffer.from('1'))))
@@ -201,7 +201,7 @@ test('Import checks once per batch whether the keys belong to a map that the app
 })
 
 test.each([false, true])(
-  'Import does not write a line that changed after the file was validated (older agent: %s)',
+  'Import does not write a line that was modified between validation and upload (agent of an older release: %s)',
   { tags: 'slow' },
   async (isOlder) => {
     const agent = await agentWith()
@@ -241,7 +241,7 @@ test('A failed export leaves the previous file as it was', async () => {
 })
 
 test.each([false, true])(
-  'Exporting from an agent that has reached no other member overwrites an existing backup only with --allow-incomplete (older agent: %s)',
+  'Export needs --allow-incomplete to overwrite a backup when the agent has not reached any other member (agent of an older release: %s)',
   async (isOlder) => {
     const source = await agentWith()
     source.agent.readiness.isSeeking = true
@@ -281,7 +281,7 @@ test('Import accepts a backup that was captured from a terminal and contains pro
   expect(store.stats().keys).toBe(2)
 })
 
-test('An import with an empty prefix writes every key, and warns', async () => {
+test('An import with an empty prefix prints a warning and writes every key', async () => {
   const { ask, file, store } = await agentWith()
   writeFileSync(file, exportOf({ key: 'a' }, { key: 'b' }))
   expect((await ask(['kv', 'import', file, '--prefix', ''])).stderr).toContain('--prefix is empty')
@@ -306,7 +306,7 @@ test('Import ignores HEARSAY_PREFIX, as in earlier releases', async () => {
   expect(stderr).toContain('HEARSAY_PREFIX does not limit an import')
 })
 
-test('A gzipped backup imports from a file or pipe, unless it is cut off or damaged', async () => {
+test('Import reads a gzipped backup from a file or a pipe, and fails if the backup is truncated or damaged', async () => {
   const { ask, file } = await agentWith()
   const bytes = gzipSync(exportOf(...numbered(50).map((key) => ({ key }))))
   const imported = (content) => {

@@ -49,7 +49,7 @@ describe('An export refuses to overwrite an earlier backup', () => {
     expect(await refusal()).toBeUndefined()
   })
 
-  test('if a go-example store is full at startup, because that store loads only the keys that fit', async () => {
+  test('if the agent runs with --kv go-example and its store was full at startup, so that some keys may not have been loaded', async () => {
     const prepare = (store) => {
       const stats = store.stats()
       store.stats = () => ({ ...stats, full: true })
@@ -61,7 +61,7 @@ describe('An export refuses to overwrite an earlier backup', () => {
   })
 })
 
-describe('When an export fails because the agent can reach no other member, the error', () => {
+describe('When an export fails because the agent cannot reach any other member, the error message', () => {
   async function refusalOf(directory) {
     const { agent, list, refusal } = await start({ directory })
     const error = { code: 'ERR_CONNECT', message: 'refused', data: {} }
@@ -92,7 +92,7 @@ describe("An agent whose data directory is a copy of another agent's", () => {
     return { ...api, directory }
   }
 
-  test('is ready but logs a warning, and needs --allow-incomplete to export over an existing backup, even after a restart', async () => {
+  test('becomes ready with a warning, and refuses to overwrite a backup without --allow-incomplete, both before and after a restart', async () => {
     const first = await startCopy()
     for (const { agent, ask, refusal, stderr } of [first, await start(first)]) {
       expect(agent.readiness.reasons).toEqual([])
@@ -103,7 +103,7 @@ describe("An agent whose data directory is a copy of another agent's", () => {
     }
   })
 
-  test('exports with a warning to a new file, an empty file or stdout', async () => {
+  test('can export to a new file, an empty file or stdout, and warns that it runs on a copy', async () => {
     const { ask, file } = await startCopy()
     writeFileSync(file, '')
     for (const target of [`${file}.new`, file, '-']) {
@@ -128,7 +128,7 @@ describe("An agent whose data directory is a copy of another agent's", () => {
     expect((await start(copy)).stderr.text.includes('is a copy')).toBe(isCopy)
   })
 
-  test('exports normally if it already had a peer when it discovered the agent that its directory was copied from', async () => {
+  test('exports normally if it already has a peer when it discovers that its directory is a copy', async () => {
     const api = await start({ directory: temporaryDirectory() })
     meet(api, 'b')
     api.agent.foundCopy('a at 127.0.0.1:7000')

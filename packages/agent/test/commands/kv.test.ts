@@ -18,13 +18,13 @@ function fileOf(bytes: string | Uint8Array): string {
 const text = (value: string) => new TextEncoder().encode(value)
 
 describe('hearsay kv put', () => {
-  test('shows the upload progress, and then shows that it is waiting for acknowledgements or for the reply', () => {
+  test("shows its progress during the upload, and afterwards says whether it is waiting for acknowledgements or for the agent's reply", () => {
     expect(sentText(1_024, 4_096, 2)).toBe('Sent 1 KiB of 4 KiB')
     expect(sentText(4_096, 4_096, 2)).toBe('Sent 4 KiB, waiting for 2 more to store it')
     expect(sentText(4_096, 4_096, undefined)).toBe('Sent 4 KiB, waiting for the answer')
   })
 
-  test('takes the value as an operand, from a file, or from stdin byte for byte', async () => {
+  test('reads the value from the command line, from a file, or byte for byte from stdin', async () => {
     const { ask, store } = await listening()
     await ask(['kv', 'put', 'a/ü', 'välue'])
     await ask(['kv', 'put', 'b', '--file', fileOf(new Uint8Array([0, 255]))])
@@ -78,7 +78,7 @@ describe('hearsay kv put', () => {
     expect(stdout).toBe('1 B written as version v1; held by b, too.\n')
   })
 
-  test('exits with 1 and changes nothing if the condition does not hold', async () => {
+  test('exits with 1 and changes nothing when the condition of a conditional write fails', async () => {
     const { ask, store } = await listening()
     await ask(['kv', 'put', 'a', 'x'])
     for (const condition of [['--if-absent'], ['--if-version', 'v7']]) {
@@ -272,7 +272,7 @@ describe('hearsay kv watch', () => {
     ])
   })
 
-  test('first prints the current state if --replay is given, or the changes since a given position if --since is given', async () => {
+  test('starts with the current state when given --replay, and with the changes since an earlier position when given --since', async () => {
     const { asked, store } = await watching(['--prefix', 'a/', '--replay', '--count', '1'])
     store.tell({ type: 'reset', cursor: 'c1' })
     expect(lines((await asked).stdout)).toEqual([{ id: 'c1', type: 'reset' }])

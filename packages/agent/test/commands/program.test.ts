@@ -18,22 +18,25 @@ function wordsOf(line: string): string[] {
   )
 }
 
-describe('The help', () => {
+describe('The help text', () => {
   const all = [
     ...commands.map(({ name, examples }) => ({ name, examples })),
     ...Object.entries(groups).map(([name, { examples }]) => ({ name, examples })),
   ]
 
-  test.each(all)('of $name has at least two examples', async ({ name, examples }) => {
-    const { exitCode, stdout, stderr } = await run([...name.split(' '), '--help'])
-    expect(exitCode).toBe(0)
-    expect(stderr).toBe('')
-    expect(examples.length).toBeGreaterThanOrEqual(2)
-    for (const [line] of examples) expect(stdout).toContain(`$ ${line}`)
-  })
+  test.each(all)(
+    'shows at least two examples for the command $name',
+    async ({ name, examples }) => {
+      const { exitCode, stdout, stderr } = await run([...name.split(' '), '--help'])
+      expect(exitCode).toBe(0)
+      expect(stderr).toBe('')
+      expect(examples.length).toBeGreaterThanOrEqual(2)
+      for (const [line] of examples) expect(stdout).toContain(`$ ${line}`)
+    },
+  )
 
   test.each(all.flatMap(({ examples }) => examples.map(([line]) => [line])))(
-    'example "%s" uses an existing command and existing flags',
+    'uses only existing commands and flags in the example "%s"',
     (line) => {
       const words = wordsOf(line)
       const found = commands
@@ -50,7 +53,7 @@ describe('The help', () => {
   )
 })
 
-describe('The program', () => {
+describe('The hearsay CLI', () => {
   test('prints the version from package.json', async () => {
     const { stdout } = await run(['--version'])
     expect(stdout.trim()).toBe(version)

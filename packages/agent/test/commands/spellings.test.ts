@@ -40,7 +40,7 @@ test.each([
 })
 
 test.each(['-format=json -http-addr=', '-w json --endpoints '])(
-  'the Consul or etcdctl flags %s select the output format and the agent',
+  'the flags %s, spelled as in Consul or etcdctl, select the output format and the agent',
   async (flags) => {
     const [named, other] = [await withKeys(), await listening()]
     const { stdout } = await other.ask(
@@ -76,7 +76,7 @@ test.each([
 )
 
 test.each(['kv erase foo', 'map unset flags mode', 'limit unset logins 5', 'lease list'])(
-  'the error for the unknown command hearsay %s suggests no command that changes data',
+  'hearsay %s fails as an unknown command, and does not suggest a command that would change data',
   async (line) => {
     const { exitCode, stderr } = await run(line.split(' '))
     expect(exitCode).toBe(2)
@@ -84,7 +84,7 @@ test.each(['kv erase foo', 'map unset flags mode', 'limit unset logins 5', 'leas
   },
 )
 
-test('a value with a leading @ is written literally, with a hint about --file', async () => {
+test('a value that starts with @ is stored literally, and the CLI prints a hint about --file', async () => {
   const { type } = await withKeys()
   expect((await type('kv put a @package.json')).stderr).toContain('--file')
   expect((await type('kv get a')).stdout).toBe('@package.json')

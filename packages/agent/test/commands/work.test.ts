@@ -34,7 +34,7 @@ test('the commands locks, objects, jobs and topics print tables on a terminal, w
   expect((await askOnTerminal(['objects', 'cha'])).stdout).toBe('No such object is open.\n')
 })
 
-test('hearsay jobs shows the failed starts of a singleton', async () => {
+test('hearsay jobs shows how many times in a row a singleton has failed to start', async () => {
   const { askOnTerminal, inspector } = await listening()
   inspector.overview.singletons[0].failedStarts = 6
   const { stdout } = await askOnTerminal(['jobs'])
@@ -66,13 +66,16 @@ test.each([
   ['limit logins', '`hearsay limit --help` lists its commands.\n'],
   ['locks --json', 'use -o json.\n'],
   ['map list flags --ndjson', 'use -o ndjson.\n'],
-])('hearsay %s suggests what to type instead', async (line, hint) => {
-  const { ask } = await listening()
-  const { exitCode, stderr } = await ask(line.split(' '))
-  expect([exitCode, stderr.slice(-hint.length)]).toEqual([2, hint])
-})
+])(
+  'the invalid command `hearsay %s` fails with a hint about what to type instead',
+  async (line, hint) => {
+    const { ask } = await listening()
+    const { exitCode, stderr } = await ask(line.split(' '))
+    expect([exitCode, stderr.slice(-hint.length)]).toEqual([2, hint])
+  },
+)
 
-test('the map commands list the existing maps if the name of the map is misspelt', async () => {
+test('hearsay map lists the existing maps when the given map name is misspelt', async () => {
   const { ask } = await listening()
   const names = 'These maps have keys: "flags".'
   expect(await ask(['map', 'list', 'flgas'])).toMatchObject({
@@ -118,7 +121,7 @@ test('hearsay objects says "The members that answered have none" if it finds not
   expect(stdout).toBe('The members that answered have none.\n')
 })
 
-test('hearsay limit shows why a key is refused, and lists the limiters if the name is unknown', async () => {
+test('hearsay limit shows why a key is being rate-limited, and lists the existing limiters when given an unknown limiter name', async () => {
   const { askOnTerminal, inspector } = await listening()
   expect((await askOnTerminal(['limit', 'get', 'logins', '::1'])).stdout).toBe(
     '"::1" has used 5 of 5 in "logins". It is refused for another 30 s.\n',

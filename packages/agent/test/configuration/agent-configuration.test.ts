@@ -32,13 +32,16 @@ describe('An agent', () => {
   test.each([
     ['fd00::5', '::'],
     ['10.0.0.5', '0.0.0.0'],
-  ])("that runs in a pod at %s with the Docker image's defaults binds to %s", async (pod, host) => {
-    const image = { bind: ['0.0.0.0:7946'], http: ['0.0.0.0:4001'], key: [key], token: [key] }
-    expect(await configure({ ...image, advertise: [pod] })).toMatchObject({
-      bind: { host, port: 7946 },
-      http: { host, port: 4001 },
-    })
-  })
+  ])(
+    'with the pod IP %s binds to %s when it uses the defaults of the Docker image',
+    async (pod, host) => {
+      const image = { bind: ['0.0.0.0:7946'], http: ['0.0.0.0:4001'], key: [key], token: [key] }
+      expect(await configure({ ...image, advertise: [pod] })).toMatchObject({
+        bind: { host, port: 7946 },
+        http: { host, port: 4001 },
+      })
+    },
+  )
 
   test('takes the HTTP port from --http or --port', async () => {
     expect((await configure({ port: ['5000'] })).http).toEqual({ host: '127.0.0.1', port: 5_000 })
@@ -147,7 +150,7 @@ describe('The effective configuration', () => {
     expect(values.find(({ name }) => name === 'token')?.value).toBe('(hidden)')
   })
 
-  test('lists every gossip setting, with --set or the profile as its source', () => {
+  test('lists every gossip setting, and says whether it comes from --set or from the profile', () => {
     const { profile, set } = resolved.values
     const settings = reportSettings(
       profile,

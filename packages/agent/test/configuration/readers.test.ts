@@ -88,7 +88,7 @@ describe('A duration', () => {
     expect(() => read(text)).toThrow('a time from 10ms to 1h')
   })
 
-  test.each(['60', '0', '1.5'])('of "%s" is rejected with a hint to add a unit', (text) => {
+  test.each(['60', '0', '1.5'])('such as "%s" is rejected with a hint to add a unit', (text) => {
     expect(() => read(text)).toThrow(`write ${text}s for seconds or ${text}ms for milliseconds`)
   })
 
@@ -112,7 +112,7 @@ describe('A gossip key', () => {
   })
 
   test.each(['', 'abc', 'AAAAAAAAAAAAAAAAAAAA', 'not base64!', 'ab'.repeat(20)])(
-    '"%s" is refused, and not repeated in the message',
+    'with the invalid value "%s" is rejected, and the error message does not reveal the value',
     (text) => {
       let refusal: unknown
       try {
@@ -136,13 +136,13 @@ describe('A gossip key', () => {
 describe('Metadata', () => {
   const text = (...given: string[]) => new TextDecoder().decode(readMetadata(given))
 
-  test('from one plain value is used unchanged', () => {
+  test('that is given as a single plain value is used unchanged', () => {
     expect(text('rack 7')).toBe('rack 7')
     expect(text('{"a":"b=c"}')).toBe('{"a":"b=c"}')
     expect(text('')).toBe('')
   })
 
-  test('from KEY=VALUE pairs becomes a JSON object', () => {
+  test('that is given as KEY=VALUE pairs becomes a JSON object', () => {
     expect(text('role=api')).toBe('{"role":"api"}')
     expect(text('role=api', 'zone=a=b')).toBe('{"role":"api","zone":"a=b"}')
     expect(text('__proto__=x')).toBe('{"__proto__":"x"}')

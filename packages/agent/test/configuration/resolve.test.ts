@@ -9,8 +9,8 @@ function resolve(layers: Partial<Layers>) {
 
 const file = (given: Record<string, string[]>) => ({ path: 'hearsay.json', given })
 
-describe('A flag', () => {
-  test('on the command line overrides the environment, which overrides the file', () => {
+describe('Flag resolution', () => {
+  test('prefers the command line to the environment, and the environment to the configuration file', () => {
     const layers = {
       commandLine: { label: ['from the line'] },
       environment: { HEARSAY_LABEL: 'from outside', HEARSAY_NAME: 'from outside' },
@@ -24,7 +24,7 @@ describe('A flag', () => {
     expect(origins.bind).toEqual({ source: 'default', label: 'default' })
   })
 
-  test('on the command line replaces a list from the environment instead of extending it', () => {
+  test('replaces a list from the environment with the list from the command line, instead of merging the two', () => {
     const environment = { HEARSAY_JOIN: '10.0.0.1,10.0.0.2' }
     expect(resolve({ environment }).values.join).toEqual(['10.0.0.1', '10.0.0.2'])
     expect(resolve({ environment, commandLine: { join: ['a,b', 'c'] } }).values.join).toEqual([
@@ -34,30 +34,30 @@ describe('A flag', () => {
     ])
   })
 
-  test('can be set through the environment variable of its alias', () => {
+  test('also reads a flag from the environment variable that is named after its alias', () => {
     expect(resolve({ environment: { HEARSAY_MEMBERS: 'db-1' } }).values.join).toEqual(['db-1'])
   })
 
-  test('that is empty in the environment counts as not given', () => {
+  test('treats an empty environment variable as unset', () => {
     const { values, origins } = resolve({ environment: { HEARSAY_TOKEN: '', HEARSAY_SET: '' } })
     expect(values.token).toBeUndefined()
     expect(origins.set.source).toBe('default')
   })
 
-  test('that is boolean accepts true and false from the environment and the file', () => {
+  test('accepts true and false for a boolean flag in the environment and in the configuration file', () => {
     expect(resolve({ environment: { HEARSAY_INSECURE: 'true' } }).values.insecure).toBe(true)
     expect(resolve({ file: file({ insecure: ['false'] }) }).values.insecure).toBe(false)
     expect(resolve({ commandLine: { insecure: ['true'] } }).values.insecure).toBe(true)
   })
 
-  test('for metadata is split only at commas between KEY=VALUE pairs', () => {
+  test('splits metadata only at commas that separate KEY=VALUE pairs', () => {
     const meta = (HEARSAY_META: string) =>
       new TextDecoder().decode(resolve({ environment: { HEARSAY_META } }).values.meta)
     expect(meta('{"a":1,"b":2}')).toBe('{"a":1,"b":2}')
     expect(meta('role=api,zone=a')).toBe('{"role":"api","zone":"a"}')
   })
 
-  test('ignores the variable that Kubernetes sets for a service named hearsay', () => {
+  test('ignores the HEARSAY_PORT variable that Kubernetes sets for a service named hearsay', () => {
     const { values, notes } = resolve({ environment: { HEARSAY_PORT: 'tcp://10.0.0.1:4001' } })
     expect(values.port).toBeUndefined()
     expect(notes).toEqual([expect.stringContaining('HEARSAY_PORT')])

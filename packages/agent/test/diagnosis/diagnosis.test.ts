@@ -76,7 +76,7 @@ describe('The cluster view that the diagnosis collects', () => {
     expect((await diagnosis.view()).sees['b']).toEqual({ c: { state: 'failed', sinceMs: 900 } })
   })
 
-  test('shows that a member is unknown to another member that has never seen it', async () => {
+  test('shows when one member has never seen another member', async () => {
     const { diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
       b: report({ knows: ['b', 'self'] }),
     })
@@ -92,7 +92,7 @@ describe('The cluster view that the diagnosis collects', () => {
     expect(Object.keys((await diagnosis.view()).sees)).toEqual(['self'])
   })
 
-  test('is collected only once for callers that ask at the same time', async () => {
+  test('is collected only once when several callers ask for it at the same time', async () => {
     const { asked, diagnosis } = diagnosisOf([agentAt('b')], { b: report() })
     expect(await diagnosis.view()).toBe(await diagnosis.view())
     expect(asked).toEqual(['b hearsay:sees'])
@@ -146,7 +146,7 @@ describe('A process with a different gossip key', () => {
   const codes = async (diagnosis: Diagnosis) =>
     (await diagnosis.view()).verdicts.map(({ code }) => code)
 
-  test('is reported until it has become a member', async () => {
+  test('is reported by the diagnosis until it joins the cluster successfully', async () => {
     vi.useFakeTimers({ toFake: ['Date', 'performance'] })
     onTestFinished(() => void vi.useRealTimers())
     const { list, diagnosis } = diagnosisOf([])
@@ -161,7 +161,7 @@ describe('A process with a different gossip key', () => {
 })
 
 describe('The history of state changes', () => {
-  test("merges the members' logs in time order, converted to the clock of the agent that collects them", async () => {
+  test("merges the logs of all members in time order, after converting their timestamps to the local agent's clock", async () => {
     const reported = [{ ageMs: 5_000, member: 'c', state: 'suspect', by: 'b' }]
     const { list, diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
       b: reported,
@@ -189,7 +189,7 @@ test.each([
   [['b', 'c'], true],
   [['b'], false],
 ])(
-  "When all of an agent's peers (%j) hang, whether it considers itself cut off after 5 s is %s",
+  'An agent whose peers %j all hang for 5 s considers itself cut off only if it has more than one peer (cut off: %s)',
   async (names, expected) => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())

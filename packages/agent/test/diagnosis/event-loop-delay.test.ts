@@ -28,12 +28,12 @@ test('A process that has only just started does not count as overloaded', () => 
 })
 
 test.each([20, 21, 22, 30])(
-  'A slow start does not count as overload after %i timer ticks',
+  'A process that was slow only at startup does not count as overloaded when it is checked after %i timer ticks',
   (timers) => {
     expect(overloadAfter([400, 227, ...Array(timers - 2).fill(1)])).toBeUndefined()
   },
 )
 
-test('A process that is overloaded from its start reports that after 20 timer ticks', () => {
+test('A process that has been overloaded since startup counts as overloaded after 20 timer ticks', () => {
   expect(overloadAfter(Array(20).fill(180))).toBe(180)
 })

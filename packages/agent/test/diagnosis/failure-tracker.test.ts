@@ -37,7 +37,7 @@ function at(name: string, index: number) {
 }
 
 describe('A failed member', () => {
-  test('is still shown after the protocol has forgotten it, with its failure time and who saw it last', () => {
+  test('is still listed after the gossip layer has forgotten it, along with when it failed and which member saw it last', () => {
     const { answer, clock, failures, tell } = trackerOf('b', 'c')
     answer('b')
     clock.now += 5_000
@@ -69,7 +69,7 @@ describe('A failed member', () => {
     expect(failed()).toEqual([])
   })
 
-  test('is forgotten when the protocol forgets it, if it never answered a probe', () => {
+  test('that never answered a probe is dropped as soon as the gossip layer forgets it', () => {
     const { failed, tell } = trackerOf('b')
     tell('fail', 'b')
     expect(failed()).toEqual(['b'])
@@ -77,7 +77,7 @@ describe('A failed member', () => {
     expect(failed()).toEqual([])
   })
 
-  test('is remembered even if it never answered a probe, provided that a gossip key rules out forged names', () => {
+  test('that never answered a probe is still remembered if gossip is encrypted, because its name cannot have been forged', () => {
     const { failed, list, failures, tell } = trackerOf('b')
     list.keyring = new Keyring([new Uint8Array(32)])
     tell('fail', 'b')
@@ -101,7 +101,7 @@ describe('A failed member', () => {
 })
 
 describe('A failed member that an operator has dismissed', () => {
-  test('is hidden even while the protocol still knows it, until it returns and fails again', () => {
+  test('is hidden even though the gossip layer still knows it, and reappears if it rejoins and fails again', () => {
     const { answer, clock, failed, failures, tell } = trackerOf('b')
     answer('b')
     tell('fail', 'b')
@@ -115,7 +115,7 @@ describe('A failed member that an operator has dismissed', () => {
     expect(failed()).toEqual(['b'])
   })
 
-  test('is not brought back by the report of an agent that still remembers it', () => {
+  test('stays hidden when another agent still reports it as failed', () => {
     const { failed, failures } = trackerOf()
     const seen = { by: 'c', at: dayMs - 9_000 }
     const member = memberJson(at('b', 1))
@@ -154,7 +154,7 @@ test('With more than a thousand failed members, the oldest failures are forgotte
 })
 
 describe('The failure tracker', () => {
-  test('reports that the local member may be isolated from the moment it suspects a peer until any peer answers a probe', () => {
+  test('reports possible isolation once the local member itself suspects a peer, and stops when any peer answers a probe', () => {
     const { answer, list, failures } = trackerOf('b', 'c', 'd')
     const doubt = (name: string, from: string) =>
       list.tell({ type: 'suspect', member: list.member(name) ?? list.local, from })

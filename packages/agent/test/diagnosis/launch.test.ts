@@ -13,7 +13,7 @@ test.each([
   ['search domains', { '/etc/resolv.conf': `nameserver 10.96.0.10\n${search}` }, '-n shop '],
   ["node's DNS settings", { '/etc/resolv.conf': 'search example.com\n' }, ''],
 ])(
-  'the commands suggested for a pod include its Kubernetes namespace if that can be read from its %s',
+  "the suggested kubectl commands include the pod's namespace only if it can be detected (source: %s)",
   (_source, files, flag) => {
     const main = { pid: 1, env: { KUBERNETES_SERVICE_HOST: '10.96.0.1' } }
     const detected = detectLaunch(main, (path) => files[path] ?? '')

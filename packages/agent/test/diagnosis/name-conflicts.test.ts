@@ -22,7 +22,7 @@ function heardOfTwo() {
 
 const second = [{ name: 'b', at: '127.0.0.1:2', sinceMs: 500 }]
 
-test("A second process that uses an existing member's name is reported as long as its port is open", async () => {
+test("The diagnosis keeps reporting a process that uses another member's name until that process closes its port", async () => {
   const { conflicts, ports } = heardOfTwo()
   await conflicts.probe()
   expect(conflicts.report()).toEqual(second)

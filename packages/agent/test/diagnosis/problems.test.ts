@@ -38,8 +38,8 @@ function start({ members = [], saved, savedAgoMs = 0 } = {}) {
 
 const reportWith = (more) => ({ now: Date.now(), sees: [], ...more })
 
-describe('an agent that is not ready', () => {
-  test('is reported with only a notice while it joins and while it leaves', async () => {
+describe('When an agent is not ready, the diagnosis', () => {
+  test('gives only a notice if the agent is joining or leaving', async () => {
     const { agent, found } = start()
     agent.readiness.isJoining = true
     expect(await found()).toEqual(['! joining self'])
@@ -47,7 +47,7 @@ describe('an agent that is not ready', () => {
     expect(await found()).toEqual(['! leaving self'])
   })
 
-  test('is reported with a notice while it is copying keys, and as a problem once the copying stalls', async () => {
+  test('gives a notice while the agent is copying keys, and reports a problem once the copying stalls', async () => {
     const { found, setStats } = start({ members: [bob] })
     for (let bytesReceived = 1; bytesReceived <= 5; bytesReceived++) {
       setStats({ peers: 1, peersAhead: 1, bytesReceived })
@@ -60,14 +60,14 @@ describe('an agent that is not ready', () => {
     expect(await found()).toEqual([])
   })
 
-  test('because of a name conflict or a deleted data directory is reported only for that cause, and not also as unready', async () => {
+  test('reports a name conflict or a deleted data directory as the cause, without a second verdict about readiness', async () => {
     const { agent, list, found } = start()
     agent.readiness.isDataGone = true
     list.nameTakenBy = { host: '10.0.0.9', port: 7_946 }
     expect(await found()).toEqual(['✗ name-conflict self', '✗ data-gone self'])
   })
 
-  test('is reported as a problem even if the agent that runs the diagnosis does not recognize the reason code', async () => {
+  test('reports a problem even if it does not recognize the reason code', async () => {
     const { agent, bobAnswers, found } = start({ members: [bob] })
     const problem = { code: 'new-cause', text: 'Do this.', isCertain: true, isUnready: true }
     bobAnswers(reportWith({ problems: [problem] }))
@@ -79,7 +79,7 @@ describe('an agent that is not ready', () => {
 })
 
 describe('a lost TCP link to another member', () => {
-  test('is diagnosed as link-unreachable instead of store-behind after ten seconds, until the link is back', async () => {
+  test('is diagnosed as link-unreachable rather than store-behind once it has been down for ten seconds, and is no longer reported when it recovers', async () => {
     const { cluster, found, setStats } = start({ members: [bob] })
     cluster.lostLinks.add('bob')
     setStats({ peers: 1, peersAhead: 1 })
@@ -105,10 +105,10 @@ describe('a lost TCP link to another member', () => {
   })
 })
 
-describe('a warning', () => {
+describe('a warning that an agent has emitted', () => {
   const warn = (list, code) => list.tell({ type: 'warning', code, text: 'Do this.' })
 
-  test('is shown as a notice for as long as the warning keeps recurring', async () => {
+  test('appears in the diagnosis as a notice for as long as it keeps recurring', async () => {
     const { list, found } = start()
     for (let round = 0; round < 5; round++) {
       warn(list, 'checksum')
@@ -130,7 +130,7 @@ describe('a warning', () => {
   })
 })
 
-describe('a join that reaches no address', () => {
+describe('a join that fails at every address', () => {
   const fail = (list, host, reason) => {
     const error = new MemberlistError('ERR_PROTOCOL', 'It failed.', { data: { reason } })
     const outcomes = [{ address: host, resolved: { host, port: 7_946 }, error }]
@@ -141,7 +141,7 @@ describe('a join that reaches no address', () => {
     ['a notice if the seed is down', '127.0.0.2', 'ECONNREFUSED', '!'],
     ['a verdict if another program answers', '127.0.0.2', 'unknown-type', '✗'],
     ['a verdict if a loopback agent has a remote seed', '192.0.2.1', 'ECONNREFUSED', '✗'],
-  ])('gets %s', async (_, host, reason, mark) => {
+  ])('is reported with %s', async (_, host, reason, mark) => {
     const { list, found } = start()
     fail(list, host, reason)
     expect(await found()).toEqual([`${mark} join-failed self`])
@@ -155,10 +155,10 @@ describe('a join that reaches no address', () => {
   })
 })
 
-describe('a member that is saved in members.json and has not reappeared since the agent restarted', () => {
+describe('a member that is listed in members.json but has not been seen since the agent restarted', () => {
   const cat = memberOf('cat', { host: '10.0.0.3' })
 
-  test('gets a notice, unless it was the temporary member of a CLI command', async () => {
+  test('is reported with a notice, unless it was a temporary member started by a CLI command', async () => {
     const visitor = memberOf('visitor-0badcafe', { port: 40_000 })
     expect(await start({ saved: [cat, visitor] }).found()).toEqual(['! absent-member cat'])
   })

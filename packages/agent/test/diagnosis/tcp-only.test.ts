@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { TcpOnly } from '../../src/daemon/diagnosis/tcp-only.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
-test('A member that answers only over TCP is reported as long as it is in the cluster and the warning about it keeps recurring', () => {
+test('The diagnosis reports a member that answers only over TCP, and stops when the member is gone or the warning no longer recurs', () => {
   const members = [memberOf('b', { port: 1 }), memberOf('c', { port: 2 })]
   const list = new FakeMemberlist(members)
   let now = 1_000

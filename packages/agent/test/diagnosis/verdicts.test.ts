@@ -56,19 +56,22 @@ function snapshotOf({ failed, silent = [], reach = {}, says = {}, ahead = {}, in
 const verdicts = (given: Given) => verdictsOf(snapshotOf(given))
 const short = (given: Given) => verdicts(given).map(({ code, members }) => [code, ...members])
 
-describe('In the diagnosis, a member that other members consider failed', () => {
+describe('When members consider a peer failed, the diagnosis', () => {
   const lost = { a: { d: 3 * minute }, b: { d: 3 * minute - 400 }, c: { d: 3 * minute } }
 
   test.each([
     ['refused', 'failed', 'd crashed.'],
     ['open', 'hangs', 'd hangs.'],
     ['silent', 'cut-off', 'd is cut off from the other 3.'],
-  ] as const)('with a port that is %s gets the verdict %s', (reachability, code, text) => {
-    const given = { failed: lost, silent: ['d'], reach: { d: reachability } }
-    expect(verdicts(given)).toMatchObject([
-      { code, text, members: ['d'], agree: 3, of: 3, since: '2026-01-02T06:24:40.000Z' },
-    ])
-  })
+  ] as const)(
+    'maps the state "%s" of the peer\'s port to the verdict "%s"',
+    (reachability, code, text) => {
+      const given = { failed: lost, silent: ['d'], reach: { d: reachability } }
+      expect(verdicts(given)).toMatchObject([
+        { code, text, members: ['d'], agree: 3, of: 3, since: '2026-01-02T06:24:40.000Z' },
+      ])
+    },
+  )
 
   test.each([
     ['hand', 'ssh 10.0.0.4 kill -CONT 71', undefined],
@@ -76,7 +79,7 @@ describe('In the diagnosis, a member that other members consider failed', () => 
     ['container', 'docker kill --signal CONT it', 'docker restart it'],
     ['kubernetes', undefined, 'kubectl delete pod it'],
   ] as const)(
-    'gets suggested commands that are appropriate for a process started by %s',
+    'suggests commands that suit the way the peer was started (%s)',
     (by, resume, restart) => {
       const infos = { d: { launch: { by, name: 'it', pid: 71 } } }
       const given = { failed: lost, silent: ['d'], reach: { d: 'open' }, infos } as const
@@ -85,17 +88,17 @@ describe('In the diagnosis, a member that other members consider failed', () => 
     },
   )
 
-  test('gets advice without commands if it never reported how it was started', () => {
+  test('gives advice without commands if the peer never reported how it was started', () => {
     const [only] = verdicts({ failed: lost, silent: ['d'], reach: { d: 'open' } })
     expect(only?.steps.map(({ command }) => command)).toEqual([undefined, undefined, undefined])
   })
 
-  test('is not reported if only one of three members considers it failed', () => {
+  test('reports nothing if only one of three members has just declared the peer failed', () => {
     const failed = { a: { d: 5_000 }, b: {}, c: {} }
     expect(short({ failed, silent: ['d'], reach: { d: 'silent' } })).toEqual([])
   })
 
-  test('is assessed using only the reports of members that know it', () => {
+  test('counts only the reports of members that know the peer', () => {
     const knows = ['a', 'b', 'c']
     const says = { b: { knows }, c: { knows } }
     const failed = { a: { d: minute }, b: {}, c: {} }
@@ -104,7 +107,7 @@ describe('In the diagnosis, a member that other members consider failed', () => 
     expect(short({ ...given, says })).toEqual([['failed', 'd']])
   })
 
-  test('is not reported if any member saw it leave gracefully', () => {
+  test('reports nothing if any member saw the peer leave gracefully', () => {
     const left = { name: 'd', sinceMs: minute, state: 'left' as const }
     const given = { failed: lost, silent: ['d'], says: { c: { sees: [left] } } }
     expect(short(given)).toEqual([])
@@ -118,18 +121,18 @@ describe('A suspected member', () => {
   })
 })
 
-describe('Several suspected members', () => {
+describe('An agent that suspects several members at once', () => {
   const doubt = (name: string) => ({ name, sinceMs: 3_000, state: 'suspect' as const })
   const says = { a: { sees: [doubt('b'), doubt('c')] } }
   const infos = { b: { hasLinks: true }, c: { hasLinks: true }, d: { hasLinks: true } }
   const given = { failed: { a: {} }, silent: ['b', 'c', 'd'], says, infos }
 
-  test('make the local agent conclude that it is cut off, if neither their hosts nor any other member answers', () => {
+  test('concludes that it is cut off if neither their hosts nor any other member answers', () => {
     const reach = { b: 'silent', c: 'silent' } as const
     expect(short({ ...given, reach })).toEqual([['cut-off', 'a']])
   })
 
-  test('get no verdict while their ports are open', () => {
+  test('gives no verdict on those members while their ports are open', () => {
     expect(short({ ...given, reach: { b: 'open', c: 'open' } })).toEqual([])
     expect(short({ ...given, reach: { b: 'answers', c: 'answers' } })).toEqual([])
   })
@@ -148,7 +151,7 @@ describe('An agent that considers all other members failed', () => {
     })
   })
 
-  test('reports crashes instead of being cut off if the other hosts refuse connections', () => {
+  test('concludes that they have crashed, and not that it is cut off, if their hosts refuse connections', () => {
     const reach = { b: 'refused', c: 'refused', d: 'refused' } as const
     expect(short({ failed: { a: all }, silent: ['b', 'c', 'd'], reach })).toEqual([
       ['failed', 'b', 'c', 'd'],
@@ -179,7 +182,7 @@ describe('The verdict "split"', () => {
     ])
   })
 
-  test('describes a large group of members by a tag that only those members have', () => {
+  test('refers to a large group of unreachable members by a tag that only they have', () => {
     const names = ['w', 'x', 'y', 'z']
     const lost = Object.fromEntries(names.map((name) => [name, minute]))
     const tags = ['role=db', 'zone=c']
@@ -191,7 +194,7 @@ describe('The verdict "split"', () => {
     expect(only?.text).toBe('All 4 members with zone=c are cut off from the other 2.')
   })
 
-  test('mentions it if the local agent is on the smaller side of the partition', () => {
+  test('points out when the local agent is on the smaller side of the partition', () => {
     const lost = { c: minute, d: minute, e: minute }
     const [only] = verdicts({ failed: { a: lost, b: lost }, silent: ['c', 'd', 'e'] })
     expect(only?.why).toContain('This side is the smaller one, with 2 of 5')
@@ -204,7 +207,7 @@ describe('The verdict "split"', () => {
 })
 
 describe('The verdict "one-way"', () => {
-  test('is given when one member keeps considering a peer failed, unless that peer has just returned', () => {
+  test('is given when only one member has considered a peer failed for some time, but not if that peer has just rejoined', () => {
     expect(short({ failed: { a: {}, b: { c: 5_000 }, c: {} } })).toEqual([])
     const infos = { c: { sinceMs: 2_000 } }
     expect(short({ failed: { a: {}, b: { c: minute }, c: {} }, infos })).toEqual([])
@@ -212,15 +215,15 @@ describe('The verdict "one-way"', () => {
   })
 })
 
-describe('The diagnostic reports of the members', () => {
+describe('Based on the reports of the members, the diagnosis', () => {
   const failed = { a: {}, b: {}, c: {} }
 
-  test('lead to the verdict "name-conflict" if another process has a member\'s name', () => {
+  test('gives the verdict "name-conflict" if another process uses a member\'s name', () => {
     const says = { a: { nameTakenBy: '10.0.0.9:7946' } }
     expect(short({ failed, says })).toEqual([['name-conflict', 'a']])
   })
 
-  test('lead to a single verdict for a duplicate name, even if several members report it', () => {
+  test('gives a single verdict for a duplicate name, even if several members report it', () => {
     const namesakes = [{ name: 'a', at: '10.0.0.9:7946', sinceMs: minute }]
     const says = { a: { nameTakenBy: '10.0.0.9:7946' }, b: { namesakes }, c: { namesakes } }
     expect(verdicts({ failed, says })).toMatchObject([
@@ -228,7 +231,7 @@ describe('The diagnostic reports of the members', () => {
     ])
   })
 
-  test('lead to the verdict "store" if a disk refuses writes or a store is full', () => {
+  test('gives the verdict "store" if a disk refuses writes or a store is full', () => {
     const says = {
       a: { store: { isFull: false, text: 'The disk is full.' } },
       b: { store: { isFull: true, text: 'Full.' } },
@@ -239,12 +242,12 @@ describe('The diagnostic reports of the members', () => {
     ])
   })
 
-  test('lead to the verdict "data-gone" if a data directory was deleted', () => {
+  test('gives the verdict "data-gone" if a data directory was deleted', () => {
     const says = { b: { isDataGone: true } }
     expect(short({ failed, says })).toEqual([['data-gone', 'b']])
   })
 
-  test('lead to the verdict "clock" for the one member whose clock differs from the majority', () => {
+  test('gives the verdict "clock" to the one member whose clock differs from the majority', () => {
     const [only] = verdicts({ failed, ahead: { b: 3_600_000, c: 200 } })
     expect(only).toMatchObject({ code: 'clock', members: ['b'] })
     expect(only?.text).toBe('The clock of b is 1 h ahead.')
@@ -254,11 +257,11 @@ describe('The diagnostic reports of the members', () => {
     expect(short({ failed, ahead: { b: 4_000 } })).toEqual([])
   })
 
-  test('lead to the verdict "stuck" if a member\'s main thread does not answer', () => {
+  test('gives the verdict "stuck" if a member\'s main thread does not answer', () => {
     expect(short({ failed, infos: { b: { isStuck: true } } })).toEqual([['stuck', 'b']])
   })
 
-  test('lead to the verdict "overloaded" for a member that lacks CPU time, instead of verdicts for the symptoms', () => {
+  test('gives the verdict "overloaded" to a member that lacks CPU time, and does not report the symptoms separately', () => {
     const flapping = [{ name: 'c', times: 6, sinceMs: 9 * minute }]
     const late = { overloadMs: 240, flapping }
     const given = { failed: { a: { d: minute }, b: { c: minute, d: minute }, c: { d: minute } } }
@@ -277,7 +280,7 @@ describe('The diagnostic reports of the members', () => {
     ])
   })
 
-  test('lead to the verdict "udp-blocked" for the members that answer only over TCP', () => {
+  test('gives the verdict "udp-blocked" to the members that answer only over TCP', () => {
     const says = {
       a: { tcpOnly: [{ name: 'b', sinceMs: 2 * minute }] },
       c: { tcpOnly: [{ name: 'b', sinceMs: minute }] },
@@ -290,7 +293,7 @@ describe('The diagnostic reports of the members', () => {
     expect(short({ failed, says: found })).toEqual([['udp-blocked', 'a', 'c']])
   })
 
-  test('lead to the verdict "flaps" for a member that fails repeatedly, and name the reporting member if no other saw the failures', () => {
+  test('gives the verdict "flaps" to a member that fails repeatedly, and names the observer if only one member saw the failures', () => {
     const flapping = [{ name: 'c', times: 6, sinceMs: 9 * minute }]
     const [only] = verdicts({ failed, says: { a: { flapping } } })
     expect(only).toMatchObject({ code: 'flaps', members: ['c'] })
@@ -298,11 +301,11 @@ describe('The diagnostic reports of the members', () => {
   })
 })
 
-describe('A sender with a different gossip key', () => {
+describe('When a process sends packets with a different gossip key, the diagnosis', () => {
   const place = { host: '10.0.0.3', ports: [7_946] }
   const mismatch = { kind: 'key' as const, ...place, text: 'x', sinceMs: 1 }
 
-  test('is reported only once even if several members notice it, and is not diagnosed as hanging', () => {
+  test('reports the process once even if several members notice it, and does not claim that it hangs', () => {
     const says = { a: { strangers: [mismatch] }, b: { strangers: [mismatch] } }
     const sees = [{ name: 'c', sinceMs: minute, state: 'failed' as const }]
     const given = {
@@ -314,7 +317,7 @@ describe('A sender with a different gossip key', () => {
     expect(verdicts(given)).toMatchObject([{ code: 'wrong-key', members: ['c'], agree: 2 }])
   })
 
-  test('makes an agent that has no peers conclude that its own key is the wrong one', () => {
+  test('concludes that the local key is the wrong one if the local agent has no peers', () => {
     const strangers = [
       { ...mismatch, host: '10.0.0.7' },
       { ...mismatch, host: '10.0.0.8' },
@@ -328,18 +331,15 @@ describe('A sender with a different gossip key', () => {
   test.each([
     ['key', '`keys use` and `keys remove`', undefined],
     ['label', 'with the label', 'kubectl delete pod it'],
-  ])(
-    'is given the steps that are needed for a corrected %s to take effect',
-    (kind, advice, restart) => {
-      const says = { a: { strangers: [{ ...mismatch, kind }] } }
-      const infos = { c: { launch: { by: 'kubernetes', name: 'it', pid: 1 } } }
-      const [{ steps }] = verdicts({ failed: { a: {}, b: {} }, silent: ['c'], says, infos })
-      expect(steps.map(({ text }) => text).join()).toContain(advice)
-      expect(steps.at(-1).command).toBe(restart)
-    },
-  )
+  ])('lists the steps that make a corrected %s take effect', (kind, advice, restart) => {
+    const says = { a: { strangers: [{ ...mismatch, kind }] } }
+    const infos = { c: { launch: { by: 'kubernetes', name: 'it', pid: 1 } } }
+    const [{ steps }] = verdicts({ failed: { a: {}, b: {} }, silent: ['c'], says, infos })
+    expect(steps.map(({ text }) => text).join()).toContain(advice)
+    expect(steps.at(-1).command).toBe(restart)
+  })
 
-  test('is named by its host if it is not a member', () => {
+  test('identifies the process by its host address if it is not a member', () => {
     const says = { a: { strangers: [{ ...mismatch, host: '10.9.9.9' }] } }
     expect(verdicts({ failed: { a: {}, b: {} }, says })).toMatchObject([
       { code: 'wrong-key', members: [], text: 'Somebody at 10.9.9.9 has another gossip key.' },
@@ -365,13 +365,13 @@ test('The diagnosis reports no problem if all members can reach each other', () 
   expect(verdicts({ failed: { a: {}, b: {}, c: {} }, silent: ['a-go-program'] })).toEqual([])
 })
 
-test('The summary lists a member as suspected if only one other member has just declared it failed', () => {
+test('The summary lists a member as suspected when its failure is recent and only one member has reported it', () => {
   const sees = { a: { b: { state: 'failed' as const, sinceMs: 10 } }, c: {} }
   const view = { members: ['a', 'b', 'c'], sees, roundTrips: {}, http: {}, verdicts: [] }
   expect(noVerdictLine(view)).toMatch(/^Suspected: b\./)
 })
 
-test('processes of the application that are degraded or joining are named, with their reasons', () => {
+test('The diagnosis names the application processes that are degraded or still joining, and gives their reasons', () => {
   const is = (status: string) => ({ health: { status, reasons: [{ message: 'Open the port.' }] } })
   const says = { a: is('leaving'), b: is('joining'), c: is('degraded') }
   expect(verdicts({ failed: { a: {}, b: {}, c: {} }, says })).toMatchObject([

@@ -43,7 +43,7 @@ test('the diagnosis reports a lock with waiters, a stuck object and a failed job
 })
 
 test.each(['a\nb', "it's\t\\n", '锁\u202e\u001bf', 'a b;c'])(
-  'a suggested command passes the name %j to the shell unchanged, also through ssh',
+  'a suggested command quotes the name %j so that it survives both the local shell and ssh',
   { tags: 'slow' },
   (name) => {
     needs('shell')
@@ -70,7 +70,7 @@ test('the diagnosis reports a singleton once it has failed to start three times'
   ])
 })
 
-test('no command is suggested for a member whose name contains a NUL byte, at which a shell would truncate it', () => {
+test('the diagnosis suggests no command for a member whose name contains a NUL byte, because a shell would truncate the name', () => {
   expect(steps.failed('web\0-1', { host: '10.0.0.1' })[2]).toEqual({
     text: 'Gone for good? Dismiss it.',
   })
@@ -87,14 +87,17 @@ test.each([
   [['running', 'lost'], ['job-lost']],
   [['undecided', 'done'], ['job-lost']],
   [['running', 'done', 'failed'], []],
-])('a job whose runs ended as %j gets the verdicts %j', (outcomes, codes) => {
-  const runs = outcomes.map((outcome) => ({
-    scheduledAt: new Date(dueAt).toISOString(),
-    member: 'web-1',
-    outcome,
-  }))
-  expect(verdicts({ jobs: [{ name: 'report', runs }] }).map(({ code }) => code)).toEqual(codes)
-})
+])(
+  'the diagnosis of a scheduled job with the outcomes %j gives the verdicts %j',
+  (outcomes, codes) => {
+    const runs = outcomes.map((outcome) => ({
+      scheduledAt: new Date(dueAt).toISOString(),
+      member: 'web-1',
+      outcome,
+    }))
+    expect(verdicts({ jobs: [{ name: 'report', runs }] }).map(({ code }) => code)).toEqual(codes)
+  },
+)
 
 test('memory pressure is diagnosed as "memory-pressure", and other health problems as "degraded"', () => {
   const pressure = { code: 'memory-pressure', message: 'The maps take 90 %.' }

@@ -12,7 +12,7 @@ async function realApi(storage?: CommandedStorage) {
 describe.for([
   ['DELETE', '/v1/kv/a', 404],
   ['GET', '/del?key=a', 200],
-] as const)('%s %s for a key that the agent does not have', ([method, path, status]) => {
+] as const)('Deleting a missing key with %s %s', ([method, path, status]) => {
   test('leaves a tombstone, and sends no event to watchers', async () => {
     const { call, store } = await realApi()
     const changes = store.watch()
@@ -22,7 +22,7 @@ describe.for([
     expect((await changes.next()).value).toMatchObject({ type: 'put', key: 'next' })
   })
 
-  test('returns the same HTTP status on a full disk, and the agent warns that the delete was ignored', async () => {
+  test('returns its usual HTTP status when the disk is full, and logs a warning that the delete was ignored', async () => {
     const storage = new CommandedStorage()
     const { call, stderr } = await realApi(storage)
     storage.isFull = true
@@ -31,7 +31,7 @@ describe.for([
     storage.isFull = false
   })
 
-  test('returns the same HTTP status in a full store, and the store warns that the delete was ignored', async () => {
+  test('returns its usual HTTP status when the store has no room for a tombstone, and logs a warning that the delete was ignored', async () => {
     const { call, stderr, store } = await realApi()
     await store.put('large', Buffer.alloc(65_400))
     expect((await call(method, path)).status).toBe(status)
@@ -45,7 +45,7 @@ test.for([
   ['DELETE', '/v1/kv/a', { 'if-none-match': '*' }, 404],
   ['GET', '/del', {}, 200],
 ] as const)(
-  '%s %s with %j deletes nothing in an empty store',
+  'The request %s %s with the headers %j writes nothing to an empty store',
   async ([method, path, headers, status]) => {
     const { call, store } = await realApi()
     expect((await call(method, path, { headers })).status).toBe(status)
@@ -53,7 +53,7 @@ test.for([
   },
 )
 
-test('Deleting a missing key waits for acknowledgements, and the 404 response says so if too few members sent one', async () => {
+test('Deleting a missing key waits for acknowledgements, and the 404 response mentions when too few members confirmed the delete', async () => {
   const { call } = await realApi()
   const response = await call('DELETE', '/v1/kv/a?acks=1&timeout=1ms')
   expect(response.status).toBe(404)

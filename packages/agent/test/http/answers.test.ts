@@ -259,7 +259,7 @@ describe('The OpenAPI document', () => {
   )
 
   test.each(tries)(
-    'describes the response of $name to $path, with status $status',
+    'describes the response that the operation $name gives for $path (status $status)',
     async ({ name, operation, ...sample }) => {
       const { before, body, headers = {}, path, status } = sample
       const api = apiOf({ list: new FakeMemberlist([memberOf('bob')], [new Uint8Array(16)]) })
@@ -283,7 +283,7 @@ describe('The OpenAPI document', () => {
     },
   )
 
-  test('lists no status that the sample requests do not produce', () => {
+  test('lists only status codes that at least one sample request produces', () => {
     const unseen = operations.flatMap(({ name, operation }) =>
       Object.keys(operation.responses)
         .filter((status) => status !== 'default')

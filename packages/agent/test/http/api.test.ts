@@ -29,8 +29,8 @@ async function json(response: Response | Promise<Response>): Promise<unknown> {
   return (await response).json()
 }
 
-describe('The member routes', () => {
-  test('list all known members, sorted by name', async () => {
+describe('The HTTP API for members', () => {
+  test('lists all known members, sorted by name', async () => {
     const { call } = apiWithMembers()
     const members = membersSchema.parse(await json(call('GET', '/v1/members')))
     expect(members.map(({ name }) => name)).toEqual(['amy', odd, 'bob', 'self', 'zoe'])
@@ -40,13 +40,13 @@ describe('The member routes', () => {
     ['alive', [odd, 'self']],
     ['failed', ['amy']],
     ['suspect,left', ['bob', 'zoe']],
-  ])('list only the members that match ?state=%s', async (state, expected) => {
+  ])('lists only the members that match ?state=%s', async (state, expected) => {
     const { call } = apiWithMembers()
     const members = membersSchema.parse(await json(call('GET', `/v1/members?state=${state}`)))
     expect(members.map(({ name }) => name)).toEqual(expected)
   })
 
-  test('refuse an unknown state and an unknown query parameter', async () => {
+  test('refuses an unknown state and an unknown query parameter', async () => {
     const { call } = apiWithMembers()
     const wrong = await call('GET', '/v1/members?state=dead')
     expect(wrong.status).toBe(400)
@@ -60,13 +60,13 @@ describe('The member routes', () => {
     expect((await call('GET', '/v1/self?x=1')).status).toBe(400)
   })
 
-  test('find a member by the bytes of its name, even if they are not UTF-8', async () => {
+  test('finds a member whose name is not valid UTF-8', async () => {
     const { call } = apiWithMembers()
     const found = memberSchema.parse(await json(call('GET', '/v1/members/b%2F%C3%BC%25%FF')))
     expect(found.name).toBe(odd)
   })
 
-  test('answer 404 for an unknown member', async () => {
+  test('answers 404 for an unknown member', async () => {
     const { call } = apiWithMembers()
     const response = await call('GET', '/v1/members/nobody')
     expect(response.status).toBe(404)
@@ -79,14 +79,14 @@ describe('The member routes', () => {
     })
   })
 
-  test('ping a member', async () => {
+  test('pings a member', async () => {
     const { call, list } = apiWithMembers()
     const answer = pingSchema.parse(await json(call('POST', '/v1/members/bob/ping')))
     expect(answer).toEqual({ name: 'bob', roundTripMs: 1.25, payload: { base64: 'AA==' } })
     expect(list.asked).toEqual([['ping', 'bob']])
   })
 
-  test('answer 504 if a member does not reply to a ping', async () => {
+  test('answers 504 if a member does not reply to a ping', async () => {
     const { call, list } = apiWithMembers()
     list.failure = new MemberlistError('ERR_TIMEOUT', 'bob did not answer.')
     const response = await call('POST', '/v1/members/bob/ping')
@@ -97,7 +97,7 @@ describe('The member routes', () => {
     })
   })
 
-  test('send unchanged bytes to a member, in a packet or over a stream', async () => {
+  test('sends the request body unchanged to a member, in a packet or over a stream', async () => {
     const { call, list } = apiWithMembers()
     const body = new Uint8Array([0, 255, 10])
     expect((await call('POST', '/v1/members/bob/messages', { body })).status).toBe(202)
@@ -130,8 +130,8 @@ describe('/v1/self', () => {
   })
 })
 
-describe('The cluster routes', () => {
-  test('join the given addresses', async () => {
+describe('The HTTP API for cluster operations', () => {
+  test('joins the given addresses', async () => {
     const { call, list } = apiOf()
     const body = JSON.stringify({ addresses: ['10.0.0.1', 'b/10.0.0.2:1'], timeoutMs: 500 })
     const joined = joinedSchema.parse(await json(call('POST', '/v1/join', { body })))
@@ -141,7 +141,7 @@ describe('The cluster routes', () => {
     ])
   })
 
-  test('report the error of each address if a join fails', async () => {
+  test('reports an error for each address when a join fails', async () => {
     const { call, list } = apiOf()
     list.joinErrors = [
       { address: 'a', error: new MemberlistError('ERR_UNREACHABLE', 'Nobody listens.') },
@@ -163,7 +163,7 @@ describe('The cluster routes', () => {
     ['{"addresses":["a"],"more":1}', 'ERR_BODY'],
     ['{"addresses":["a"],"timeoutMs":0}', 'ERR_BODY'],
     ['{"addresses":["a:b"]}', 'ERR_ADDRESS'],
-  ])('refuse a join with the invalid body %s', async (body, code) => {
+  ])('refuses a join with the invalid body %s', async (body, code) => {
     const { call, list } = apiOf()
     const response = await call('POST', '/v1/join', { body })
     expect(response.status).toBe(400)
@@ -171,14 +171,14 @@ describe('The cluster routes', () => {
     expect(list.asked).toEqual([])
   })
 
-  test('leave the cluster, and then ask the process to exit', async () => {
+  test('leaves the cluster, and then asks the process to exit', async () => {
     const { call, list, state } = apiOf()
     expect(await json(call('POST', '/v1/leave'))).toEqual({ name: 'self', left: true })
     expect(list.asked).toEqual([['leave']])
     expect(state.leaves).toBe(1)
   })
 
-  test('queue a broadcast', async () => {
+  test('queues a broadcast', async () => {
     const { call, list } = apiOf()
     const queued = await call('POST', '/v1/broadcast', { body: new Uint8Array([1, 2]) })
     expect(queued.status).toBe(202)
@@ -191,7 +191,7 @@ describe('The cluster routes', () => {
     ])
   })
 
-  test('refuse a broadcast that is too large', async () => {
+  test('refuses a broadcast that is too large', async () => {
     const { call, list } = apiOf()
     list.failure = new MemberlistError(
       'ERR_TOO_LARGE',
@@ -201,13 +201,13 @@ describe('The cluster routes', () => {
   })
 })
 
-describe('The operator routes', () => {
-  test('return the configuration', async () => {
+describe('The HTTP API for operators', () => {
+  test('returns the configuration', async () => {
     const config = configSchema.parse(await json(apiOf().call('GET', '/v1/config')))
     expect(config.values[0]?.value).toBe('(hidden)')
   })
 
-  test('list the gossip keys by id, and reveal the keys themselves only if the API is protected by a token', async () => {
+  test('lists the gossip keys by id, and reveals the keys themselves only if it is protected by a token', async () => {
     const key = new Uint8Array(16)
     const open = apiOf({ list: new FakeMemberlist([], [key]) })
     const { keys } = keysSchema.parse(await json(open.call('GET', '/v1/keys')))
@@ -221,7 +221,7 @@ describe('The operator routes', () => {
     expect(revealed.keys[0]?.key).toBe('AAAAAAAAAAAAAAAAAAAAAA==')
   })
 
-  test('rotate a key in three requests', async () => {
+  test('rotates a gossip key in three requests', async () => {
     const { call, list } = apiOf({ list: new FakeMemberlist([], [new Uint8Array(16)]) })
     const next = 'AQEBAQEBAQEBAQEBAQEBAQ=='
     const send = (method: string, body: object) =>
@@ -234,7 +234,7 @@ describe('The operator routes', () => {
     expect(list.keyring?.keys).toEqual([new Uint8Array(16).fill(1)])
   })
 
-  test('report an unknown key id as not found, instead of as a key of the wrong length', async () => {
+  test('answers "not found" for an unknown key id, instead of treating the id as a key of the wrong length', async () => {
     const { call } = apiOf({ list: new FakeMemberlist([], [new Uint8Array(16)]) })
     const body = JSON.stringify({ key: '0123456789abcdef' })
     for (const method of ['POST', 'DELETE']) {
@@ -247,7 +247,7 @@ describe('The operator routes', () => {
     }
   })
 
-  test("export metrics under memberlist's names", async () => {
+  test('exports metrics under the names that Go memberlist uses', async () => {
     const { call } = apiWithMembers()
     const response = await call('GET', '/metrics')
     expect(response.headers.get('content-type')).toContain('text/plain')
@@ -259,7 +259,7 @@ describe('The operator routes', () => {
     expect(lines).toContain('hearsay_rejected_total{reason="no-key"} 5')
   })
 
-  test('export metrics of the key/value store', async () => {
+  test('exports metrics of the key/value store', async () => {
     const { call, store } = apiOf()
     store.counters = { keys: 3, full: true, refused: { ...store.stats().refused, clock: 5 } }
     store.counters = { ...store.counters, writesRefused: { ERR_KV_FULL: 2 } }
@@ -274,7 +274,7 @@ describe('The operator routes', () => {
     expect(stats.kv).toEqual(store.stats())
   })
 
-  test('report liveness and readiness', async () => {
+  test('reports liveness and readiness', async () => {
     const { call, store } = apiOf()
     expect(await json(call('GET', '/healthz'))).toEqual({ status: 'ok' })
     expect(await json(call('GET', '/readyz'))).toEqual({ status: 'ready' })
@@ -289,7 +289,7 @@ describe('The operator routes', () => {
     expect((await call('GET', '/healthz')).status).toBe(200)
   })
 
-  test("serve a page that lists the routes, and escape the member's name in it", async () => {
+  test("serves an HTML page that lists the routes, with the member's name escaped", async () => {
     const list = new FakeMemberlist()
     list.allMembers = [memberOf('<script>', { local: true })]
     const response = await apiOf({ list }).call('GET', '/')
@@ -301,7 +301,7 @@ describe('The operator routes', () => {
   })
 })
 
-describe('The API answers with a problem document', () => {
+describe('The API answers with an application/problem+json error', () => {
   test('for an unknown path', async () => {
     const response = await apiOf().call('GET', '/v1/nothing')
     expect(response.status).toBe(404)
@@ -316,7 +316,7 @@ describe('The API answers with a problem document', () => {
     expect(keys.headers.get('allow')).toBe('GET, POST, DELETE')
   })
 
-  test('for an internal error, whose details go only to the log', async () => {
+  test('when an internal error occurs, and writes the details only to the log', async () => {
     const { call, list, stderr } = apiOf()
     list.failure = new Error('secret particulars')
     const response = await call('POST', '/v1/broadcast', { body: 'x' })
@@ -327,7 +327,7 @@ describe('The API answers with a problem document', () => {
     expect(stderr.text).toContain('secret particulars')
   })
 
-  test('for a body over the limit, even without Content-Length', {
+  test('when a body exceeds the size limit, even without a Content-Length header', {
     tags: 'slow',
   }, async () => {
     const { call, list } = apiOf()

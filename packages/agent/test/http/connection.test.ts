@@ -40,27 +40,27 @@ async function abandoned(request: string) {
   return [incoming, outgoing] as const
 }
 
-describe('Although the HTTP server defers requests to the end of the event loop turn,', () => {
-  test('a client that half-closes right after its request gets the response', async () => {
+describe('The HTTP server, which defers requests to the end of the event loop turn,', () => {
+  test('answers a client that half-closes the connection right after its request', async () => {
     needs('half-closed requests')
     const socket = await connectTo(apiOf().answer)
     expect(statusesIn(await text(socket.end(get('/v1/self'))))).toEqual([200])
   })
 
-  test('it answers a valid request before it rejects the malformed bytes that follow', async () => {
+  test('answers a valid request before it rejects the malformed bytes that follow', async () => {
     const socket = await connectTo(apiOf().answer)
     socket.write(`${get('/v1/self')}hello\r\n\r\n`)
     expect(statusesIn(await text(socket))).toEqual([200, 400])
   })
 
-  test('no stream is opened for a client that has disconnected meanwhile', async () => {
+  test('opens no stream for a client that disconnected while its request was deferred', async () => {
     const { answer, events } = apiOf()
     answer(...(await abandoned(get('/v1/events'))))
     await nextTurn()
     expect(events.listeners).toBe(0)
   })
 
-  test('it does not wait for the body of a client that has disconnected meanwhile', async () => {
+  test('does not wait for the request body of a client that disconnected while its request was deferred', async () => {
     const { answer, store } = apiOf()
     const [incoming, outgoing] = await abandoned(put('/v1/kv/a', 'half', 9))
     answer(incoming, outgoing)
@@ -69,7 +69,7 @@ describe('Although the HTTP server defers requests to the end of the event loop 
   })
 })
 
-test('Pipelined requests are answered in order, and a HEAD among them gets no body', async () => {
+test('Pipelined requests are answered in order, and a pipelined HEAD request gets a response without a body', async () => {
   const { answer, call } = apiOf()
   for (const key of ['a', 'b', 'c']) await call('PUT', `/v1/kv/${key}`, { body: `<${key}>` })
   const socket = await connectTo(answer)
@@ -101,19 +101,19 @@ describe('Pipelined requests take effect in order', () => {
     expect(store.asked.map(({ value }) => value)).toEqual(numbers(200))
   })
 
-  test('before and after a large value, which is transferred in parts', async () => {
+  test('when one of them writes a value so large that it is transferred in parts', async () => {
     const { answer } = apiOf()
     const large = 'x'.repeat(70_000)
     const answers = await send(answer, writes([large]) + get('/v1/kv/k') + writes(['small']))
     expect([answers.includes(large), answers.slice(-5)]).toEqual([true, 'small'])
   })
 
-  test('after a request that fails', async () => {
+  test('when an earlier request fails', async () => {
     const answers = await send(apiOf().answer, get('/v1/kv/k') + writes(['a']))
     expect(statusesIn(answers)).toEqual([404, 200, 200])
   })
 
-  test('without waiting for the disk between writes', async () => {
+  test('without waiting for each write to reach the disk', async () => {
     const { answer, store } = apiOf()
     const syncs: (() => void)[] = []
     const write = store.put.bind(store)
@@ -132,7 +132,7 @@ describe('Pipelined requests take effect in order', () => {
     ['POST /v1/members/self/ping', 'list', 'ping'],
     ['POST /v1/broadcast?wait', 'list', 'broadcast'],
     ['GET /del?key=old', 'store', 'delete'],
-  ])('without waiting for the end of %s', async (call, part, method) => {
+  ])('without waiting for a slow %s to finish', async (call, part, method) => {
     const api = apiOf()
     await api.store.put('old', Buffer.from('a'))
     const never = new Promise(() => undefined)

@@ -39,7 +39,7 @@ describe('A web page whose origin is in --cors-origin', () => {
     expect(without.status).toBe(401)
   })
 
-  test('is still refused if the Host header is a foreign name', async () => {
+  test('is still refused if the Host header names a host other than the agent', async () => {
     const { call } = apiOf({ corsOrigins })
     const headers = { ...preflight, host: 'ops.example.net' }
     expect((await call('OPTIONS', '/v1/kv/a', { headers })).status).toBe(403)
@@ -49,7 +49,7 @@ describe('A web page whose origin is in --cors-origin', () => {
 
 describe('A web page whose origin is not in --cors-origin', () => {
   test.each(['https://evil.example', 'http://ops.example.net', `${ops}:8443`, 'null'])(
-    '(%s) is refused, and gets no CORS headers',
+    'is refused and gets no CORS headers (origin: %s)',
     async (origin) => {
       const { call, store } = apiOf({ corsOrigins })
       for (const [method, headers] of [

@@ -41,7 +41,7 @@ describe('The event stream', () => {
     ['no id', {}, { score: 1_100 }],
     ['an id of another run', { 'last-event-id': 'other-7' }, { code: 'events-missed' }],
   ])(
-    'that is opened with %s starts by sending an event id, so that a reconnecting client can resume from the same position',
+    'sends an event id first when it is opened with %s, so that a client that reconnects can resume from that position',
     async (_, given, next) => {
       const api = apiOf()
       for (let score = 0; score < 1_100; score++) health(api, score)
@@ -85,7 +85,7 @@ describe('The event stream', () => {
     expect(api.events.listeners).toBe(0)
   })
 
-  test('disconnects a client that does not read, once its buffer is full', async () => {
+  test('disconnects a client that has stopped reading when the send buffer fills up', async () => {
     const api = apiOf()
     const { response } = await open(api)
     const bytes = new Uint8Array(400_000)
@@ -120,7 +120,7 @@ describe('The event stream', () => {
     expect(api.events.listeners).toBe(0)
   })
 
-  test('refuses more than 64 clients with 503', async () => {
+  test('answers 503 to a new client when 64 clients are already connected', async () => {
     const api = apiOf()
     for (let count = 0; count < 64; count++) await open(api)
     const refused = await api.call('GET', '/v1/events')

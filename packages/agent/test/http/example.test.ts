@@ -7,7 +7,7 @@ const get = (api: Api, path: string, headers: Record<string, string> = {}) =>
   api.call('GET', path, { headers })
 
 describe("The HTTP routes that mimic Go memberlist's example program", () => {
-  test('add, read and delete a key by GET, and return no text except the value', async () => {
+  test('add, read and delete a key through GET requests, and return an empty body except when reading a value', async () => {
     const api = apiOf()
     for (const path of ['/add?key=a%2Fb&val=one+two', '/add?key=a%2Fb&val=%C3%BC%20%26']) {
       const added = await get(api, path)
@@ -36,7 +36,7 @@ describe("The HTTP routes that mimic Go memberlist's example program", () => {
     },
   )
 
-  test('store an empty value if val is missing, and ignore unknown and repeated parameters', async () => {
+  test('store an empty value if the `val` parameter is missing, and ignore unknown and repeated parameters', async () => {
     const api = apiOf()
     await get(api, '/add?key=a&key=b&other=1')
     expect(api.store.asked).toEqual([{ key: 'a', value: '' }])
@@ -57,7 +57,7 @@ describe("The HTTP routes that mimic Go memberlist's example program", () => {
   })
 })
 
-describe('A GET that writes', () => {
+describe('A GET request that changes data', () => {
   const browser = 'Mozilla/5.0 (X11; Linux x86_64)'
 
   test.each([
@@ -85,7 +85,7 @@ describe('A GET that writes', () => {
     { 'user-agent': browser, 'sec-fetch-site': 'none' },
     { 'user-agent': browser, 'sec-fetch-site': 'same-origin' },
   ])(
-    'is accepted from a program, the address bar and the dashboard: %j',
+    "is accepted when it comes from a program, the browser's address bar or the dashboard: %j",
     { tags: 'slow' },
     async (headers) => {
       const api = apiOf()
@@ -102,7 +102,7 @@ describe('A GET that writes', () => {
     expect((await get(api, '/add?key=a&val=x', right)).status).toBe(200)
   })
 
-  test('is not executed for a HEAD request', async () => {
+  test('has no effect when it is sent as HEAD instead', async () => {
     const api = apiOf()
     const response = await api.call('HEAD', '/add?key=a&val=x')
     expect(response.status).toBe(405)

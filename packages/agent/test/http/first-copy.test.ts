@@ -4,7 +4,7 @@ import { apiOf } from '../fakes/api.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
 
-describe("A starting agent that copies the other members' keys", () => {
+describe('While it copies the keys of other members at startup, an agent', () => {
   beforeEach(() => void vi.useFakeTimers())
   afterEach(() => void vi.useRealTimers())
 
@@ -22,7 +22,7 @@ describe("A starting agent that copies the other members' keys", () => {
     return { after, copy }
   }
 
-  test('waits while it is joining and copying, but does not wait again when its store falls behind later', () => {
+  test('holds requests until it has joined and caught up, but does not hold them again if its store falls behind later', () => {
     const search = { isJoining: true }
     const { after } = started(search)
     expect(after(3_000)).toBe('awaited')
@@ -32,7 +32,7 @@ describe("A starting agent that copies the other members' keys", () => {
     expect(after(1_000, { peers: 3, peersAhead: 1 })).toBe('complete')
   })
 
-  test('waits for at most ten seconds, and then marks its data as incomplete until the copy finishes', () => {
+  test('holds requests for at most ten seconds, and then marks its data as incomplete until the copy finishes', () => {
     const { after } = started({}, { peers: 1, peersAhead: 1 })
     expect([after(9_990), after(10), after(60_000)]).toEqual([
       'awaited',
@@ -42,25 +42,25 @@ describe("A starting agent that copies the other members' keys", () => {
     expect(after(250, { peers: 1 })).toBe('complete')
   })
 
-  test('waits 0.9 s if it is a seed without keys, and waits again if another member connects soon afterwards', () => {
+  test('holds requests for 0.9 s if it is a seed without keys, and holds them again if another member connects soon afterwards', () => {
     const { after } = started()
     expect([after(890), after(10)]).toEqual(['awaited', 'complete'])
     expect(after(1_000, { peers: 1, peersAhead: 1 })).toBe('awaited')
   })
 
-  test('does not wait again if a new member joins after the agent has been alone for a long time', () => {
+  test('does not hold requests again when its first peer joins long after startup', () => {
     const { after } = started()
     after(11_000)
     expect(after(1_000, { peers: 1, peersAhead: 1 })).toBe('complete')
   })
 
-  test('blocks reads only briefly and writes for longer, if it has stored keys and no member answers', () => {
+  test('holds reads for 0.9 s and writes for 10 s if it has stored keys and no member answers', () => {
     const { after, copy } = started({ isJoining: true }, { keys: 1 })
     const held = (ms: number) => after(ms) && ['read', 'write'].filter((kind) => copy.holds(kind))
     expect([held(890), held(10), held(9_100)]).toEqual([['read', 'write'], ['write'], []])
   })
 
-  test('marks its data as incomplete after losing the member it was copying from, until it has copied from another member', () => {
+  test('marks its data as incomplete if the source member disappears, and as complete once it has copied from another member', () => {
     const { after, copy } = started({}, { peers: 1, peersAhead: 1 })
     copy.sourceLost()
     expect(after(60_000, { keys: 1 })).toBe('incomplete')
@@ -71,7 +71,7 @@ describe("A starting agent that copies the other members' keys", () => {
     ['a lone agent with keys', {}, { keys: 1 }, 'complete'],
     ['an agent whose addresses do not answer', { isSeeking: true }, { keys: 1 }, 'incomplete'],
     ['a full store', {}, { peers: 1, peersAhead: 1, full: true }, 'incomplete'],
-  ])('does not wait for the copy in the case of %s', (_name, search, counters, state) => {
+  ])('does not hold requests in this situation: %s', (_name, search, counters, state) => {
     expect(started(search, counters).copy.state).toBe(state)
   })
 })
@@ -98,7 +98,7 @@ describe('A starting agent', () => {
   ]
 
   test.each(calls)(
-    'delays %s %s until it has copied the keys',
+    'delays the request %s %s until it has copied the keys',
     async (method, path, init, _, status) => {
       const { call, firstCopy, store, wait } = starting()
       const asked = call(method, path, init)
@@ -125,7 +125,7 @@ describe('A starting agent', () => {
   )
 
   test.each(calls.slice(5))(
-    'refuses %s %s if it is still copying after the wait',
+    'answers %s %s with 503 if it is still copying keys after ten seconds',
     async (method, path, init, _, status) => {
       const { call, firstCopy, store } = starting()
       const late = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 10_001)

@@ -57,25 +57,31 @@ describe('A web page', () => {
     { origin: 'https://127.0.0.1' },
     { 'sec-fetch-site': 'cross-site' },
     { 'sec-fetch-site': 'same-site' },
-  ])('of another origin (%j) cannot write', async (headers: Record<string, string>) => {
-    const api = apiOf()
-    const refused = await api.call('POST', '/v1/broadcast', { headers })
-    expect(refused.status).toBe(403)
-    const named =
-      headers['origin']?.startsWith('http') === true ? headers['origin'] : 'another site'
-    expect(((await refused.json()) as { detail: string }).detail).toContain(
-      `A page of ${named} may`,
-    )
-    expect(api.list.asked).toEqual([])
-  })
+  ])(
+    'cannot write if it comes from another origin: %j',
+    async (headers: Record<string, string>) => {
+      const api = apiOf()
+      const refused = await api.call('POST', '/v1/broadcast', { headers })
+      expect(refused.status).toBe(403)
+      const named =
+        headers['origin']?.startsWith('http') === true ? headers['origin'] : 'another site'
+      expect(((await refused.json()) as { detail: string }).detail).toContain(
+        `A page of ${named} may`,
+      )
+      expect(api.list.asked).toEqual([])
+    },
+  )
 
   test.each([
     { origin: 'http://127.0.0.1:4001' },
     { origin: 'http://127.0.0.1:4001', 'sec-fetch-site': 'same-origin' },
     { 'sec-fetch-site': 'none' },
-  ])("of the agent's own origin (%j) can write", async (headers: Record<string, string>) => {
-    expect(await statusOf(apiOf(), 'POST', '/v1/broadcast', headers)).toBe(202)
-  })
+  ])(
+    "can write if it comes from the agent's own origin: %j",
+    async (headers: Record<string, string>) => {
+      expect(await statusOf(apiOf(), 'POST', '/v1/broadcast', headers)).toBe(202)
+    },
+  )
 
   test('gets no CORS header that would let it read a response', async () => {
     const response = await apiOf().call('GET', '/v1/members')
@@ -112,7 +118,7 @@ describe('An agent with a token', () => {
     expect(await statusOf(api(), 'GET', '/v1/members', headers)).toBe(200)
   })
 
-  test('serves only the health routes, /openapi.json and the page without the token', {
+  test('requires the token for everything except the health checks, /openapi.json and the home page', {
     tags: 'slow',
   }, async () => {
     for (const path of ['/healthz', '/readyz', '/openapi.json', '/']) {

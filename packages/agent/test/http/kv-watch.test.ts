@@ -50,7 +50,7 @@ describe('A watch over HTTP', () => {
     ])
   })
 
-  test('on /v1/kv covers a prefix, or all keys', async () => {
+  test('covers all keys when it is opened on /v1/kv, or only those that match ?prefix', async () => {
     const api = apiOf()
     await watching(api, '/v1/kv?prefix=a/&watch')
     await watching(api, '/v1/kv?watch')
@@ -135,7 +135,7 @@ describe('A watch over HTTP', () => {
     expect(api.stderr.text.match(/70 readers of changes of keys/g)).toHaveLength(1)
   })
 
-  test('flags the last event of the snapshot that it sends after a reset', async () => {
+  test('marks the last event of a snapshot with `last: true` when it resends the state after a reset', async () => {
     const api = apiOf()
     const { frame } = await watching(api, '/v1/kv?watch')
     api.store.tell({ type: 'reset', cursor: 'c1', last: true })

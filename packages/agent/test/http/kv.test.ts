@@ -84,7 +84,7 @@ describe('A key', () => {
     },
   )
 
-  test('that does not exist returns 404, but a request to delete it is still passed to the store', async () => {
+  test('that does not exist gets 404, but the agent still passes a DELETE for it to the store', async () => {
     const api = apiOf()
     for (const method of ['GET', 'DELETE']) {
       const response = await api.call(method, '/v1/kv/none')
@@ -132,7 +132,7 @@ describe('A key', () => {
     expect(api.store.asked).toMatchObject([{ expiresAt: Date.UTC(2031, 5, 1, 12) }])
   })
 
-  test('is written with the acks, timeout and trace options from the query string', async () => {
+  test('is written with the acks, timeout and trace options that the query string specifies', async () => {
     const api = apiOf()
     api.store.holders = ['b', 'c']
     const written = await put(api, 'a?acks=2&timeout=500ms&trace', 'x')
@@ -177,7 +177,7 @@ describe('A conditional request', () => {
     { 'if-match': '"v0", "v1"' },
     { 'if-match': '*' },
   ])(
-    'whose condition holds (%j) is written, and the store compares the version again',
+    'writes the value if its condition %j holds, and passes the expected version on to the store',
     async (headers) => {
       const api = apiOf()
       await put(api, 'a', 'old')
@@ -191,7 +191,7 @@ describe('A conditional request', () => {
     { 'if-match': 'W/"v1"' },
     { 'if-match': 'v' },
     { 'if-none-match': '*' },
-  ])('whose condition fails (%j) gets 412 and changes nothing', async (headers) => {
+  ])('gets 412 and changes nothing if its condition %j fails', async (headers) => {
     const api = apiOf()
     await put(api, 'a', 'old')
     const response = await write(api, 'PUT', headers)
@@ -210,7 +210,7 @@ describe('A conditional request', () => {
     expect(api.store.asked).toEqual([{ key: 'a', value: 'new', ifAbsent: true }])
   })
 
-  test('has its condition checked in the same way for DELETE as for PUT', async () => {
+  test('applies the same condition checks to DELETE as to PUT', async () => {
     const api = apiOf()
     await put(api, 'a', 'old')
     expect((await write(api, 'DELETE', { 'if-match': '"v7"' })).status).toBe(412)
@@ -234,7 +234,7 @@ describe('A conditional request', () => {
     [{ 'if-none-match': '"v0"' }, 200],
     [{ 'if-match': '"v1"' }, 200],
     [{ 'if-match': '"v0"' }, 412],
-  ])('that reads with %j is answered with %d', async (headers, status) => {
+  ])('that is a GET with the headers %j gets status %d', async (headers, status) => {
     const api = apiOf()
     await put(api, 'a', 'old')
     const response = await api.call('GET', '/v1/kv/a', { headers })
@@ -245,7 +245,7 @@ describe('A conditional request', () => {
     }
   })
 
-  test('is evaluated for keys that were already copied, and gets 503 for others, if the store filled up while copying at startup', async () => {
+  test('gets 503 only for keys that have not been copied yet when the store has filled up during its initial copy', async () => {
     const api = apiOf()
     await put(api, 'held', 'value')
     api.store.counters = { peers: 1, peersAhead: 1, full: true }
@@ -304,7 +304,7 @@ describe('GET /v1/kv', () => {
   })
 })
 
-describe('A write that the store refuses', () => {
+describe('A write that fails', () => {
   test.each([
     ['ERR_KV_TOO_LARGE', 413],
     ['ERR_KV_FULL', 507],
@@ -312,7 +312,7 @@ describe('A write that the store refuses', () => {
     ['ERR_KV_STORAGE', 507],
     ['ERR_KV_CLOSED', 503],
     ['ERR_KV_UNSUPPORTED', 501],
-  ] as const)('with %s is answered with %d and a hint', async (code, status) => {
+  ] as const)('with the store error %s gets status %d and a hint', async (code, status) => {
     const api = apiOf()
     api.store.failure = new KvError(code, 'One clear sentence.')
     const response = await put(api, 'a', 'x')
@@ -327,7 +327,7 @@ describe('A write that the store refuses', () => {
     })
   })
 
-  test('because too few members acknowledged it is still reported as written, with a list of the members that have it', async () => {
+  test('because too few members acknowledged it gets a response that says that the key was written, and which members have it', async () => {
     const api = apiOf()
     const data = { version: 'v7', holders: ['b'] }
     api.store.failure = new KvError('ERR_KV_ACKS', '1 of 2 members answered in time.', data)
@@ -358,7 +358,7 @@ describe('A write that the store refuses', () => {
     expect(await (await api.call('GET', '/v1/kv/a')).text()).toBe('x')
   })
 
-  test('because it is over 16 MiB is answered before the whole body is sent', async () => {
+  test('because it is over 16 MiB gets its error response before the client has sent the whole body', async () => {
     const api = apiOf()
     let sent = 0
     const endless = new ReadableStream({

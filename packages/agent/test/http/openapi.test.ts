@@ -56,7 +56,7 @@ describe('/openapi.json', () => {
     ])
   })
 
-  test('declares values as binary, messages as JSON, and the conditional headers', async () => {
+  test('declares stored values as binary and messages as JSON, and lists the headers for conditional requests', async () => {
     const { paths } = await documentOf()
     const content = { 'application/octet-stream': { schema: { format: 'binary' } } }
     expect(paths['/v1/kv/{key}']).toMatchObject({
@@ -72,7 +72,7 @@ describe('/openapi.json', () => {
     expect(headers?.map(({ name }) => name)).toEqual(['If-Match', 'If-None-Match'])
   })
 
-  test('requires the token exactly where the API does', async () => {
+  test('marks an operation as needing the token if and only if the API enforces it', async () => {
     const { paths } = await documentOf('t')
     expect(paths['/v1/members']?.['get']?.security).toEqual([{ token: [] }])
     expect(paths['/healthz']?.['get']?.security).toEqual([])

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { apiOf } from '../fakes/api.ts'
 
 test.each([0, 256, 512, 513, 20_000])(
-  'A real store returns a binary value of %i bytes unchanged, through /v1/kv and /get',
+  'The native store returns a binary value of %i bytes unchanged through both /v1/kv and /get',
   async (length) => {
     await using store = await openNativeStore()
     const { call } = apiOf({ store: store as never })
@@ -17,7 +17,7 @@ test.each([0, 256, 512, 513, 20_000])(
   },
 )
 
-test('A real store hides a deleted key, and an expired key that it has not removed yet', async () => {
+test('The API answers 404 for a deleted key, and for an expired key that the native store has not removed yet', async () => {
   vi.useFakeTimers({ toFake: ['Date'] })
   onTestFinished(() => void vi.useRealTimers())
   await using store = await openNativeStore()

@@ -30,13 +30,13 @@ const get = (path: string, headers: Record<string, string> = {}) => {
   )
 }
 
-describe("The dashboard's files:", () => {
+describe("The dashboard's file server", () => {
   test.each([
     ['/', 'text/html; charset=utf-8'],
     ['/icon.svg', 'image/svg+xml'],
     ['/assets/index-1a2b.js', 'text/javascript; charset=utf-8'],
     ['/assets/index-1a2b.css', 'text/css; charset=utf-8'],
-  ])('%s is served with its content type', (path, type) => {
+  ])('serves %s with the right content type', (path, type) => {
     expect(get(path)?.headers.get('content-type')).toBe(type)
   })
 
@@ -47,7 +47,7 @@ describe("The dashboard's files:", () => {
     '/../index.html',
     '/%2e%2e/index.html',
     '/nothing',
-  ])('%s is not served', (path) => {
+  ])('does not serve %s', (path) => {
     expect(get(path)).toBeUndefined()
   })
 
@@ -58,19 +58,22 @@ describe("The dashboard's files:", () => {
     ['gzip;q=0.000', null, 'plain'],
     ['deflate', null, 'plain'],
     ['', null, 'plain'],
-  ])('the encoding follows Accept-Encoding "%s"', (accepted, encoding, body) => {
-    const response = get('/assets/index-1a2b.js', { 'accept-encoding': accepted })
-    expect(response?.headers.get('content-encoding')).toBe(encoding)
-    expect(response?.headers.get('vary')).toBe('accept-encoding')
-    expect(response?.text()).toBe(body)
-  })
+  ])(
+    'chooses the encoding according to the header Accept-Encoding: "%s"',
+    (accepted, encoding, body) => {
+      const response = get('/assets/index-1a2b.js', { 'accept-encoding': accepted })
+      expect(response?.headers.get('content-encoding')).toBe(encoding)
+      expect(response?.headers.get('vary')).toBe('accept-encoding')
+      expect(response?.text()).toBe(body)
+    },
+  )
 
-  test('a file with a hash in its name is cached forever, and others are revalidated', () => {
+  test('lets clients cache a file forever if its name contains a hash, and makes them revalidate other files', () => {
     expect(get('/assets/index-1a2b.css')?.headers.get('cache-control')).toContain('immutable')
     expect(get('/')?.headers.get('cache-control')).toBe('no-cache')
   })
 
-  test('a client that has a file in the same encoding gets 304', () => {
+  test('answers 304 when the client has already cached the file in the same encoding', () => {
     const path = '/assets/index-1a2b.js'
     const plain = get(path)?.headers.get('etag') ?? ''
     const brotli = get(path, { 'accept-encoding': 'br' })?.headers.get('etag') ?? ''
@@ -83,14 +86,14 @@ describe("The dashboard's files:", () => {
     expect(get(path, { 'if-none-match': brotli, 'accept-encoding': 'br' })?.status).toBe(304)
   })
 
-  test('the page may load nothing from other origins, and may not be framed', () => {
+  test('forbids the page to load resources from other origins or to be shown in a frame', () => {
     const policy = get('/')?.headers.get('content-security-policy')
     expect(policy).toContain("default-src 'self'")
     expect(policy).toContain("frame-ancestors 'none'")
     expect(policy).not.toMatch(/unsafe|https?:|\*/)
   })
 
-  test('there are none if the dashboard was not built', () => {
+  test('serves nothing if the dashboard was not built', () => {
     const none = new PageFiles(undefined)
     expect(none.find('/')).toBeUndefined()
   })

@@ -26,7 +26,7 @@ test('An invalid query is rejected every time, even when it alternates with vali
   expect(statuses).toEqual([200, 400, 400, 200, 400])
 })
 
-test('A Host header with a foreign name is rejected every time, even when it alternates with a valid Host header', async () => {
+test('A Host header that names another host is rejected every time, even when it alternates with a valid Host header', async () => {
   const { call } = apiOf()
   const statuses: number[] = []
   for (const host of ['localhost', 'other.example', 'other.example', 'localhost']) {

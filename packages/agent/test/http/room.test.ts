@@ -32,7 +32,7 @@ describe('The memory budget for HTTP bodies', () => {
     expect(await Promise.race([large, Promise.resolve('waits')])).toBe('waits')
   })
 
-  test('is not reserved for a client that disconnects while it waits', async () => {
+  test('reserves nothing for a client that disconnects while it is waiting for memory', async () => {
     const room = new Room(4)
     const held = room.take(2, nobody)
     const gone = new AbortController()
@@ -44,7 +44,7 @@ describe('The memory budget for HTTP bodies', () => {
     expect(room.take(2, nobody)).toBeDefined()
   })
 
-  test('disconnects very slow clients once other requests are waiting', async () => {
+  test('disconnects a very slow client only when other requests are waiting for memory', async () => {
     vi.useFakeTimers()
     try {
       const room = new Room(8, 1_000)

@@ -50,7 +50,7 @@ describe('A slow client', () => {
     expect(list.asked).toEqual([])
   })
 
-  test('that does not read its response is disconnected, and the rest is dropped', async () => {
+  test('that does not read its response is disconnected, and the unsent part of the response is dropped', async () => {
     let taken = 0
     let dropped = (_bytes: number) => {}
     const untilDropped = new Promise<number>((resolve) => {
@@ -124,7 +124,7 @@ describe('Pipelined reads of a large value', () => {
   })
 })
 
-describe('A malformed request is answered with a problem document:', () => {
+describe('When a request is malformed, the server sends an application/problem+json error', () => {
   test.each([
     [
       400,
@@ -137,7 +137,7 @@ describe('A malformed request is answered with a problem document:', () => {
       `GET / HTTP/1.1\r\nHost: localhost\r\nX: ${'x'.repeat(20_000)}\r\n\r\n`,
     ],
     [400, 'no HTTP at all', 'hello\r\n\r\n'],
-  ])('%i for %s', async (status, _, text) => {
+  ])('with status %i if the request contains %s', async (status, _, text) => {
     const { bound } = await listen()
     const [head = '', body = ''] = (await exchange(bound.port, text)).split('\r\n\r\n')
     expect(head).toContain('content-type: application/problem+json')
@@ -211,7 +211,7 @@ describe('The HTTP server', () => {
     ['GET /v1/self', 403],
     ['GET /add?key=a', 403],
   ])(
-    'answers a %s request that has no Host header with status %i, even after a health check',
+    'answers %s with status %i when the Host header is missing, even right after a health check without that header',
     async (call, status) => {
       const { port } = (await listen()).bound
       await exchange(port, 'GET /healthz HTTP/1.0\r\n\r\n')
@@ -233,7 +233,7 @@ describe('The HTTP server', () => {
     })
   })
 
-  test('names the address in its error if it does not belong to this machine', async () => {
+  test('names the address in its error when it is told to listen on an address that this machine does not have', async () => {
     await expect(listen(0, '192.0.2.1')).rejects.toMatchObject({
       code: 'ERR_BIND',
       message: expect.stringContaining('is not an address of this machine') as string,

@@ -11,7 +11,7 @@ async function readerOf(api: ReturnType<typeof apiOf>, headers: Record<string, s
   return reader
 }
 
-describe('A topic over HTTP', () => {
+describe('The HTTP endpoint of a pub/sub topic', () => {
   test('publishes the request body as raw bytes, as one message per line or as JSON, depending on its content type', async () => {
     const api = apiOf()
     const publish = async (body: string, headers: Record<string, string> = {}): Promise<unknown> =>
@@ -48,7 +48,7 @@ describe('A topic over HTTP', () => {
     }
   })
 
-  test('streams both messages and gap events, and can send values that JSON cannot represent', async () => {
+  test('streams messages, including values that JSON cannot represent, and sends a gap event when messages were missed', async () => {
     const api = apiOf()
     const { cancel, frame } = await readerOf(api)
     const data = { at: new Date(0), big: 2n, bytes: new Uint8Array([1]) }
@@ -68,7 +68,7 @@ describe('A topic over HTTP', () => {
     expect(dataOf(await frame())).toEqual({ event: 'gap', reason: 'reconnected' })
   })
 
-  test('skips messages for a slow client, sends it a gap event, and continues', async () => {
+  test('skips messages when a client reads too slowly, tells the client with a gap event, and then continues streaming', async () => {
     const api = apiOf()
     const { frame } = await readerOf(api)
     const large = 'x'.repeat(500_000)
@@ -90,7 +90,7 @@ describe('A topic over HTTP', () => {
 })
 
 describe('POST /v1/ask', () => {
-  test('sends the request to a named member, to the owner of a key, or to any member', async () => {
+  test('sends the request to a named member, to the member that is responsible for a given key, or to any member', async () => {
     const api = apiOf()
     const ask = (query: string, body?: string, headers = {}) =>
       api.call('POST', `/v1/ask/stock?${query}`, { headers, ...(body !== undefined && { body }) })

@@ -31,7 +31,7 @@ async function serving(options = {}, bounds = {}) {
   return { ...api, open, send, stored }
 }
 
-describe('A request whose URL has UTF-8 that is not percent-encoded', () => {
+describe('A request with raw (not percent-encoded) UTF-8 in its URL', () => {
   test('is served, and its connection is then closed', async () => {
     const { send, stored } = await serving()
     const response = await send(get('/add?key=键&val=你好+%21😀'))
@@ -48,7 +48,7 @@ describe('A request whose URL has UTF-8 that is not percent-encoded', () => {
     expect((await send(get('/v1/kv/键'))).endsWith(body)).toBe(true)
   })
 
-  test('is served if it follows another request on the connection, and if it arrives in several chunks', async () => {
+  test('is served even when it follows another request on the same connection and arrives in several chunks', async () => {
     const { open, stored } = await serving()
     const socket = await open()
     socket.write(get('/healthz'))
@@ -102,7 +102,7 @@ describe('A request whose URL has UTF-8 that is not percent-encoded', () => {
     expect([statusesIn(await send(request)), store.asked]).toEqual([[status], []])
   })
 
-  test('is not served if it follows a rejected request, even if it begins exactly at the start of a new chunk', async () => {
+  test('is not served if it follows a rejected request, even when it starts exactly at a chunk boundary', async () => {
     const { open, store } = await serving()
     const socket = await open()
     const closed = new Promise((resolve) => socket.on('error', () => {}).once('close', resolve))
@@ -123,7 +123,7 @@ describe('A request whose URL has UTF-8 that is not percent-encoded', () => {
     expect(store.asked).toEqual([])
   })
 
-  test('gets 408 if its first line stalls', async () => {
+  test('gets 408 if the client never finishes the request line', async () => {
     const { send } = await serving({}, { headersMs: 50, requestMs: 50, checkIntervalMs: 10 })
     expect(statusesIn(await send(`GET ${url}`))).toEqual([408])
   })

@@ -35,7 +35,7 @@ describe('hearsay inspect', () => {
     return path
   }
 
-  test('decodes hexadecimal operands, and prints one object for each', async () => {
+  test('decodes each hexadecimal argument, and prints one object per argument', async () => {
     const spaced = ping.replace(/(..)/g, '$1 ')
     const { exitCode, stdout } = await run(['inspect', ping, spaced, `0x${ping.toUpperCase()}`])
     expect(exitCode).toBe(0)
@@ -136,10 +136,13 @@ describe('hearsay inspect', () => {
     [['-'], '{"hex": "00", "key": "AAAA"}', 'key is a key of 3 bytes; expected 16, 24 or 32'],
     [['-'], '{', 'stdin, line 1 is not JSON'],
     [['--channel', 'udp', ping], undefined, '--channel is "udp"; expected one of packet'],
-  ])('rejects the arguments %j with the stdin %j', async (words, stdin, message) => {
-    const surroundings = fakeSurroundings(stdin === undefined ? {} : { stdin })
-    const { exitCode, failure } = await run(['inspect', ...words], surroundings)
-    expect(exitCode).toBe(2)
-    expect(failure?.message).toContain(message)
-  })
+  ])(
+    'fails when it is given the arguments %j and the input %j on stdin',
+    async (words, stdin, message) => {
+      const surroundings = fakeSurroundings(stdin === undefined ? {} : { stdin })
+      const { exitCode, failure } = await run(['inspect', ...words], surroundings)
+      expect(exitCode).toBe(2)
+      expect(failure?.message).toContain(message)
+    },
+  )
 })

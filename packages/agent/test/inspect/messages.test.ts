@@ -40,7 +40,7 @@ const reply: InspectOptions = { channel: 'stream-reply' }
 const jsonOf = (hex: string, options?: InspectOptions) =>
   JSON.stringify(inspect(fromHex(hex), options).messages[0])
 
-describe('an inspected message', () => {
+describe('a message that inspect() has decoded', () => {
   it.each([
     [
       '00 85 a44e6f6465 a162 a55365714e6f 07 aa536f7572636541646472 a40a000001 aa536f757263654e6f6465 a161 aa536f75726365506f7274 cd1f0a',
@@ -76,7 +76,7 @@ describe('an inspected message', () => {
     expect(jsonOf(hex)).toBe(json)
   })
 
-  it('from a stream has the fields of the Go struct in the same order', () => {
+  it('has the fields of the Go struct in the same order when it comes from a stream', () => {
     const node = '81 a44e616d65 a162'
     expect(jsonOf(`06 82 a54e6f646573 01 ac5573657253746174654c656e 02 ${node} beef`, reply)).toBe(
       '{"type":"pushPull","Join":false,"Nodes":[{"Name":"b","Addr":"","Port":0,"Meta":"",' +
@@ -112,7 +112,7 @@ describe('an inspected message', () => {
   })
 })
 
-describe('the protocol layers that inspection reports', () => {
+describe('the protocol layers that inspect() reports', () => {
   const keyring = oneKey()
   const ping = pingMessage()
   const crc = concat(fromHex('0cb0178cef'), ping)
@@ -160,7 +160,7 @@ describe('the protocol layers that inspection reports', () => {
     ])
   })
 
-  it('end at a checksum that does not match', () => {
+  it('stop at the checksum layer when the checksum does not match', () => {
     expect(inspect(crc)).toEqual({
       channel: 'packet',
       layers: [{ type: 'crc', ok: false }],
@@ -227,7 +227,7 @@ describe('undecodable input', () => {
     },
   )
 
-  it('gives an error that follows the messages decoded before it', () => {
+  it('gives the messages that could be decoded, followed by the error', () => {
     const { messages } = inspect(fromHex('07 03 0001 0000 0005 08 08'))
     expect(messages).toEqual([
       { type: 'user', payload: '' },
@@ -315,7 +315,7 @@ const nestings: [string, Uint8Array][] = [
   ['a compression of more than a packet may have', compress(new Uint8Array(1_100_000))],
 ]
 
-describe('an inspection', () => {
+describe('inspect()', () => {
   it('returns the field values that Go encoded', { tags: 'slow' }, () => {
     const structs = [
       'ping',
@@ -354,7 +354,7 @@ describe('an inspection', () => {
   )
 
   it.each(nestings)(
-    'accepts and rejects the same messages in a packet as a member does: %s',
+    'agrees with a real member on which messages in a packet are valid: %s',
     (_, packet) => {
       const found = inspect(packet).messages.map((m) => (m.type === 'error' ? m.reason : ''))
       expect(found).toEqual(taken(packet))

@@ -27,10 +27,10 @@ const tcpCapture = (...segments: Uint8Array[]) =>
     classic,
   )
 
-describe('a capture file', () => {
+describe('the reader for pcap files', () => {
   const formats = [false, true].flatMap((little) => [false, true].map((nano) => ({ little, nano })))
 
-  it.each(formats)('is read in either byte order and resolution: %o', (format) => {
+  it.each(formats)('supports both byte orders and timestamp resolutions: %o', (format) => {
     const frames = ['one', 'two', 'three', 'four', 'five'].map((text) =>
       linked(1, ipv4(17, udp(there, bytesOf(text)))),
     )
@@ -48,7 +48,7 @@ describe('a capture file', () => {
     }
   })
 
-  it.each([0, 1, 12, 14, 101, 108, 113, 276])('may have link type %i', (linkType) => {
+  it.each([0, 1, 12, 14, 101, 108, 113, 276])('supports link type %i', (linkType) => {
     const frames = [
       linked(linkType, ipv4(17, udp(there, bytesOf('four')))),
       linked(linkType, ipv6(17, udp(there, bytesOf('six')))),
@@ -68,12 +68,12 @@ describe('a capture file', () => {
     expect(inputs?.map(({ bytes }) => Buffer.from(bytes).toString())).toEqual(['four', 'six'])
   })
 
-  it('may have VLAN tags on its frames', () => {
+  it('supports frames with VLAN tags', () => {
     const frame = linked(1, ipv4(17, udp(there, bytesOf('tagged'))), 2)
     expect(reading(pcap([frame], 1, classic))).toEqual(['packet tagged'])
   })
 
-  it('can be filtered by source or destination port', () => {
+  it('can filter by source or destination port', () => {
     const frames = [there, back, { source: 53, destination: 5_353 }].map((ends) =>
       linked(101, ipv4(17, udp(ends, bytesOf(String(ends.source))))),
     )
@@ -82,7 +82,7 @@ describe('a capture file', () => {
     expect(reading(file)).toHaveLength(3)
   })
 
-  it('has its skipped frames counted by reason', () => {
+  it('counts the frames that it skips, grouped by reason', () => {
     const arp = concat(new Uint8Array(12), Uint8Array.of(8, 6), new Uint8Array(28))
     const icmp = linked(1, ipv4(1, new Uint8Array(8)))
     const fragment = linked(1, ipv4(17, udp(there, bytesOf('x')), { fragment: 0x2000 }))
@@ -92,7 +92,7 @@ describe('a capture file', () => {
     expect(file?.inputs).toEqual([])
   })
 
-  it('that ends in the middle of a frame is read up to there and marked as truncated', () => {
+  it('returns the complete frames and marks the file as truncated when the file ends in the middle of a frame', () => {
     const frame = linked(101, ipv4(17, udp(there, bytesOf('whole'))))
     for (const write of [pcap, pcapng]) {
       const file = write([frame, frame], 101, classic)
@@ -101,7 +101,7 @@ describe('a capture file', () => {
     }
   })
 
-  it('is recognized by its first bytes', () => {
+  it('recognizes a capture file by its first bytes', () => {
     expect(isCapture(pcap([], 1, classic))).toBe(true)
     expect(isCapture(pcapng([], 1, { little: false, nano: false }))).toBe(true)
     expect(isCapture(bytesOf('{"hex":"00"}'))).toBe(false)
@@ -109,7 +109,7 @@ describe('a capture file', () => {
     expect(readCapture(bytesOf('0082a44e6f6465'))).toBeUndefined()
   })
 
-  it('never causes an exception, however it is corrupted', { tags: 'slow' }, () => {
+  it('never throws, however the file is corrupted', { tags: 'slow' }, () => {
     const frames = [
       linked(1, ipv4(17, udp(there, bytesOf('one')))),
       linked(1, ipv6(6, tcp(there, 7, flags.SYN))),
@@ -173,7 +173,7 @@ describe('a TCP connection in a capture', () => {
     expect(reading(file)).toEqual(['stream-request abc'])
   })
 
-  it('whose handshake was not captured gets its direction from the port numbers, or failing that from the side that sent first', () => {
+  it('without a captured handshake gets its direction from the port numbers, or from which side sent first if the ports are ambiguous', () => {
     const ask = (ends: typeof there) => tcp(ends, 10, flags.ACK, bytesOf('ask'))
     expect(reading(tcpCapture(ask(back), ask(there)))).toEqual([
       'stream-reply ask',

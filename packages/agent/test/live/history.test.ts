@@ -112,7 +112,7 @@ describe('The metric history', () => {
     expect(history.json(start + 5).columns.time).toEqual([])
   })
 
-  test('starts over if the clock is set back, even for a client that has seen later rows', () => {
+  test('starts over when the clock is set back, and returns the new rows even to a client that has seen later timestamps', () => {
     const { clock, history, sample } = historyOf()
     sample(3)
     clock.now -= 3_600_000

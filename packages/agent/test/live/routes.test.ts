@@ -27,7 +27,7 @@ describe('GET /v1/history', () => {
 })
 
 describe('GET /v1/spread', () => {
-  test('lists the members that have a traced write', async () => {
+  test('lists the members that have received a traced write', async () => {
     const { call, store } = apiOf()
     const members = [{ name: 'b', afterMs: 3 }]
     store.spread = () => ({ version: 'v1', key: 'k', startedAt: 0, expected: 1, members })
@@ -47,7 +47,7 @@ describe('GET /v1/spread', () => {
 })
 
 describe('GET /', () => {
-  test('serves the dashboard without a token, although its data requires one', async () => {
+  test('serves the dashboard page without a token, although the API behind it requires one', async () => {
     const page = mkdtempSync(join(tmpdir(), 'hearsay-page-'))
     writeFileSync(join(page, 'index.html'), 'the page')
     const { call } = apiOf({ page, token: 'sesame' })

@@ -37,8 +37,8 @@ function spreadEvents() {
   return { spreads, store, told }
 }
 
-describe('The report on how a traced write has propagated', () => {
-  test('lists the members that have the write, with their delays, and those that lack it', () => {
+describe('The propagation report of a traced write', () => {
+  test('lists which members have received the write and how quickly, and which have not', () => {
     const json = spreadJson(spreadOf('v1', 'c'), { list, failures })
     expect(spreadSchema.parse(json)).toEqual({
       version: 'v1',
@@ -70,7 +70,7 @@ describe('The report on how a traced write has propagated', () => {
     ])
   })
 
-  test('is emitted for a limited number of writes at a time', () => {
+  test('is emitted for at most 16 writes at a time', () => {
     const { spreads, store, told } = spreadEvents()
     for (let number = 0; number < 100; number++) store.emit('spread', spreadOf(`v${number}`, 'b'))
     spreads.flush()

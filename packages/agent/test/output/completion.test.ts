@@ -44,21 +44,21 @@ function complete(shell: Shell, words: readonly string[]): string[] {
     .filter((word) => word !== '')
 }
 
-describe.each(installed)('In the %s completion script', (shell) => {
+describe.each(installed)('The %s completion script', (shell) => {
   beforeEach(() => needs('shell'))
 
-  test('commands are completed', () => {
+  test('completes commands', () => {
     const top = complete(shell, ['hearsay', ''])
     for (const { name } of commands) expect(top).toContain(name.split(' ')[0])
     expect(new Set(top).size).toBe(top.length)
   })
 
-  test('subcommands are completed', () => {
+  test('completes subcommands', () => {
     const found = complete(shell, ['hearsay', 'kv', ''])
     expect(found.sort()).toEqual(['del', 'export', 'get', 'import', 'list', 'put', 'watch'])
   })
 
-  test('flags are completed, before operands and after them', () => {
+  test('completes flags both before and after positional arguments', () => {
     for (const words of [['--'], ['key', '--'], ['key', 'value', '--']]) {
       const found = complete(shell, ['hearsay', 'kv', 'put', ...words])
       expect(found).toContain('--if-version')
@@ -67,7 +67,7 @@ describe.each(installed)('In the %s completion script', (shell) => {
     }
   })
 
-  test('the values of a flag with fixed choices are completed', () => {
+  test('completes the values of a flag that has fixed choices', () => {
     expect(complete(shell, ['hearsay', 'agent', '--kv', '']).sort()).toEqual([
       'go-example',
       'native',
@@ -75,20 +75,20 @@ describe.each(installed)('In the %s completion script', (shell) => {
     ])
   })
 
-  test('a flag is offered only the values that the current command accepts', () => {
+  test('offers only the flag values that the current command accepts', () => {
     const found = complete(shell, ['hearsay', 'cluster', '--nodes', '5', '--kv', ''])
     expect(found.sort()).toEqual(['go-example', 'native'])
     expect(complete(shell, ['hearsay', 'members', '--kv', ''])).not.toContain('native')
   })
 
-  test('values are completed after the short form of a flag and after an equals sign, too', () => {
+  test('also completes values after a short flag and after an equals sign', () => {
     expect(complete(shell, ['hearsay', 'kv', 'get', '-o', 'n'])).toContain('ndjson')
     const words = shell === 'bash' ? ['--kv', '=', 'n'] : ['--kv=n']
     const found = complete(shell, ['hearsay', 'agent', ...words])
     expect(found.map((word) => word.replace('--kv=', ''))).toContain('native')
   })
 
-  test('only the flags of the current command or subcommand are offered', () => {
+  test('offers only the flags of the current command or subcommand', () => {
     expect(complete(shell, ['hearsay', 'sim', 'list', '--'])).not.toContain('--nodes')
     expect(complete(shell, ['hearsay', 'sim', 'replay', '--'])).toContain('--shrink')
     expect(complete(shell, ['hearsay', '--'])).toContain('--version')
@@ -96,12 +96,12 @@ describe.each(installed)('In the %s completion script', (shell) => {
     expect(complete(shell, ['hearsay', 'kv', 'get', 'events', '--'])).not.toContain('--replay')
   })
 
-  test('no subcommand is offered after a flag', () => {
+  test('offers no subcommand after a flag', () => {
     expect(complete(shell, ['hearsay', 'sim', '--report', 're'])).not.toContain('replay')
     expect(complete(shell, ['hearsay', 'sim', '--force', 're'])).not.toContain('replay')
   })
 
-  test('shell names are completed after `hearsay completion`', () => {
+  test('completes shell names after `hearsay completion`', () => {
     const found = complete(shell, ['hearsay', 'completion', ''])
     expect(found.sort()).toEqual(['bash', 'fish', 'zsh'])
   })

@@ -143,7 +143,7 @@ test('An age is formatted with at most two units', () => {
   ])
 })
 
-test('A table shortens names in a narrow column so that the part in which they differ stays visible', () => {
+test('A table that has to shorten similar names keeps the part that distinguishes them', () => {
   const rows = ['x2k4p', 'm8zqt'].map((id) => [`checkout-service-7d9f8b6c5d-${id}-7946`, 'alive'])
   expect(tableLines(['NAME', 'STATE'], rows, { width: 25 }).slice(1)).toEqual([
     'checkout-se…x2k4p…  alive',

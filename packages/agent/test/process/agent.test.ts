@@ -78,7 +78,7 @@ describe('hearsay agent', patience, () => {
   })
 
   test.each(['SIGTERM', 'SIGINT'] as const)(
-    'accepts writes but is unready during --shutdown-delay after %s',
+    'keeps accepting writes but reports unready when it has received %s and --shutdown-delay is still running',
     async (signal) => {
       const first = agent('--shutdown-delay', '1h')
       const url = `http://${(await first.event('ready')).http}`
@@ -109,7 +109,7 @@ describe('hearsay agent', patience, () => {
     expect(await second.ended).toBe(exitCode)
   })
 
-  test('leaves and exits on hearsay leave', async () => {
+  test('leaves the cluster and exits when a client runs `hearsay leave`', async () => {
     const only = agent('--name', 'only')
     const { http } = await only.event('ready')
     const { exitCode, stdout } = await hearsay('leave', '-o', 'ndjson', '--http', http)

@@ -17,9 +17,11 @@ async function writtenAlone() {
   return { stays, goes, http }
 }
 
-describe('The last agent that holds the data', { timeout: 60_000 }, () => {
+describe('When the only agent that still holds the data shuts down, it', {
+  timeout: 60_000,
+}, () => {
   test.each(['SIGTERM', 'SIGKILL'])(
-    'transfers its keys to a seed agent that was restarted after %s',
+    'first transfers its keys to a seed agent that was stopped with %s and restarted empty',
     async (signal) => {
       // Nothing but the search of the leaving agent finds the seed again.
       const passive = ['--set', 'probeIntervalMs=30000', '--set', 'reconnectIntervalMs=0']
@@ -61,7 +63,7 @@ describe('An agent whose only peer has just begun to copy its keys', { timeout: 
     expect([await keys(), stays.stderr.includes('went away')]).toEqual([100, false])
   })
 
-  test('leaves that peer with a warning and an incomplete store if it crashes', async () => {
+  test('causes that peer to warn and mark its store as incomplete if the agent crashes during the copy', async () => {
     // The copy cannot finish, because the newcomer has too little room.
     const { goes, stays, url } = await copying(5, '--kv-max-bytes', '1MiB')
     goes.signal('SIGKILL')

@@ -15,10 +15,10 @@ const comesAt = (seer: Hearsay, name: string, host: string) => {
   return Promise.any([seer.event('join', isIt), seer.event('update', isIt)])
 }
 
-describe('A member that comes back under its name at another address', patience, () => {
+describe('A member that restarts with the same name at a new address', patience, () => {
   beforeEach(() => needs('loopback addresses'))
 
-  test('is accepted with default settings, both after a leave and after a crash', async () => {
+  test('can rejoin with default settings, whether it had left or crashed', async () => {
     const first = pod('127.0.0.1', '--name', 'pod-0')
     const { gossip } = await first.event('ready')
     const second = pod('127.0.0.2', '--name', 'pod-1', '--join', gossip)

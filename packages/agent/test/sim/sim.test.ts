@@ -105,7 +105,7 @@ describe('hearsay sim', () => {
     expect(stderr).toContain(again)
   })
 
-  test('exits with 1 and prints the seed first if a checker fails', async () => {
+  test('exits with 1 when a checker fails, and prints the seed at the start of its output', async () => {
     const path = file('hopeless.json', {
       ...least,
       livenessMs: 1,
