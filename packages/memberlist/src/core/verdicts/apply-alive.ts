@@ -72,7 +72,9 @@ export function isSameRecord(one: NodeRecord, other: NodeRecord): boolean {
 }
 
 /**
- * Whether metadata and versions match. They never change within an incarnation, except by forgery.
+ * Whether an alive message has the same metadata and protocol versions as the stored record. They
+ * can differ even at the same incarnation, for example because a restarted Go member starts at
+ * incarnation 1 again. If the message has no complete version list, only the metadata is compared.
  */
 export function hasSameContents(
   record: NodeRecord,
