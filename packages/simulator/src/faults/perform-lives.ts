@@ -3,8 +3,8 @@ import type { Director, Perform } from './director.ts'
 import { crash, knownHosts, restart, seedHosts } from './lives.ts'
 
 /**
- * How long a process keeps running after it has left the cluster, unless the step sets
- * `stopAfterMs`.
+ * How long a process keeps running after it has left the cluster. A `leave` step can override this
+ * with `stopAfterMs`, and a rolling upgrade caps it at half of `everyMs`.
  */
 const STOPS_AFTER_MS = 5_000
 
