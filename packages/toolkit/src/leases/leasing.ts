@@ -78,8 +78,8 @@ export class Leasing {
   }
 
   /**
-   * Connects to a coordinator, which then decides instead of the peers, and returns its discovery.
-   * Call this before the node starts.
+   * Connects to a coordinator, which then grants claims and leases in place of the peers' vote.
+   * Returns the coordinator's discovery. Call this before the node starts.
    * @throws HearsayError ERR_COORDINATOR
    */
   async connect(

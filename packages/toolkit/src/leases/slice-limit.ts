@@ -5,8 +5,8 @@ import type { Locks } from './locks/locks.ts'
 import type { Driver } from './peers/driver.ts'
 
 /**
- * The longest turn of the event loop while this process waits for a decision or votes on claims. A
- * decision that is read after a longer turn is too late to be used.
+ * The longest turn of the event loop while this process waits for a claim or a lease, or votes on
+ * claims. A grant that is read after a longer turn is too late to be used.
  */
 const DECIDING_TURN_MS = 2_500
 /**
@@ -24,7 +24,7 @@ interface Parts {
 
 /**
  * Shortens the time slices for application callbacks while this process holds a lease, waits for a
- * decision, or votes as an acceptor.
+ * claim or a lease, or votes on those of other processes.
  */
 export class SliceLimit implements Limit {
   private readonly parts: Parts

@@ -55,11 +55,14 @@ export interface Counted {
   readonly existed: boolean
   readonly count: number
   readonly resetAfterMs: number
-  /** @internal The logical time of the key's last reset, or 0. Releases up to 0.6 omit it. */
+  /**
+   * @internal The logical time of the key's last `set` or `delete`, or 0. Releases up to 0.6 omit
+   * it.
+   */
   readonly setAt?: number | undefined
   /**
-   * @internal True if the take was made before the key's last reset, and so only read the count.
-   * Undefined if the take had no logical time.
+   * @internal True if the operation was made before the key's last `set` or `delete`, and so only
+   * read the count. Undefined if the operation had no logical time.
    */
   readonly isDropped?: boolean | undefined
 }
@@ -101,13 +104,13 @@ export const MAX_KEYS = 1_000_000
 /** The memory that a window uses, assuming a long key. */
 export const KEY_BYTES = 400
 /**
- * How long a reset is remembered. A process that was disconnected for longer can bring back a count
- * that was deleted in the meantime.
+ * How long a `set` or `delete` of a key is remembered. A process that was disconnected for longer
+ * can bring back a count that was deleted in the meantime.
  */
 const TOMBSTONE_MS = 3_600_000
 /**
  * The age from which an operation counts as expired, because its caller may have stopped waiting
- * and decided it locally. This is half of the shortest wait for an owner.
+ * and counted it locally. This is half of the shortest wait for a reply from a key's owner.
  */
 const EXPIRED_MS = 25
 const UNKNOWN = Number.POSITIVE_INFINITY
@@ -115,14 +118,14 @@ const MAX_TOMBSTONES = 100_000
 
 /**
  * The fixed-window counters of the keys that this process owns. A key's window starts with its
- * first counted take, and lasts for that take's `windowMs` unless an `extend` or a reset moves its
- * end. Refused takes are not counted.
+ * first counted operation, and lasts for that operation's `windowMs` unless an `extend`, `set` or
+ * `delete` moves its end. Refused operations are not counted.
  */
 export class Counts {
   readonly entries: Expiring<Window>
   /**
-   * The recent resets. They have a separate size limit, because an application may delete a key at
-   * every login.
+   * The records of recent `set` and `delete` operations. They have a separate size limit, because
+   * an application may delete a key at every login.
    */
   readonly tombstones: Expiring<Tombstone>
   onNews: ((key: string, isUrgent?: boolean) => void) | undefined
@@ -150,8 +153,9 @@ export class Counts {
 
   /**
    * Applies one operation. After this process has stalled, the calls of different processes arrive
-   * in any order. So a reset only applies if it is the latest. Any other operation is dropped if it
-   * is older than `EXPIRED_MS` and the key was reset after it was made.
+   * in any order. So a `set` or `delete` only applies if it is the key's latest. Any other
+   * operation is dropped if it is older than `EXPIRED_MS` and the key was set or deleted after it
+   * was made.
    */
   take(take: Take, onNews = this.onNews): Counted {
     const { key, operation, cost, limit, windowMs, at } = take
@@ -218,15 +222,15 @@ export class Counts {
     const limit = Math.min(own?.limit ?? UNKNOWN, hostLimit)
     if (own !== undefined) own.limit = limit
     if (stamp < ownSetAt || count <= (own?.version ?? 0)) return
-    // If the key has used up its limit, keep the reported time of its last reset, so that an
-    // earlier reset cannot arrive late and unblock it.
+    // If the key has used up its limit, keep the reported time of its last `set` or `delete`, so
+    // that an earlier one cannot arrive late and unblock the key.
     const setAt = isUsedUp && at ? at : ownSetAt
     this.entries.set(now, key, { count, endsAt: now + windowMs, setAt, version: count, limit })
   }
 
   /**
-   * Returns the key's state for sending to another process. A tombstone is sent as a window that
-   * has ended, with a longer `keepMs`.
+   * Returns the key's state for sending to another process. A deleted key is sent as a window that
+   * has ended, with a `keepMs` that says how much longer to remember the deletion.
    */
   copy(key: string): Copy | undefined {
     const now = this.clock.now()
@@ -247,8 +251,8 @@ export class Counts {
     const now = this.clock.now()
     const { key, count, resetAfterMs, keepMs, setAt } = copy
     const ownSetAt = this.setAtOf(key)
-    // The copy predates a reset. Its sender still remembers that outdated count, so send a notice
-    // to correct it.
+    // The copy is from before the key's last `set` or `delete`. Its sender still remembers that
+    // outdated count, so notify the other processes of the current one.
     if (setAt < ownSetAt) {
       this.onNews?.(key)
       return
@@ -293,9 +297,10 @@ export class Counts {
 }
 
 /**
- * Whether the other processes must be told about a reset immediately, because it unblocks a key
- * that had used up its limit, or blocks a key that was reset before. If this process stalled before
- * telling them, they would keep treating the key according to its previous state.
+ * Whether the other processes must be told about a `set` or `delete` immediately, because it
+ * unblocks a key that had used up its limit, or blocks a key that was set or deleted before. If
+ * this process stalled before telling them, they would keep treating the key according to its
+ * previous state.
  */
 function isUrgent(window: Window | undefined, setAt: number, take: Take): boolean {
   const limit = Math.min(window?.limit ?? UNKNOWN, limitOf(take))
@@ -303,7 +308,7 @@ function isUrgent(window: Window | undefined, setAt: number, take: Take): boolea
   return take.cost >= limit && setAt > 0
 }
 
-/** Returns the count after an allowed take. */
+/** Returns a key's count after an allowed operation. */
 export function countAfter(before: number, { operation, cost }: Take): number {
   const lowest = operation === 'add' ? Math.min(0, before) : Number.MIN_SAFE_INTEGER
   return Math.max(lowest, Math.min(before + cost, Number.MAX_SAFE_INTEGER))
@@ -314,7 +319,10 @@ export function limitOf({ limit, hostLimit }: Take): number {
   return Math.min(limit, hostLimit ?? limit)
 }
 
-/** Returns the limiter's name from the key of a take. */
+/**
+ * Returns the limiter's name from a full key, which is that name, a line break and the
+ * application's key.
+ */
 export function limiterOf(key: string): string {
   return key.slice(0, key.indexOf('\n'))
 }

@@ -28,7 +28,8 @@ export interface LimiterOptions {
 }
 
 /**
- * A callback that receives the result of a take, and whether that result came from the key's owner.
+ * A callback that receives the result of a rate limit operation, and whether that result came from
+ * the process that owns the key.
  */
 export type Done = (counted: Counted, isFromOwner: boolean) => void
 
@@ -45,8 +46,8 @@ export interface LimiterHost {
   /** @throws HearsayError ERR_CLOSED */
   checkOpen(): void
   /**
-   * Sends the take to the owner of its key, or counts it locally if the owner does not answer in
-   * time.
+   * Sends the operation to the process that owns its key, or counts it locally if that process does
+   * not answer in time.
    */
   count(take: Take, done: Done): void
   /**
@@ -59,7 +60,7 @@ export interface LimiterHost {
    * limit, and the last count that it saw.
    */
   lift(limiter: string, key: string): void
-  /** Calls `lift` in every other process. Never rejects. */
+  /** Makes every other process clear what it has cached about the key. Never rejects. */
   liftElsewhere(limiter: string, key: string): Promise<unknown>
 }
 
@@ -186,7 +187,8 @@ export class Limiter {
     }
     const counted = await this.count(key, operation, cost, limit)
     if (overwrites(take)) {
-      // Blocking or deleting a key ends its window, so every process must discard its reserve.
+      // Blocking or deleting a key ends its window, so every process must discard the part of the
+      // limit that it has reserved.
       host.reserves.lift(take.key)
       await host.liftElsewhere(this.name, key)
     }
@@ -260,8 +262,9 @@ export class Limiter {
 }
 
 /**
- * Returns the key under which a take is counted. Lone surrogates are replaced, because they would
- * not survive being sent to another process.
+ * Combines a limiter's name and the application's key into the key under which operations are
+ * counted. Lone surrogates are replaced, because they would not survive being sent to another
+ * process.
  */
 export function wholeKey(limiter: string, key: string): string {
   // Use `join`, because V8 keeps the result of `+` in pieces, which are slower to hash and compare.

@@ -197,9 +197,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   }
 
   /**
-   * Sends a take to its owner. The owner drops a take whose logical time is before the key's last
-   * reset. If the caller is still waiting, the take may really have been made after that reset, so
-   * it is repeated once with a later time.
+   * Sends an operation to the process that owns its key. The owner drops an operation whose logical
+   * time is before the key's last `set` or `delete`. If the caller is still waiting, the operation
+   * may really have been made afterwards, so it is repeated once with a later time.
    */
   private count(take: Take, done: Done, isRepeat = false): void {
     this.route(take, (counted) => {

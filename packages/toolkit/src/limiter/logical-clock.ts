@@ -4,7 +4,7 @@ import type { Clock } from '../runtime/runtime.ts'
  * A logical clock that orders the rate limit calls of all processes. It advances with the monotonic
  * clock, and jumps to any higher time that it receives, so all processes follow the one that is
  * furthest ahead. `catchUp` keeps it from staying behind the wall clock, which releases up to 0.6
- * use to order their resets. The argument `now` is the monotonic time in ms.
+ * use to order their `set` and `delete` operations. The argument `now` is the monotonic time in ms.
  */
 export class LogicalClock {
   private readonly clock: Pick<Clock, 'now' | 'wallNow'>

@@ -3,27 +3,33 @@ import type { Clock } from '../runtime/runtime.ts'
 import { type Counted, type Take, type Taken, takenOf } from './counts.ts'
 
 const RECHECK_MS = 1_000
-/** After a network split, a reset may take this long to reach the owner of its key. */
+/**
+ * After a network split, a `set` or `delete` may take this long to reach the process that owns its
+ * key.
+ */
 const SETTLE_MS = 10_000
 
 interface Refusal {
   readonly limit: number
   readonly remaining: number
   readonly endsAt: number
-  /** The logical time of the key's last reset before this refusal, or 0. */
+  /** The logical time of the key's last `set` or `delete` before this refusal, or 0. */
   readonly setAt: number
   askedAt: number
   answeredAt: number
 }
 
 /**
- * Caches the owners' refusals until each key's window ends. Only a reset frees up a limit earlier,
- * so the same answer holds for any take that costs at least as much. A refused client that keeps
- * trying therefore puts no load on other processes. When the cache is full, some refusals are
- * forgotten, and their owners are asked again.
+ * Caches the refusals that came from the keys' owners, until each key's window ends. Only
+ * `Limiter.reset` frees up a limit earlier, so the same answer holds for any call that costs at
+ * least as much. A refused client that keeps trying therefore puts no load on other processes. When
+ * the cache is full, some refusals are forgotten, and their owners are asked again.
  */
 export class Refusals {
-  /** The number of resets so far. A refusal that was in flight during a reset may be outdated. */
+  /**
+   * How often `lift` has been called because a key's count was cleared. A refusal that was in
+   * flight during such a call may be outdated.
+   */
   lifts = 0
   readonly byKey: Expiring<Refusal>
   private readonly clock: Pick<Clock, 'now'>
@@ -35,7 +41,8 @@ export class Refusals {
   }
 
   /**
-   * Returns the cached refusal that applies to the take, or undefined if the owner has to be asked.
+   * Returns the cached refusal that applies to the operation, or undefined if the key's owner has
+   * to be asked.
    */
   find({ key, cost, limit }: Take): Taken | undefined {
     if (this.byKey.size === 0) return undefined
@@ -57,16 +64,16 @@ export class Refusals {
   }
 
   /**
-   * Records that this process may have missed resets until the given time, so that cached refusals
-   * are rechecked.
+   * Records that, until the given time, this process may have missed messages saying that a key's
+   * count was cleared. Cached refusals are then rechecked with their keys' owners.
    */
   doubt(at: number): void {
     this.doubtsUntil = Math.max(this.doubtsUntil, at + SETTLE_MS)
   }
 
   /**
-   * Returns whether the caller should ask the owner about a missed reset of this key. It returns
-   * true at most once a second for each key.
+   * Returns whether the caller should ask the key's owner if the count was cleared without this
+   * process hearing of it. It returns true at most once a second for each key.
    */
   beginCheck(key: string): boolean {
     const now = this.clock.now()
@@ -78,8 +85,9 @@ export class Refusals {
   }
 
   /**
-   * Processes the owner's current count of a refused key. Only a later reset clears the refusal. A
-   * lower count does not, because the owner may have lost the count.
+   * Processes the owner's current count of a refused key. The cached refusal is only removed if the
+   * key has been set or deleted since. A lower count is not enough, because the owner may have lost
+   * the count.
    */
   checked(key: string, { setAt = 0 }: Counted): void {
     const now = this.clock.now()

@@ -39,9 +39,12 @@ interface Reserve {
   endsAt: number
 }
 
-/** A request for a reserve, which is sent together with a take. */
+/**
+ * A request to reserve part of a key's limit, which is sent to the key's owner together with an
+ * operation.
+ */
 export interface Refill {
-  /** The amount to reserve, in addition to the take's cost. */
+  /** The amount to reserve, in addition to the operation's own cost. */
   readonly amount: number
   /**
    * Call this with the owner's answer. `allowed` says whether the owner has granted the reserve.
@@ -66,8 +69,9 @@ export class Reserves {
   }
 
   /**
-   * Pays for a take from the key's reserve. Returns undefined if the reserve does not cover the
-   * cost.
+   * Pays for an operation from the part of the key's limit that this process has reserved. Returns
+   * undefined if that reserve is missing, does not cover the cost, has expired, or was granted
+   * under a higher limit than the operation's.
    */
   spend({ key, cost, limit }: TakeRequest): Counted | undefined {
     const now = this.clock.now()
@@ -92,8 +96,8 @@ export class Reserves {
   }
 
   /**
-   * Prepares a request for a new reserve. Returns undefined if the take should go to the owner
-   * without one.
+   * Prepares a request to reserve part of a key's limit. Returns undefined if the operation should
+   * go to the key's owner without such a request.
    * @param holders the number of reserves for this key that can exist at the same time
    */
   refill(take: TakeRequest, holders: number, most = Number.POSITIVE_INFINITY): Refill | undefined {
@@ -111,7 +115,7 @@ export class Reserves {
     reserve.isRequested = true
     const sentAtWall = this.clock.wallNow()
     // If `lift` removes the reserve meanwhile, these callbacks update an object that is no longer
-    // in the map. A reset thus also discards a reserve that is in flight.
+    // in the map. So clearing a key's count also discards a reserve whose request is in flight.
     return {
       amount,
       unanswered: () => {

@@ -4,7 +4,8 @@ import type { Codec } from './owned/wire.ts'
 const operations: readonly Operation[] = ['add', 'set', 'adjust', 'extend', 'delete']
 
 /**
- * The flag, in a take's operation byte or a result's flags, which says that a logical time follows.
+ * The flag, in an operation's type byte or a result's flags, which says that a logical time
+ * follows.
  */
 const NUMBERED = 8
 
@@ -45,8 +46,8 @@ export const takes = takesWith(true, false)
 export const numberedTakes = takesWith(true, true)
 
 /**
- * The codec for results. A result only includes the time of the last reset if the take had a
- * logical time, since older callers cannot read it.
+ * The codec for results. A result only includes the time of the key's last `set` or `delete` if the
+ * operation had a logical time, since older callers cannot read that field.
  */
 export const results: Codec<Counted> = {
   write(writer, { allowed, existed, count, resetAfterMs, setAt = 0, isDropped }) {

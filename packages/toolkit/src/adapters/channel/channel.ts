@@ -129,8 +129,9 @@ export class Channel<Message extends object> {
   }
 
   /**
-   * Subscribes to the channel. If there is no room for the subscription, it retries every second
-   * instead of throwing, and calls `missed` each time.
+   * Subscribes to the channel. If that fails with any error, for example because the process has
+   * too many subscriptions, this logs a warning instead of throwing. It then retries every second,
+   * and calls `missed` before each retry.
    */
   subscribeWhenPossible(
     listener: (message: Message) => void,

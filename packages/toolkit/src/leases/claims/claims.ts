@@ -34,7 +34,10 @@ export interface ClaimStats {
    * another call had already tried to claim the key.
    */
   readonly lost: number
-  /** The number of calls that got no decision in time. Their jobs may not have run anywhere. */
+  /**
+   * The number of calls that the store neither granted nor refused in time. Their jobs may not have
+   * run anywhere.
+   */
   readonly undecided: number
   /** The number of calls that are waiting now. */
   readonly waiting: number
@@ -45,7 +48,7 @@ interface Call {
   readonly name: string
   readonly ttlMs: number
   readonly calledAt: number
-  /** Returns how much longer the call may wait for a decision. */
+  /** Returns how much longer the call may wait for the store to grant or refuse the claim. */
   readonly leftMs: () => number
 }
 
@@ -77,7 +80,10 @@ const WARN_INTERVAL_MS = 10_000
  * decision is never skipped silently.
  */
 export class Claims implements Feature {
-  /** Emits the key just before a call returns false because it got no decision. */
+  /**
+   * Emits the key just before a call returns false because the store neither granted nor refused
+   * the claim.
+   */
   readonly undecided = new Emitter<[key: string]>((error) => this.node.failed('A claim', error))
   private readonly node: ClusterNode
   private readonly joining: Joining
@@ -88,7 +94,7 @@ export class Claims implements Feature {
   /** The waiting calls, each with the function that rejects it. */
   private readonly open = new Map<Call, (reason: Error) => void>()
   private readonly counts = { won: 0, lost: 0, undecided: 0 }
-  /** How long the latest decision took. */
+  /** How long the store took to answer the latest claim. */
   private decisionMs = 0
   private readonly warnings = new WarningInterval(WARN_INTERVAL_MS)
 

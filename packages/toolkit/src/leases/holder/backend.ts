@@ -19,7 +19,7 @@ import { othersWith, type StoreSwitch } from '../switch/store-switch.ts'
 
 /**
  * The store counts as failing once calls have failed for this long. Shorter failures are normal
- * while the acceptors change.
+ * while the set of processes that vote on claims and leases changes.
  */
 const TRANSIENT_MS = 1_000
 /** A store failure is forgotten if no call has failed for this long. */
@@ -159,7 +159,10 @@ export class Backend implements Feature {
     await within(node.clock, REGISTER_MS, marked)
   }
 
-  /** Whether the peers take part in decisions. If they do, membership changes affect the leases. */
+  /**
+   * Whether the peers' vote takes part in granting claims and leases. If it does, membership
+   * changes affect the leases.
+   */
   get involvesPeers(): boolean {
     return this.coordinator?.switch.asksPeers ?? true
   }
@@ -228,7 +231,10 @@ export class Backend implements Feature {
     return `${this.node.instanceId}-${(++this.calls).toString(36)}`
   }
 
-  /** Makes one call to the store, and rejects if the store did not decide. */
+  /**
+   * Makes one call to the store. Rejects if the call fails or times out, so that it is unknown
+   * whether the store granted the request.
+   */
   async decide<Result>(
     call: (store: Decider, signal: AbortSignal) => Promise<Result>,
     timeoutMs?: number,

@@ -29,8 +29,9 @@ export class Grants {
   }
 
   /**
-   * Makes one attempt to acquire the names, and rejects if the store did not decide. The granted
-   * leases count from `sentAt`.
+   * Makes one attempt to acquire a lease on each name. Rejects if the store gives no answer, or if
+   * this process has yet to copy the shared maps. The duration of each granted lease is measured
+   * from `sentAt`.
    */
   async acquire(
     names: readonly string[],

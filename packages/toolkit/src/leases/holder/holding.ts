@@ -20,7 +20,8 @@ export class Holding {
    */
   readonly writeMark: number
   /**
-   * When the request that granted or last renewed the lease was sent. The lease counts from then.
+   * When the request that granted or last renewed the lease was sent. The lease's duration is
+   * measured from that time.
    */
   since = Number.NEGATIVE_INFINITY
   deadline = Number.POSITIVE_INFINITY

@@ -22,7 +22,7 @@ const STEP_SHARE = 0.4
 
 /**
  * The result of requesting a lease: the lease, undefined if another holder has it, or a message
- * that says why the store did not decide.
+ * that says why the attempt failed.
  */
 export type Decision = Holding | undefined | string
 

@@ -79,8 +79,9 @@ export class Releases implements Feature, Releaser {
   }
 
   /**
-   * Publishes the unreleased leases of this exiting process, for the helpers to release. The exit
-   * messages reach them after this process's last writes to maps.
+   * Publishes the unreleased leases of this exiting process, so that other processes can release
+   * them once it has ended. The messages reach those processes after this process's last writes to
+   * maps.
    * @param held the leases whose work is still running
    */
   releaseAtExit(held: readonly HeldLease[]): void {

@@ -27,8 +27,9 @@ const RETRY_MS = 5_000
 const isTrialKey = where(text, ({ length }) => length <= 100)
 
 /**
- * A process to compare our store with. Its store has the same record as ours, and it takes
- * precedence if the two stores turn out to be different.
+ * A process whose coordinator store we compare with ours. Both stores have the same id. If one
+ * turns out to be a copy, that process keeps using its store, and this process stops winning claims
+ * and leases.
  */
 export interface Reference {
   readonly name: string
@@ -63,7 +64,9 @@ export class CopyCheck {
   /** The instance id of the process that was last compared with, and when to repeat the check. */
   private due: { readonly instance: string | undefined; readonly at: number } | undefined
   private running: Promise<void> | undefined
-  /** Settles when decisions no longer need to wait for the running check. */
+  /**
+   * Settles when requests for claims and leases no longer need to wait for the running store check.
+   */
   private awaited: Promise<unknown> | undefined
   private hasAsked = false
   private hasWatched = false
@@ -89,7 +92,8 @@ export class CopyCheck {
   }
 
   /**
-   * Discards the results for the previous database server. The next decisions wait for a new check.
+   * Discards the check results for the previous database server. The next claims and leases wait
+   * for a new check.
    */
   restart(): void {
     this.generation++
@@ -98,8 +102,8 @@ export class CopyCheck {
   }
 
   /**
-   * Delays this process's first decisions until its store has been compared with another process's.
-   * Rejects if the caller has to retry later.
+   * Delays this process's first claims and leases until its store has been compared with another
+   * process's store. Rejects if the caller has to retry later.
    */
   async settled(): Promise<void> {
     const [first] = this.parts.references()
@@ -147,8 +151,8 @@ export class CopyCheck {
     this.awaited.catch(() => undefined)
     await written
     if (!(await this.isWonByOther(key))) return true
-    // Both claims won, but a failover may just have lost ours. In that case the other process's
-    // claim makes a second attempt fail.
+    // Both processes won the test key, but a database failover may just have lost our claim. In
+    // that case the other process's claim makes our second attempt fail.
     if (!(await this.claim(key))) return true
     if (clock.now() - beganAt < TRIAL_TTL_MS / 2) return false
     throw new Error('The claims may have expired.')

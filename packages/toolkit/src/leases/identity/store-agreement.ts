@@ -63,8 +63,9 @@ export class OtherStoreError extends Error {}
 
 /**
  * Checks that all processes use the same coordinator store. Each process reads the application's
- * record from its store, and announces the record's id to the others. If the ids differ, only the
- * store that was in use first decides. The processes with another store "yield": they win nothing.
+ * record from its store, and announces the record's id to the other processes. If the ids differ,
+ * only the store that was in use first grants claims and leases. The processes with another store
+ * "yield": they win no claims or leases.
  */
 export class StoreAgreement {
   record: StoreRecord | undefined
@@ -110,7 +111,7 @@ export class StoreAgreement {
     this.followServer()
     this.copyCheck.update()
     // Keep reading the record while this process is joining, because another process may set
-    // `isEstablished` (the coordinator decides alone) at any moment.
+    // `isEstablished` (every process uses the coordinator) at any moment.
     const isAwaited = !this.isAnnounced || (phase === 'joining' && !this.record?.isEstablished)
     // A process on the other side of a network split may clear the record's `isEstablished` mark.
     const isDue = isAwaited || !reachesMinimum(this.node)
@@ -137,7 +138,10 @@ export class StoreAgreement {
     await this.copyCheck.settled()
   }
 
-  /** @throws OtherStoreError if another store was deciding at any time in the last `periodMs` */
+  /**
+   * @throws OtherStoreError if this process had to give way to processes with a different store at
+   * any time in the last `periodMs`
+   */
   check(periodMs: number): void {
     if (this.own?.yields) throw new OtherStoreError(this.describe(this.own))
     if (this.node.clock.now() - periodMs > this.yieldedAt) return
@@ -145,8 +149,9 @@ export class StoreAgreement {
   }
 
   /**
-   * Writes the record's `isEstablished` flag, which says that the coordinator decides alone. Never
-   * rejects: the next call repeats a failed write.
+   * Writes the record's `isEstablished` flag, which says that every process uses the coordinator,
+   * so that the peers' vote is no longer needed. Never rejects: the next call repeats a failed
+   * write.
    */
   async setEstablished(isEstablished: boolean): Promise<void> {
     const { record, registry, node } = this
@@ -236,9 +241,10 @@ export class StoreAgreement {
   }
 
   /**
-   * Returns the members that use another store according to gossip, but whose member state has not
-   * arrived. We cannot tell whether they have stopped deciding because of the conflict ("yield").
-   * So their store takes precedence over that of a process that has not joined or that yields.
+   * Returns the members that use a different store according to gossip, but whose member state has
+   * not arrived. They may still be winning claims and leases at that store. So if this process has
+   * not joined yet, or has already stopped winning them because of a conflict, it gives way to
+   * those members.
    */
   private unlinked(record: StoreRecord): Announcer[] {
     const { membership, state } = this.node
@@ -250,23 +256,24 @@ export class StoreAgreement {
   }
 
   /**
-   * Chooses the processes with which this process compares its store, to detect that one store is a
-   * copy of the other. Each process compares with a process that takes precedence over it, so the
-   * comparisons form a tree.
+   * Chooses the processes whose database this process tests against its own, to detect that one is
+   * a copy of the other, such as a restored snapshot. A process normally picks the processes that
+   * `byPrecedence` sorts before it, which are usually the older ones. So the comparisons form a
+   * tree.
    */
   private chooseReferences(self: Announcer, others: readonly Announcer[]): void {
     const related = others.filter(({ id }) => id === self.id || id === self.id + COPY)
     const answersTrials = (name: string): boolean => this.node.capabilities.has(name, 'storeTrials')
-    // A process of version 0.3 cannot detect that its store is a copy, so its store takes
-    // precedence. To compare stores with it, we watch its row in the store's process list, which
-    // only works until that process leaves.
+    // A process of version 0.3 cannot detect that its store is a copy, so if the stores differ,
+    // this process is the one that gives way. To compare stores with it, we watch its row in the
+    // store's process list, which only works until that process leaves.
     const older = related.find(({ name, yields }) => !answersTrials(name) && !yields)
     const isWatched =
       older !== undefined &&
       older.location !== self.location &&
       this.registry.listedUntil !== undefined &&
       this.node.view.active.some(({ name }) => name === older.name)
-    // A process that has moved to another database server yields to the processes that stayed on
+    // A process that has moved to another database server gives way to the processes that stayed on
     // the former server, even if it is older than they are.
     const hasStayed = ({ server, yields }: Announcer): boolean =>
       !yields && server !== undefined && server === this.formerServer
@@ -317,9 +324,10 @@ function tagOf({ id }: StoreRecord): number {
 }
 
 /**
- * Sorts processes by whose store takes precedence. Processes that still decide come before those
- * that have stopped because of a store conflict (`yields`), regardless of age. So the store that is
- * in use stays in use through a deploy.
+ * Sorts processes so that the first one has the store that the cluster should use. Processes that
+ * still win claims and leases come before those that have stopped because of a store conflict
+ * (`yields`), and then older processes come first. So the store that is in use stays in use through
+ * a deploy.
  */
 function byPrecedence(one: Announcer, other: Announcer): number {
   const byYielding = Number(one.yields) - Number(other.yields)

@@ -62,8 +62,9 @@ export class OlderReleases implements OlderAcceptors {
   }
 
   /**
-   * Reserves the key at the older processes, lets the current epoch decide the claim, and then
-   * commits a won claim at the older processes.
+   * Reserves the key at the processes of versions 0.1 and 0.2, and then calls `decide` to put the
+   * claim to the vote of the newer processes. If the claim is won, it is committed at the older
+   * processes too.
    */
   async claim(
     request: ClaimRequest,
@@ -103,8 +104,9 @@ export class OlderReleases implements OlderAcceptors {
   }
 
   /**
-   * Reserves a granted lease at the older processes, and returns whether they agreed.
-   * @param raise asks the current epoch to raise the lease's token to at least `floor`
+   * Reserves a granted lease at the processes of versions 0.1 and 0.2, and returns whether they
+   * agreed.
+   * @param raise asks the newer processes to raise the lease's fencing token to at least `floor`
    */
   async acquire(ticket: Ticket, raise: (floor: number) => Promise<boolean>): Promise<boolean> {
     const votes = await this.reserve(reserveOf(ticket))

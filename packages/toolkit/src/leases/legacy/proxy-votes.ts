@@ -22,8 +22,8 @@ const ANSWER_MS = 1_200
 const SWEEP_MS = 500
 
 /**
- * Answers the vote requests of versions 0.1 and 0.2, by asking the current epoch on the caller's
- * behalf.
+ * Answers the claim and lease requests of processes of versions 0.1 and 0.2, by putting each
+ * request to the vote of the newer processes on the caller's behalf.
  */
 export class ProxyVotes implements Feature {
   private readonly node: ClusterNode
@@ -94,8 +94,8 @@ export class ProxyVotes implements Feature {
   }
 
   /**
-   * Commits, in the current epoch, the claims of a caller of version 0.1 or 0.2. Version 0.1 sends
-   * its claims only after it has decided them, and does not name their holder.
+   * Commits the claims of a caller of version 0.1 or 0.2 through the vote of the newer processes.
+   * Version 0.1 sends its claims only after it has won them, and does not name their holder.
    */
   private async commitClaims(entries: readonly Claim[]): Promise<boolean> {
     const { driver, node } = this

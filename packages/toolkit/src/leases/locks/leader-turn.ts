@@ -34,8 +34,8 @@ interface Parts {
  */
 export class LeaderTurn {
   /**
-   * The state of the leader's grant. `due`: it is kept for the next poll. `polling`: that poll has
-   * begun.
+   * The state of the lock grant from the leader of the peers' vote. `due`: the grant is kept for
+   * this process's next poll of the coordinator. `polling`: that poll has begun.
    */
   private grant: 'none' | 'due' | 'polling' = 'none'
   private readonly parts: Parts
@@ -68,7 +68,10 @@ export class LeaderTurn {
     return result
   }
 
-  /** Joins the leader's queue. Does nothing unless a switch of store is in progress. */
+  /**
+   * Joins the lock's queue at the leader of the peers' vote. Does nothing unless a deploy is adding
+   * or removing the coordinator.
+   */
   join(): void {
     if (this.isQueueing || !this.isWanted) return
     this.isQueueing = true

@@ -12,10 +12,12 @@ export class LockRequest {
    * request the lock again, this is the time of that retry.
    */
   readonly calledAt: number
-  /** That call's place in the polling order, as returned by `LockOrder.enqueue`. */
+  /**
+   * The position of the `lock` call among the lock's waiters, as returned by `LockOrder.enqueue`.
+   */
   readonly place: number
   isCancelled = false
-  /** Why the store did not decide the latest attempt. */
+  /** Why the latest attempt to get the lock failed, other than that another process holds it. */
   problem: string | undefined
   /** Interrupts the request's current wait, so that it notices a cancellation. */
   interrupt: (() => void) | undefined

@@ -29,8 +29,9 @@ interface Parts {
 }
 
 /**
- * Orders the waiters for locks when the peers decide. The leader queues requests by the time at
- * which the `lock` call began to wait, even if that call first waited in its own process.
+ * Orders the waiters for locks in a cluster without a coordinator. The leader of the peers' vote
+ * queues requests by the time at which the `lock` call began to wait, even if that call first
+ * waited in its own process.
  */
 export class QueuedLocks implements LockOrder {
   readonly asksAhead = true

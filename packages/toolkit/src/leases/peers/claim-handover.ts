@@ -9,13 +9,14 @@ import type { OlderCopies } from './older-processes.ts'
 import { nameOf } from './protocol.ts'
 
 /**
- * How long a leaving acceptor waits for successors that do not answer, if its claims have already
- * been copied.
+ * How long a leaving acceptor (a process that votes on claims) waits for the remaining processes to
+ * answer, if its claims have already been copied.
  */
 const SILENT_MS = 700
 /**
- * How long a leaving acceptor waits while the epoch is changing or holders renew their leases with
- * it. It is also how long a joining process waits to become an acceptor.
+ * How long a leaving acceptor (a process that votes on claims and leases) waits while the set of
+ * acceptors is changing, or while holders renew their leases with it. It is also how long a joining
+ * process waits to become an acceptor.
  */
 const CHANGE_MS = 3_000
 /**
@@ -44,7 +45,8 @@ interface Parts {
   readonly older: OlderCopies
   readonly busy: BusyHolders
   /**
-   * Returns whether the peers take part in decisions, which ends once a coordinator decides alone.
+   * Returns whether the peers still vote on claims and leases. They stop once every process has
+   * switched to a coordinator.
    */
   readonly isVoting: () => boolean
 }
@@ -195,8 +197,8 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * The ids of the successors whose release supports epochs. The oldest come first, because they
-   * are the most likely to be acceptors.
+   * The ids of the processes that could take over this process's claims, except those of versions
+   * 0.1 and 0.2. The oldest come first, because they are the most likely to be voting on claims.
    */
   private get successors(): string[] {
     const ids = new Map(this.driver.peers().map(({ id }) => [nameOf(id), id]))

@@ -88,8 +88,8 @@ export class Driver implements Feature, Host {
   }
 
   /**
-   * Gives the machine an input. The resulting messages are sent at the end of this turn of the event
-   * loop, together with those of other calls.
+   * Gives the lease state machine an input. The resulting messages are sent at the end of this turn
+   * of the event loop, together with those of other calls.
    */
   call<Result>(input: (machine: Machine) => Result): Result {
     const { machine } = this
@@ -115,7 +115,10 @@ export class Driver implements Feature, Host {
     return [{ code: 'claims-incomplete', message }]
   }
 
-  /** Sends the machine's queued messages, and schedules an early tick if the machine is busy. */
+  /**
+   * Sends the lease state machine's queued messages, and schedules an early tick if it has work
+   * pending.
+   */
   flush(): void {
     const { started: machine, node } = this
     if (machine === undefined || node.isClosed) return
@@ -201,8 +204,9 @@ export class Driver implements Feature, Host {
   }
 
   /**
-   * Whether a coordinator decides without the peers. Claims that the peers lose then need no
-   * warning.
+   * Whether the peers' vote is unused, because this process gets its claims and leases from a
+   * coordinator and no process is still switching stores. In that case there is no need to warn
+   * when the voting processes lose their records of claims.
    */
   private get isUnused(): boolean {
     const { self, state, view } = this.node
@@ -233,7 +237,9 @@ export class Driver implements Feature, Host {
     }
   }
 
-  /** Keeps the process list current, and lets the machine react to its changes. */
+  /**
+   * Keeps the process list current, and lets the lease state machine react to changes in that list.
+   */
   private watchMembers(): void {
     const { capabilities, clock, state, view } = this.node
     const { processes } = this

@@ -11,8 +11,9 @@ export class ClaimsFullError extends Error {}
 export class UnconfirmedClaimError extends Error {}
 
 /**
- * The peers cannot decide. During a switch of store, this class distinguishes their failure from a
- * failure of the coordinator.
+ * Too few of the voting processes can be reached to grant or refuse a request. While a deploy adds
+ * or removes a coordinator, this class distinguishes that failure from a failure of the
+ * coordinator.
  */
 export class NoQuorumError extends Error {}
 

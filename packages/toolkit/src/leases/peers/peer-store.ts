@@ -37,8 +37,8 @@ export interface PendingGrant {
 }
 
 /**
- * Says why this process, which has no coordinator, may not use the peers' decisions while other
- * processes use a coordinator.
+ * Says why this process, which has no coordinator, may not win claims or leases by the peers' vote
+ * while other processes use a coordinator.
  */
 export interface Gate {
   readonly obstacle: string | undefined
@@ -53,13 +53,14 @@ interface GrantedLease {
 }
 
 /**
- * The default store, in which the oldest processes decide by vote. It turns the `LeaseStore` calls
- * into inputs of the state machine.
+ * The default store, in which the oldest processes grant claims and leases by vote. It turns the
+ * `LeaseStore` calls into inputs of the vote's state machine.
  */
 export class PeerStore implements LeaseStore {
   /**
-   * Only set in a process without a coordinator. It is checked again after a decision, because the
-   * situation can change while a request is in flight.
+   * Tells this process when it must wait because other processes use a coordinator. It is only set
+   * in a process without a coordinator. It is checked again after the vote, because the situation
+   * can change while a request is in flight.
    */
   gate: Gate | undefined
   private readonly node: ClusterNode
@@ -97,8 +98,8 @@ export class PeerStore implements LeaseStore {
   }
 
   /**
-   * The reason why the peers cannot decide, if there is one. It is known even while no request is
-   * waiting.
+   * The reason why the peers cannot grant claims and leases, if there is one. It is known even
+   * while no request is waiting.
    */
   get obstacle(): HealthReason | undefined {
     const { node, driver } = this
@@ -112,7 +113,7 @@ export class PeerStore implements LeaseStore {
 
   /**
    * Whether at least half of the members have never had a link to this process. They may be a
-   * cluster of their own, and only the larger of the two groups may decide.
+   * cluster of their own, and only the larger of the two groups may grant claims and leases.
    */
   get isOutnumbered(): boolean {
     const { unknown, joined } = this.node.view

@@ -23,7 +23,8 @@ interface Lists {
  * the links and the member state.
  *
  * Gossip may report a failure early and then take it back. While a failure is provisional in that
- * way, the process stays in this list as unreachable, so that a false report cannot cause a recovery.
+ * way, the process stays in this list as unreachable, so that a false report cannot make the vote
+ * continue without a majority.
  */
 export class ProcessList {
   private readonly node: ClusterNode

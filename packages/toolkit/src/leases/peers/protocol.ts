@@ -14,9 +14,9 @@ export const MESSAGES = 'hearsay:leases'
 export const ANNOUNCEMENT = 'lease-leader'
 
 /**
- * The entry in which a process confirms that the leader has received all its claims. The value is
- * that leader's lineage, a number that differs between the two sides of a network split. After a
- * split heals, processes wait for these confirmations before they make new claims.
+ * The entry in which a process confirms that the leader of the vote has received all its claims.
+ * The value is a number that identifies the leader's side of a network split (`Epoch.lineage`).
+ * After a split heals, processes wait for these confirmations before they make new claims.
  */
 export const MERGED = 'lease-merged'
 
@@ -44,9 +44,9 @@ export function usesPeers(store: unknown): boolean {
 }
 
 /**
- * The entry that tells a new process without a coordinator how many ms to wait before it decides
- * anything. A suspected or failed member, of which the new process knows nothing, may still hold
- * leases at a coordinator for that long. See `PeersGate`.
+ * The entry that tells a new process without a coordinator how many ms to wait before it wins any
+ * claim or lease. A suspected or failed member, of which the new process knows nothing, may still
+ * hold leases at a coordinator for that long. See `PeersGate`.
  */
 export const NEWCOMER_WAIT = 'newcomer-wait'
 

@@ -165,7 +165,7 @@ export class Singletons implements Feature {
 
   private async acquireAndRun(due: readonly Singleton[]): Promise<void> {
     this.isAcquiring = true
-    // If the store does not decide, the next poll retries, and `health()` reports the reason.
+    // If the request to the store fails, the next poll retries, and `health()` reports the reason.
     const decisions = await this.leases.acquire(due.map((each) => each.leaseName))
     this.isAcquiring = false
     const runs = decisions.flatMap((decision, index) => {

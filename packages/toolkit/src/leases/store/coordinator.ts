@@ -32,8 +32,8 @@ export interface CoordinatorConnection {
   readonly leases: LeaseStore
   readonly discovery: Discovery
   /**
-   * Access to the application's record in the store. Without it, a process decides only after it
-   * has joined, and processes do not check that they use the same store.
+   * Access to the application's record in the store. Without it, a process wins claims and leases
+   * only after it has joined, and processes do not check that they use the same store.
    */
   readonly registry?: StoreRegistry | undefined
   close(): Promise<void>
@@ -52,8 +52,8 @@ export interface StoreRecord {
    */
   readonly location: string
   /**
-   * True once the peers have stopped deciding and the coordinator decides alone. False in a new
-   * record.
+   * True once every process uses the coordinator, so that the peers no longer vote on claims and
+   * leases. False in a new record.
    */
   readonly isEstablished: boolean
 }

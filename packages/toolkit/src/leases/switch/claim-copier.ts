@@ -12,8 +12,8 @@ const COPIES_AT_ONCE = 16
 export const COORDINATED = '+'
 
 /**
- * Copies the unexpired claims that the peers have decided to the coordinator, which would otherwise
- * let them be won again.
+ * Copies the unexpired claims that were won by the peers' vote to the coordinator, which would
+ * otherwise let them be won again.
  */
 export class ClaimCopier {
   /** Whether claims remained to be copied at the last call of `advance`. */

@@ -10,9 +10,9 @@ import { StoreSwitch, type SwitchParts } from './store-switch.ts'
 
 /**
  * Wraps a coordinator's store to make it safe during the rolling deploy that adds or removes the
- * coordinator. While `switch.asksPeers` is true, a name must be won at both the coordinator and the
- * peers (invariant 7 of docs/internals/leases.md). The peers never decide in place of the
- * coordinator.
+ * coordinator. While `switch.asksPeers` is true, a name must be won both at the coordinator and by
+ * the peers' vote (invariant 7 of docs/internals/leases.md). The peers' vote is never a substitute
+ * for the coordinator's answer.
  */
 export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   readonly switch: StoreSwitch
@@ -24,8 +24,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   }
 
   /**
-   * During a switch, the shorter of the two stores' lease lengths. The holder must stop before its
-   * lease ends at either store (invariant 4).
+   * The lease length. While a deploy adds or removes the coordinator, it is the shorter of the
+   * coordinator's and the peers' lengths, because the holder must stop before its lease ends at
+   * either store (invariant 4 of docs/internals/leases.md).
    */
   get leaseMs(): number {
     const { leaseMs } = this.parts.coordinator

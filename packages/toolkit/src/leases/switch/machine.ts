@@ -23,7 +23,7 @@ export const STATES = {
   registering: { asksPeers: true, reports: 'switching' },
   /**
    * The peers know all of this process's leases. Only in this state does it gossip `harmless`,
-   * which lets processes without the coordinator decide.
+   * which lets processes without the coordinator win claims and leases.
    */
   registered: { asksPeers: true, reports: 'switching' },
   /**
@@ -41,7 +41,7 @@ export const STATES = {
    * a network split.
    */
   following: { asksPeers: true, reports: 'coordinator' },
-  /** The coordinator decides alone. */
+  /** Only the coordinator is asked for claims and leases, and the peers' vote is not used. */
   settled: { asksPeers: false, reports: 'coordinator' },
 } as const
 
@@ -131,8 +131,8 @@ export class SwitchMachine {
   /** The last time at which this process was in a state that asks the peers. */
   askedPeersAt = Number.NEGATIVE_INFINITY
   /**
-   * True if the coordinator has decided without the peers. A process without the coordinator that
-   * returns from a network split has then missed claims.
+   * True if this process has relied on the coordinator alone, without the peers' vote. A process
+   * without the coordinator that returns from a network split may then have missed claims.
    */
   hasDecidedAlone = false
   private timerEndsAt = Number.NEGATIVE_INFINITY
@@ -143,8 +143,8 @@ export class SwitchMachine {
   }
 
   /**
-   * Whether decisions need the peers too. This becomes true as soon as the facts show a switch, but
-   * only a `step` makes it false again.
+   * Whether claims and leases must be won by the peers' vote as well as at the coordinator. This
+   * becomes true as soon as the facts show a switch, but only a `step` makes it false again.
    */
   asksPeers(now: number, facts: Facts): boolean {
     return STATES[this.state].asksPeers || STATES[this.match(now, facts)[2]].asksPeers

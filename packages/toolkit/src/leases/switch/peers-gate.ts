@@ -34,11 +34,11 @@ const NOT_YET = Number.POSITIVE_INFINITY
 const isWait = where(amount, (ms) => ms <= announcedLeaseMs(StoreUse.highest) + NOTICE_MS)
 
 /**
- * Decides whether a process without a coordinator (a voter) may use the peers' decisions. It must
- * wait while another member may hold a lease that only a coordinator knows. The gate tracks such
- * members by gossip, which still works when links are down. Processes with a coordinator run the
- * gate too, to tell new voters about suspected or failed members, of which gossip does not tell a
- * new process.
+ * Decides whether a process without a coordinator may win claims and leases by the peers' vote.
+ * That process must wait while another member may hold a lease that only a coordinator knows. The
+ * gate tracks such members by gossip, which still works when links are down. Processes with a
+ * coordinator run the gate too, to tell new processes about suspected or failed members, of which
+ * gossip does not tell them.
  */
 export class PeersGate implements Gate {
   private readonly node: ClusterNode
@@ -103,8 +103,9 @@ export class PeersGate implements Gate {
       if (hasMissed && clock.now() > this.announcedAt + SPREAD_MS) this.ahead.add(member)
       else this.ahead.delete(member)
     })
-    // As soon as this process stores claims, say so by gossip. Even a process that cannot decide
-    // may inherit the last copy of a claim, and the other processes must then wait for it.
+    // As soon as this process stores claims, say so by gossip. Even a process that may not win
+    // claims yet can inherit the last copy of a claim, and the other processes must then wait for
+    // it.
     this.cancelTicks = every(clock, TICK_MS, () => {
       if (this.peers.claims.size === 0) return
       this.announce(StoreUse.peersWithClaims)
@@ -113,8 +114,8 @@ export class PeersGate implements Gate {
   }
 
   /**
-   * The reason why this process has to wait before it uses the peers' decisions, or undefined if it
-   * need not wait.
+   * The reason why this process has to wait before it wins claims or leases by the peers' vote, or
+   * undefined if it need not wait.
    */
   get obstacle(): string | undefined {
     if (this.announcedAt === NOT_YET) this.update()
@@ -150,9 +151,9 @@ export class PeersGate implements Gate {
       this.members.note(clock.now(), each.name, this.reportOn(each))
     this.members.sweep(clock.now(), this.announcedAt, view.provisional.names)
     if (this.announcedAt !== NOT_YET) return
-    // Gossip that this process has no coordinator only once it is able to decide. The announcement
-    // makes every process with the coordinator ask the peers too, which would be wasted before
-    // then.
+    // Gossip that this process has no coordinator only once it is able to win claims and leases.
+    // The announcement makes every process with the coordinator ask the peers too, which would be
+    // wasted before then.
     const hasJoined = view.statusOf(membership.self.name)?.rank !== undefined
     if (hasJoined && !this.peers.isOutnumbered) this.announce(StoreUse.peers)
   }

@@ -8,9 +8,9 @@ import type { HeldLease } from '../store/lease-store.ts'
 type Holdings = Iterable<{ held: HeldLease; deadline: number; lost: Error | undefined }>
 
 /**
- * During a switch of store, keeps a matching lease at the peers (a reservation) for each lease at
- * the coordinator. The reservation stops processes without the coordinator from getting the same
- * name.
+ * While a deploy adds or removes the coordinator, keeps a matching lease at the peers (a
+ * reservation) for each lease at the coordinator. The reservation stops processes without the
+ * coordinator from getting the same name.
  */
 export class Reservations {
   private readonly peers: PeerStore
@@ -25,8 +25,9 @@ export class Reservations {
   }
 
   /**
-   * Whether every lease has a reservation that lasts until the work's deadline. A shorter one would
-   * let another process start too soon (invariant 4).
+   * Whether each lease at the coordinator has a matching lease at the peers that lasts until the
+   * work's deadline. A shorter one would let another process start too soon (invariant 4 of
+   * docs/internals/leases.md).
    */
   get areComplete(): boolean {
     for (const { held, deadline, lost } of this.holdings) {
@@ -70,8 +71,8 @@ export class Reservations {
   }
 
   /**
-   * Releases all reservations when a switch is over. A reservation that was left to expire would
-   * refuse its own holder if another switch began.
+   * Releases all of this process's leases at the peers, once every process uses the coordinator. If
+   * such a lease were left to expire, it would block its own holder if the peers were needed again.
    */
   releaseAll(): void {
     // Skip this while a renewal is in flight. It would find its reservation gone, and end the

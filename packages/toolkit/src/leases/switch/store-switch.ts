@@ -70,8 +70,8 @@ export class StoreSwitch {
   }
 
   /**
-   * Whether this process can decide before it has joined, because the coordinator's record says
-   * that every process uses the coordinator.
+   * Whether this process can win claims and leases before it has joined, because the coordinator's
+   * record says that every process uses the coordinator.
    */
   get needsNoPeers(): boolean {
     return this.mark === true && !this.asksPeers
@@ -89,9 +89,9 @@ export class StoreSwitch {
   }
 
   /**
-   * Sets or clears `isEstablished` in the coordinator's record. That mark lets a new process decide
-   * before it has met any member. So it is cleared while a process without the coordinator runs,
-   * and only set by a process that knows every member. Never rejects.
+   * Sets or clears `isEstablished` in the coordinator's record. That flag lets a new process win
+   * claims and leases before it has met any member. So it is cleared while a process without the
+   * coordinator runs, and only set by a process that knows every member. Never rejects.
    */
   async updateMark(): Promise<void> {
     const { node, agreement, joining } = this.parts

@@ -1,7 +1,8 @@
-// The part of a switch of store that concerns a process without a coordinator (a voter). It does no
-// I/O. To uphold invariant 7 of docs/internals/leases.md, a voter decides nothing while another
-// member may hold a lease that only a coordinator knows. That applies to every process with a
-// coordinator that is not in the state `registered`.
+// Tracks the members that a process without a coordinator must wait for, while a deploy adds or
+// removes the coordinator. This file does no I/O. To uphold invariant 7 of
+// docs/internals/leases.md, such a process wins no claim or lease while another member may hold a
+// lease that only a coordinator knows. That applies to every member with a coordinator that has not
+// registered its leases with the peers (the state `registered`).
 import { STUCK_MS } from '../../runtime/member/messages.ts'
 
 /**

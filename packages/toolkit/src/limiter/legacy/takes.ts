@@ -40,8 +40,8 @@ function decodeTakes(data: Uint8Array): Take[] | undefined {
 }
 
 /**
- * Converts a take for release 0.1. The limit must be finite, because the count has to be computed
- * from the remaining amount.
+ * Converts a rate limit operation for release 0.1. The limit must be finite, because that release
+ * replies with the remaining amount, from which the count has to be computed.
  */
 function old(take: Take): Take {
   const limit = Math.min(take.limit, Number.MAX_SAFE_INTEGER)

@@ -30,9 +30,9 @@ interface Batch<Take, Result> {
 }
 
 /**
- * Batches rate limit operations (takes) by the owner of their key. A take is sent at once if no
- * other is in flight or waiting, and otherwise at the end of the turn of the event loop, or as soon
- * as a batch is full. So the busier a server is, the more takes share a request.
+ * Batches rate limit operations by the process that owns their key. An operation is sent at once if
+ * no other is in flight or waiting, and otherwise at the end of the turn of the event loop, or as
+ * soon as a batch is full. So the busier a server is, the more operations share a request.
  */
 export class TakeBatcher<Take, Result> {
   private readonly clock: Clock

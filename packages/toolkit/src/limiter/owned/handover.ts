@@ -32,7 +32,10 @@ export class CountHandover<Copy extends Keyed> {
   private readonly table: Table<unknown, unknown, Copy>
   private readonly seen: LastSeen
   private readonly legacy: () => Legacy<never, unknown, Copy>
-  /** The digest of the owners for which every local key was last checked. */
+  /**
+   * A hash of the list of key owners, as it was when all local keys were last checked for a new
+   * owner.
+   */
   private checkedView: string | undefined
   /** Keys to check again, because they were written after the last check or could not be sent. */
   private pending = new Set<string>()

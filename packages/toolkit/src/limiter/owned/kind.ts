@@ -15,12 +15,13 @@ export interface Keyed {
 export interface Table<Take, Result, Copy> {
   readonly entries: Expiring<{ readonly endsAt: number }>
   /**
-   * The number of keys with state to hand over, including keys that only have a record of a reset.
+   * The number of keys with state to hand over, including keys that only have a record of a recent
+   * `set` or `delete`.
    */
   readonly size: number
   /**
-   * Called when the other processes need a notice about a key: it has used up its limit, was reset,
-   * or has a lower count than they may remember.
+   * Called when the other processes must be told about a key: it has used up its limit, was set or
+   * deleted, or has a lower count than they may remember.
    */
   onNews: ((key: string, isUrgent?: boolean) => void) | undefined
   keys(): Iterable<string>
@@ -40,11 +41,11 @@ export interface Table<Take, Result, Copy> {
    */
   release(copy: Copy): boolean
   /**
-   * Forgets an entry that is waiting to be handed over, if it predates the reset at logical time
-   * `stamp`.
+   * Forgets an entry that is waiting to be handed over, if it is older than the `set` or `delete`
+   * of its key at logical time `stamp`.
    */
   discard?(key: string, stamp: number): void
-  /** The logical time of the key's last reset, or 0. */
+  /** The logical time of the key's last `set` or `delete`, or 0. */
   setAtOf?(key: string): number
   /** The size of the key's copy in a request, as a multiple of a small copy. Default: 1. */
   weightOf?(key: string): number
@@ -74,15 +75,15 @@ export interface Kind<Take, Result, Copy> extends Scope {
    */
   readonly earlierTakes?: Codec<Take>
   /**
-   * The codec for an owner that can read the logical time of a take. Without this codec, takes get
-   * no logical time.
+   * The codec for an owner that can read the logical time of an operation. Without this codec,
+   * operations get no logical time.
    */
   readonly numberedTakes?: Codec<Take>
   readonly results: Codec<Result>
   readonly copies: Codec<Copy>
   /**
-   * Converts a take to the fixed-window algorithm, which a process uses when it has to count
-   * without the owner.
+   * Converts an operation to the fixed-window algorithm, which a process uses when it has to count
+   * locally because the key's owner does not answer.
    */
   asWindowTake(take: Take): WindowTake
   stateAfter(take: Take, result: Result): KeyState

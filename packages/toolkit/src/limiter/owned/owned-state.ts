@@ -52,10 +52,10 @@ export interface Cache {
 
 /**
  * The distributed part of a rate limit algorithm. Each key has one owner among the processes, which
- * keeps its count for the whole cluster. This class sends each take to that owner, answers the
- * takes of other processes, and moves the counts when the owners change. If an owner does not
- * answer in time, the caller "counts alone", continuing from the last count that it saw. A "view"
- * is a digest of the set of owners.
+ * keeps its count for the whole cluster. This class sends each operation (a "take") to that owner,
+ * answers the operations of other processes, and moves the counts when the owners change. If an
+ * owner does not answer in time, the caller counts locally, continuing from the last count that it
+ * saw. A "view" is a digest of the set of owners.
  */
 export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   implements Feature
@@ -120,7 +120,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     })
   }
 
-  /** Counts a take locally, because its owner did not answer. */
+  /** Counts an operation locally, because the process that owns its key did not answer. */
   protected abstract countAlone(take: Take): Result
 
   get longestRoundTripMs(): number {
@@ -138,8 +138,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
 
   async handOver(deadline: number): Promise<void> {
     const { clock, view } = this.node
-    // Wait briefly, to forward the takes that other processes sent before they learned that we are
-    // leaving.
+    // Wait briefly, to forward the operations that other processes sent before they learned that we
+    // are leaving.
     if (this.kind.table.size > 0 && view.active.length > 1) {
       await sleep(clock, 2 * ANSWER_MS + this.longestRoundTripMs)
     }
@@ -172,7 +172,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     return Promise.all(takes.map(count))
   }
 
-  /** Sends a take to the owner of its key, or counts it directly if this process is the owner. */
+  /**
+   * Sends an operation to the process that owns its key, or counts it directly if this process is
+   * the owner.
+   */
   protected route(take: Take, answered: ResultCallback<Result>, batcher = this.own): void {
     const { keepAlive, self } = this.node
     const owner = this.peers.otherOwner(take.key)
@@ -212,8 +215,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
       return results.includes(undefined) ? [] : (results as Result[])
     }
     for (const take of takes) {
-      // Skip resets of keys that we do not own. The caller hands those over itself, with their
-      // logical time.
+      // Skip a `set` or `delete` of a key that we do not own. The caller sends such an operation to
+      // the new owner itself, with its logical time.
       const isOurs = peers.otherOwner(take.key) === undefined
       if (isOurs || !overwrites(kind.asWindowTake(take))) this.countHere(take)
     }
@@ -265,8 +268,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
         if (read?.length !== takes.length) return undefined
         if (!remembers) return read
         const accepted = this.accept(sentAt, owner, takes, read)
-        // The owners have changed, so resend the last seen counts. Do it now, because the member's
-        // next message may be a take for one of these keys.
+        // The owners have changed, so resend the last counts that we saw to the new owners. Do it
+        // now, because the member's next message may be an operation on one of these keys.
         if (view !== peers.view) this.recovery.repeat()
         return accepted
       })
@@ -288,8 +291,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Records the owner's answers as the last seen counts. An answer that cannot be trusted is
-   * replaced by undefined, so that its take is counted locally.
+   * Records the owner's answers as the last counts seen for their keys. An answer that cannot be
+   * trusted is replaced by undefined, so that its operation is counted locally.
    */
   private accept(
     at: number,
@@ -309,8 +312,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   private timedOut(member: string, owner: string, takes: readonly Take[]): void {
     const { kind, node, seen } = this
     this.timings.slowOwners.timedOut(member)
-    // An owner that is only slow will still count these takes. An owner without a link has to be
-    // sent the counts later.
+    // An owner that is only slow will still count these operations. An owner without a link has to
+    // be sent the counts later.
     const willCount = node.canReach(member)
     // If this process has become a key's owner during the wait, the key's last seen count has moved
     // into the table. Copy it back into `LastSeen`, from which unanswered operations are counted.
@@ -330,8 +333,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Fetches the keys' entries from their former owners, and then counts the takes.
-   * @param view the digest of the owners under which these keys are ours
+   * Fetches the keys' entries from their former owners, and then counts the operations.
+   * @param view the digest of the list of owners under which these keys are ours
    */
   private async fetchAndCount(
     takes: readonly Take[],

@@ -16,9 +16,9 @@ const STALL_MS = 5_000
 const MAX_WAITING = 10_000
 
 /**
- * Corrects guessed window ends. A process that first sees a key while its owner is stalled has to
- * guess that the window begins now. It then asks the owner for the real end, or the takes that it
- * counted locally would also count against the key's next window.
+ * Corrects the guessed end of a rate limit window. A process that first sees a key while its owner
+ * is stalled has to guess that the window begins now. It then asks the owner for the real end, or
+ * the operations that it counted locally would also count against the key's next window.
  */
 export class GuessedWindows {
   private readonly node: ClusterNode
@@ -53,8 +53,8 @@ export class GuessedWindows {
   }
 
   /**
-   * Fetches entries from an owner. This avoids `peers.request`, which would record the stall as a
-   * long round trip and so lengthen the timeout of later takes.
+   * Fetches entries from an owner. This avoids `peers.request`, which would record the owner's
+   * stall as a long round trip and so lengthen the timeout of later operations.
    */
   private fetch(owner: string, keys: readonly string[]): Promise<Copy[]> {
     const handler = this.peers.handlers.fetch

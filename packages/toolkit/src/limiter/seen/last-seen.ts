@@ -21,24 +21,25 @@ const MAX_KEYS = 100_000
  */
 const EMPTY_MS = 1_000
 /**
- * How long a reset is remembered. This is longer than it takes for an unresponsive owner to lose
- * its keys.
+ * How long a `set` or `delete` of a key is remembered. This is longer than it takes for an
+ * unresponsive owner to lose its keys.
  */
 const RESET_MS = 60_000
 
 /**
  * This process's knowledge of a key that another process owns. `count` and `late` are both lower
- * bounds of the owner's count. They may include the same takes, so the higher of the two applies,
- * and never their sum.
+ * bounds of the owner's count. They may include the same operations, so the higher of the two
+ * applies, and never their sum.
  */
 interface SeenCount {
   /**
-   * The owner's last reported count, plus the takes that this process has allowed locally since.
+   * The owner's last reported count, plus the cost of the operations that this process has allowed
+   * locally since.
    */
   count: number
   /**
-   * The total cost of the takes, from all processes, that the owner has left unanswered in this
-   * window.
+   * The total cost of the operations, from all processes, that the key's owner has left unanswered
+   * in this window.
    */
   late: number
   /**
@@ -54,7 +55,8 @@ interface SeenCount {
    */
   refusesUntil: number | undefined
   /**
-   * A logical time such that any later reset of the key invalidates this entry. See `Tally.stamp`.
+   * A logical time. If the key is set or deleted after this time, this entry is out of date. See
+   * `Tally.stamp`.
    */
   stamp: number
   setAt: number | undefined
@@ -72,15 +74,15 @@ interface SeenCount {
 }
 
 /**
- * A reset that this or another process applied without an answer from the owner, which may not have
- * processed it yet.
+ * A `set` or `delete` that this or another process applied without an answer from the key's owner,
+ * which may not have processed it yet.
  */
 interface PendingReset {
   readonly take: Take
   readonly setAt: number
   /**
-   * The instance id of the owner to which another process sent the reset. Undefined if this process
-   * made the reset.
+   * The instance id of the owner to which another process sent this `set` or `delete`. Undefined if
+   * this process made the operation.
    */
   readonly owner: string | undefined
   readonly endsAt: number
@@ -93,8 +95,8 @@ export interface HeldShare {
 
 /**
  * Remembers the last count that this process saw for each key that another process owns. When an
- * owner does not answer, this process "counts alone": it allows or refuses takes locally,
- * continuing from that count.
+ * owner does not answer, this process allows or refuses operations locally, continuing from that
+ * count.
  */
 export class LastSeen {
   /** Called when the end of a key's window had to be guessed. */
@@ -115,8 +117,8 @@ export class LastSeen {
   private readonly usedUp: Expiring<SeenCount>
   private readonly pending: Expiring<PendingReset>
   /**
-   * The resets that owners have confirmed. They are kept because another process may still report
-   * operations from before the reset, which must not be counted.
+   * The `set` and `delete` operations that owners have confirmed. They are kept because another
+   * process may still report earlier operations on the same key, which must not be counted.
    */
   private readonly confirmed: Expiring<{ readonly setAt: number; readonly endsAt: number }>
   /**
@@ -157,8 +159,8 @@ export class LastSeen {
   noticed(tally: Tally, owner: string): void {
     const { key, setAt, stamp, isUsedUp } = tally
     const now = this.clock.now()
-    // If this notice only confirms a pending reset, keep our entry, which includes the takes
-    // counted locally since that reset.
+    // If the owner only confirms a `set` or `delete` that we have already applied, keep our entry,
+    // which includes the operations counted locally since then.
     const isKnown = setAt !== undefined && setAt === this.pending.get(now, key)?.setAt
     if ((setAt && setAt < this.lastReset(now, key)) || !this.accepts(now, key, setAt, owner)) return
     if (!isUsedUp && (isKnown || this.find(now, key) === undefined)) return
@@ -167,7 +169,7 @@ export class LastSeen {
   }
 
   /**
-   * Records an owner's answer to a take.
+   * Records the count with which a key's owner answered an operation.
    * @param at a time no later than when the key's current owner gave the answer
    */
   answered(at: number, key: string, state: KeyState, owner: string | undefined): void {
@@ -188,7 +190,7 @@ export class LastSeen {
 
   /**
    * Forgets the count of a key whose owner runs an earlier release. Such an owner does not announce
-   * resets, so the count could become outdated unnoticed.
+   * when a key is set or deleted, so the count could become outdated unnoticed.
    */
   forgetCount(key: string): void {
     const now = this.clock.now()
@@ -201,8 +203,9 @@ export class LastSeen {
   }
 
   /**
-   * Records that the owner did not answer a take. Call this before counting the take locally.
-   * @param owner the owner's instance id, or undefined if the take may never reach the owner
+   * Records that a key's owner did not answer an operation. Call this before counting the operation
+   * locally.
+   * @param owner the owner's instance id, or undefined if the operation may never reach the owner
    */
   unanswered({ key, windowMs }: Take, owner: string | undefined): void {
     const now = this.clock.now()
@@ -265,7 +268,10 @@ export class LastSeen {
     return { takes: held, release }
   }
 
-  /** Records a take that another process has announced because the owner has not answered it. */
+  /**
+   * Records an operation that another process has announced because the key's owner has not
+   * answered it.
+   */
   addLate(take: Take, owner: string | undefined): void {
     const now = this.clock.now()
     this.logicalClock.hear(now, take.at ?? 0)
@@ -288,8 +294,8 @@ export class LastSeen {
   }
 
   /**
-   * Returns the state of a key that the given owner may be missing: first a pending reset, and then
-   * the count.
+   * Returns the state of a key that the given owner may be missing: first any `set` or `delete`
+   * that no owner has confirmed, and then the count.
    */
   talliesFor(key: string, owner?: string): Tally[] {
     const now = this.clock.now()
@@ -309,7 +315,8 @@ export class LastSeen {
   }
 
   /**
-   * Whether the take has a cost, and its key is known to be blocked or to have used up its limit.
+   * Whether the operation has a cost, and its key is known to be blocked or to have used up its
+   * limit. Always false for a `set` or `delete`.
    */
   refuses(take: Take): boolean {
     const seen = this.find(this.clock.now(), take.key)
@@ -318,10 +325,11 @@ export class LastSeen {
   }
 
   /**
-   * Whether to ignore an owner's answer that allows a take. An owner that resumes after a stall
-   * reads its links one after the other, so its first answers may not include other processes' late
-   * takes. Those answers must not allow a key that this process found used up while counting
-   * locally. For takes sent after such an answer, the owner is trusted again.
+   * Whether to ignore an owner's answer that allows an operation. An owner that resumes after a
+   * stall reads its links one at a time, so its first answers may not include the operations that
+   * other processes sent during the stall. Those answers must not allow a key that this process
+   * found used up while counting locally. For operations sent after such an answer, the owner is
+   * trusted again.
    */
   overrules(sentAt: number, take: Take, answer: KeyState, owner: string): boolean {
     const seen = this.usedUp.size === 0 ? undefined : this.usedUp.get(sentAt, take.key)
@@ -342,8 +350,8 @@ export class LastSeen {
   }
 
   /**
-   * Forgets a key's count after another process has reset it, unless that reset is already recorded
-   * here as pending.
+   * Forgets a key's count after this or another process has set or deleted the key. The count is
+   * kept if a `set` or `delete` is already recorded here and still awaits the owner's confirmation.
    */
   lift(key: string): void {
     if (this.pending.get(this.clock.now(), key) === undefined) this.delete(key)
@@ -355,10 +363,10 @@ export class LastSeen {
   }
 
   /**
-   * Returns the pending reset to send to an owner. If another process sent the reset to an earlier
-   * owner, the new owner may not know the reset's logical time, and would apply it again. So such a
-   * reset is only returned if there is also a count from after the reset. Otherwise, the process
-   * that made the reset hands it over itself.
+   * Returns the key's unconfirmed `set` or `delete`, if it should be sent to the given owner. If
+   * another process sent that operation to an earlier owner, the new owner may not know its logical
+   * time, and would apply it again. So it is then only returned if the key has been counted since.
+   * Otherwise, the process that made the operation hands it over itself.
    */
   private pendingFor(now: number, key: string, owner?: string): PendingReset | undefined {
     const reset = this.pending.get(now, key)
@@ -369,8 +377,8 @@ export class LastSeen {
 
   /**
    * Whether an owner's report about a key is up to date. It is outdated if the owner has yet to
-   * process a pending reset. If the report is accepted, the key's last reset is recorded as
-   * confirmed.
+   * process a `set` or `delete` that this process knows of. If the report is accepted, the key's
+   * last `set` or `delete` is recorded as confirmed.
    */
   private accepts(now: number, key: string, setAt?: number, owner?: string): boolean {
     if (this.hasPendingResets) {
@@ -385,7 +393,10 @@ export class LastSeen {
     return true
   }
 
-  /** Whether the take was made before the last known reset of its key, or is that reset itself. */
+  /**
+   * Whether the operation was made before the last known `set` or `delete` of its key, or is that
+   * `set` or `delete` itself.
+   */
   private isOutdated(now: number, take: Take): boolean {
     const [at, setAt] = [take.at ?? Number.POSITIVE_INFINITY, this.lastReset(now, take.key)]
     return overwrites(take) ? at <= setAt : at < setAt
@@ -435,7 +446,8 @@ export class LastSeen {
   }
 
   /**
-   * Returns the key's entry, and starts a new window if the take is a reset or the entry is empty.
+   * Returns the entry for the operation's key. A new rate limit window starts if the operation is a
+   * `set` or `delete`, or if the entry has no count and no block.
    */
   private windowFor(now: number, take: Take, owner?: string): SeenCount {
     const seen = this.find(now, take.key) ?? this.create(now, take.key, take.windowMs, false)
@@ -500,7 +512,7 @@ function shareOf({ cost, limit }: Take, processes: number): number {
 /**
  * Whether an entry was created by operations that the owner left unanswered, and has a lower count
  * than `state` or misses its block. Only such an entry may be replaced by `state`. A lower count
- * that came from an owner may be the result of a reset.
+ * that came from an owner may be correct, because the key may have been set or deleted.
  */
 function isGuessBelow({ isEndGuessed, count, late }: SeenCount, state: KeyState): boolean {
   return isEndGuessed && (state.isBlocked || Math.max(count, late) < state.count)

@@ -8,7 +8,10 @@ import type { HeldShare, LastSeen } from './last-seen.ts'
 /** A timer that fires more than this late shows that this process's event loop was blocked. */
 const ON_TIME_MS = 10
 
-/** A batch of takes that is waiting for its owner's answer. */
+/**
+ * A batch of rate limit operations that is waiting for an answer from the process that owns their
+ * keys.
+ */
 export interface WaitingBatch {
   readonly owner: string
   readonly dueAt: number
@@ -49,11 +52,11 @@ interface UndecidedTakes {
  * Lets the processes share one limit while a key's owner does not answer, instead of each allowing
  * a whole limit.
  *
- * Halfway through its wait for the owner, a process announces its takes to the other processes. It
- * reads their announcements during the second half, which is longer than a round trip. So if two
- * processes count a key locally, at least one of them knows the other's takes, and no caller waits
- * longer because of this. If both know, a Lamport clock decides whose takes came first. Otherwise
- * both might refuse all their own takes.
+ * Halfway through its wait for the owner, a process announces its waiting operations to the other
+ * processes. It reads their announcements during the second half, which is longer than a round
+ * trip. So if two processes count a key locally, at least one of them knows the operations of both,
+ * and no caller waits longer because of this. If both know, a Lamport clock decides whose
+ * operations came first. Otherwise both might refuse all their own operations.
  */
 export class LateTakes {
   private readonly node: ClusterNode
@@ -73,8 +76,8 @@ export class LateTakes {
       const announcement = { ...received, from }
       const undecided = this.undecided.get(received.owner)
       undecided?.held.push(announcement)
-      // Apply announced resets immediately, because the next operations must be counted after them.
-      // Applying a reset again later has no effect.
+      // Apply an announced `set` or `delete` immediately, because the next operations must be
+      // counted after it. Applying it again later has no effect.
       const isDue = (take: Take) => !undecided || (take.at !== undefined && overwrites(take))
       this.count({ ...announcement, takes: received.takes.filter(isDue) })
     })
@@ -88,8 +91,9 @@ export class LateTakes {
   }
 
   /**
-   * Ends the wait of a batch. Calls `decide` after counting the announced takes that come before
-   * this batch, and before counting those that come after it.
+   * Ends a batch's wait for the owner. Calls `decide`, which delivers the batch's results, after
+   * counting the operations of other processes that are ordered before this batch, and before
+   * counting those that are ordered after it.
    */
   end(waiting: WaitingBatch, isAnswered: boolean, decide: () => void): void {
     if (waiting.order === undefined && !isAnswered) this.announce(waiting, false)
@@ -112,8 +116,8 @@ export class LateTakes {
   }
 
   /**
-   * Makes sure that the waiting takes are checked by the given time. All takes share one timer,
-   * which is never cancelled, because nearly all are answered in time.
+   * Makes sure that the batches still waiting for an owner are checked by the given time. All
+   * batches share one timer, which is never cancelled, because nearly all are answered in time.
    */
   private checkBy(at: number): void {
     if (at >= this.checkAt) return
@@ -140,8 +144,8 @@ export class LateTakes {
 
   /**
    * Tells the other processes about a batch whose owner has not answered yet.
-   * @param isOnTime if false, other processes may already have decided their own operations, so all
-   * their operations are ordered before this batch
+   * @param isOnTime if false, other processes may already have allowed or refused their own
+   * operations, so all their operations are ordered before this batch
    */
   private announce(waiting: WaitingBatch, isOnTime: boolean): void {
     const { peers } = this

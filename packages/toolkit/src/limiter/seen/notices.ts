@@ -75,8 +75,8 @@ export class Notices {
   /**
    * Counts a caller's operations, and makes sure that the caller gets the notices that include
    * those operations only after its answer. If the caller read such a notice first and then timed
-   * out, it would count those operations a second time. The notice of a reset may arrive earlier
-   * (see `send`).
+   * out, it would count those operations a second time. The notice of a `set` or `delete` may
+   * arrive earlier (see `send`).
    */
   countFor<Take, Result>(
     caller: string | undefined,
@@ -112,7 +112,8 @@ export class Notices {
       if (at > 0) await nextTurn(node.clock)
       const all = keys.slice(at, at + MAX_BATCH).flatMap((key): Tally[] => {
         const state = table.keyStateOf(key)
-        // Only report keys that we own, because another owner may have reset the key.
+        // Only report keys that we own. For any other key our count may be outdated, because its
+        // owner may have cleared it.
         const isNews = state?.isUsedUp === true && peers.otherOwner(key) === undefined
         return isNews ? [this.tallyOf(key, state)] : []
       })

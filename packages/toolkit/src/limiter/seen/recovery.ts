@@ -24,7 +24,10 @@ export class CountRecovery {
   /** The set of owners for which every owner has been sent our counts. */
   private doneView: string | undefined
   private isRunning = false
-  /** The takes that have arrived but are not counted yet, by caller and key. */
+  /**
+   * For each caller and key with operations that have arrived but are not counted yet, a promise
+   * that resolves when they are counted.
+   */
   private readonly uncounted = new Map<string, Promise<unknown>>()
   private listedOwners: readonly string[] | undefined
   private listedView = ''
@@ -68,11 +71,11 @@ export class CountRecovery {
   }
 
   /**
-   * Delays a caller's reported counts until these takes have been counted here. A caller that gives
-   * up counts its takes locally, and may send us that count. If we adopted it first, the same takes
-   * would be added to it a second time.
-   * @param fetched the takes are counted as soon as this promise resolves, and later takes only
-   * after them
+   * Delays the counts that a caller reports until its operations have been counted here. A caller
+   * that gives up counts its operations locally, and may send us that count. If we adopted it
+   * first, the same operations would be added to it a second time.
+   * @param fetched the operations are counted as soon as this promise resolves, and later
+   * operations only after them
    */
   holdUntil(fetched: Promise<unknown>, caller: string, takes: readonly Keyed[]): void {
     const { uncounted } = this

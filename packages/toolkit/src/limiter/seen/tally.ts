@@ -5,13 +5,19 @@ import type { Codec } from '../owned/wire.ts'
 /** The state of one key, in a form that fits every rate limit algorithm. */
 export interface KeyState {
   readonly count: number
-  /** How long the count stays at least this high, unless a reset or a refund lowers it. */
+  /**
+   * How long the count stays at least this high, unless a `set`, a `delete` or a negative cost
+   * lowers it.
+   */
   readonly resetAfterMs: number
   /** True if the key is refused until `resetAfterMs` has passed, whatever its count. */
   readonly isBlocked: boolean
   /** True if the key has used up its limit. False if it has not, or if the limit is unknown. */
   readonly isUsedUp: boolean
-  /** The logical time of the key's last reset, or 0. NestJS's throttler and release 0.6 omit it. */
+  /**
+   * The logical time of the key's last `set` or `delete`, or 0. NestJS's throttler and release 0.6
+   * omit it.
+   */
   readonly setAt?: number | undefined
 }
 
@@ -19,12 +25,15 @@ export interface KeyState {
 export interface Tally extends KeyState {
   readonly key: string
   /**
-   * A logical time such that any later reset invalidates this report. It is `setAt`, or the time
-   * when the count was learned if `setAt` is 0 or unknown, because an owner that has taken over a
-   * key may not know of its last reset.
+   * A logical time. If the key is set or deleted after this time, this report is out of date. The
+   * value is `setAt`, or the time when the count was learned if `setAt` is 0 or unknown, because an
+   * owner that has taken over a key may not know when it was last set or deleted.
    */
   readonly stamp: number
-  /** True if this is not a count, but the reset at `setAt` itself, for the owner to apply. */
+  /**
+   * True if this is not a count, but the `set` or `delete` made at `setAt`, for the key's owner to
+   * apply.
+   */
   readonly isReset?: boolean
 }
 

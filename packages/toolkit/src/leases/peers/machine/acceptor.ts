@@ -22,13 +22,13 @@ export class Acceptor {
   /** The epoch to which `table` belongs. */
   installed: Epoch | undefined
   /**
-   * The number of the latest proposed epoch that this acceptor has installed, or for which it was
-   * sealed (stopped voting in earlier epochs).
+   * The number of the latest proposed epoch (set of voting processes) that this acceptor has
+   * joined, or for which it has stopped voting in earlier epochs.
    */
   promised = 0
   /**
-   * When this acceptor last received a request from the proposer that sealed it, that is, made it
-   * stop voting until the proposed epoch begins.
+   * When this acceptor last received a request to stop voting until a proposed epoch (a new set of
+   * voting processes) begins.
    */
   sealedAt = Number.NEGATIVE_INFINITY
   /**
@@ -40,8 +40,9 @@ export class Acceptor {
   private readonly epochs: Epochs
   private readonly claims: ClaimLog
   /**
-   * The number of the first proposal that sealed this acceptor after its stall. That proposer knows
-   * of the stall, because the acceptor's reply had `isDoubtful` set.
+   * The number of the first proposed epoch for which this acceptor stopped voting after a long
+   * stall. The proposer of that epoch knows of the stall, because the acceptor's reply had
+   * `isDoubtful` set.
    */
   private doubtReportedTo = 0
   private wokeAt = Number.NEGATIVE_INFINITY

@@ -21,8 +21,8 @@ export interface ClaimRecord {
 interface Origin {
   readonly id: string
   /**
-   * The log has all of this origin's records up to this sequence number, or newer records for the
-   * same keys.
+   * The log has every claim record that this process wrote up to this sequence number, or a newer
+   * record for the same key.
    */
   known: number
   records: number

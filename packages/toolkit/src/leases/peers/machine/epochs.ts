@@ -3,14 +3,18 @@
  * replaces them.
  */
 export interface Epoch {
-  /** Unique to each proposal, and higher than every epoch number that the proposer knows. */
+  /**
+   * Higher than every epoch number that the proposing process knows. Concurrent proposals get
+   * different numbers, unless the 20-bit hashes of their proposers' ids collide.
+   */
   readonly number: number
   /** The process ids of the acceptors. The first one is the leader. */
   readonly acceptors: readonly string[]
   readonly minimum: number
   /**
-   * The number of the first epoch, or of the latest epoch that began without a majority of the
-   * previous acceptors (a recovery). Each side of a network split therefore has its own lineage.
+   * Identifies an unbroken series of epochs, in which each took over the state of the one before.
+   * It is the number of the first epoch, or of the latest epoch that began without a majority of
+   * the previous acceptors. So the two sides of a network split have different values.
    */
   readonly lineage: number
 }
@@ -87,8 +91,9 @@ export class Epochs {
   merge(history: History): void {
     const { open, current, established } = history
     this.established = Math.max(this.established, established)
-    // An epoch's `lineage` is final only once the epoch has begun. So prefer the record of the
-    // running epoch to the record of its proposal.
+    // An epoch's `lineage` field is final only once the epoch has begun, because it depends on
+    // whether a majority of the previous acceptors took part. So prefer the record of the running
+    // epoch to the record of its proposal.
     const begun = begunOf(history)
     if (begun !== undefined && current > (this.current?.number ?? 0)) this.current = begun
     const byNumber = new Map([...open, ...this.open].map((each) => [each.number, each]))

@@ -23,8 +23,8 @@ export class Expiry {
   private readonly table: LeaseTable
   private readonly expire: (owner: string) => void
   /**
-   * For each owner whose session has expired at the leader, the latest period in which it had
-   * expired at each other acceptor.
+   * For each process whose leases have expired at the leader, the latest period in which they had
+   * also expired at each other acceptor.
    */
   private gaps = new Map<string, Map<string, Gap>>()
   private askedAt = Number.NEGATIVE_INFINITY
@@ -41,7 +41,8 @@ export class Expiry {
   }
 
   /**
-   * Asks the other acceptors how much time is left of each session that has expired at the leader.
+   * For each process whose leases have expired at the leader, asks the other acceptors how much
+   * time those leases have left there.
    */
   ask(): void {
     const { host, epoch } = this

@@ -71,12 +71,14 @@ export interface Host {
   announce(history: History | undefined): void
   /**
    * Announces to all processes that the current leader has every claim that this process knows.
-   * `lineage` identifies that leader's side of a network split.
+   * @param lineage the number that identifies the leader's side of a network split
    */
   announceMerged(lineage: number): void
   /**
-   * Returns the lineage that a process last announced with `announceMerged`. Version 0.3 announces
-   * none.
+   * Tells which leader has received all claims of the given process, as that process last
+   * announced. The result is the number that identifies the leader's side of a network split
+   * (`Epoch.lineage`). Undefined if the process has made no such announcement. Version 0.3 never
+   * makes one.
    */
   mergedInto(id: string): number | undefined
   /**

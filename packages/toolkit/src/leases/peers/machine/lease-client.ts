@@ -29,8 +29,8 @@ export class Ticket {
   /** The time from which the lease counts, on the holder's clock. */
   stamp = Number.NEGATIVE_INFINITY
   /**
-   * The `lineage` of the epoch that granted the lease, which differs between the two sides of a
-   * network split.
+   * Identifies the side of a network split on which the lease was granted. It is copied from the
+   * `lineage` field of the granting epoch.
    */
   lineage = 0
   /** True if the other side of a network split has granted the same name with a higher token. */
@@ -252,9 +252,9 @@ export class LeaseClient {
   }
 
   /**
-   * Repeats all pending requests in a new epoch. If the epoch has another `lineage`, as after a
-   * network split or the loss of a majority, its acceptors may not know our leases. Each held lease
-   * is then requested again too.
+   * Repeats all pending requests after the set of acceptors has changed. After a network split or
+   * the loss of a majority, the new acceptors may not know our leases, so each held lease is then
+   * requested again too.
    */
   onEpoch(): void {
     for (const ticket of this.requesting) {

@@ -254,12 +254,13 @@ export class PeerLiveness {
     if (status !== 'absent' || departure === undefined) {
       return isDown(status) && this.hasLasted(this.downSince.get(id))
     }
-    // Invariant 3: gossip's report may be wrong. It is out of date if we have just resumed from a
-    // stall, and it is about to be refuted if the process has just sent us a message.
+    // Invariant 3 of docs/internals/leases.md: gossip's report of the departure may be wrong. The
+    // report is out of date if we have just resumed from a stall, and it is about to be refuted if
+    // the process has just sent us a message.
     if (this.isWaking || this.heardAt.has(id)) return false
-    // The link must be silent too, or an outage of under 5 s could cause a recovery. A goodbye is
-    // not preceded by a suspicion that the process could have refuted, so only the silence after
-    // the goodbye counts.
+    // The link must be silent too, or an outage of under 5 s could start a new epoch without a
+    // majority. A goodbye is not preceded by a suspicion that the process could have refuted, so
+    // only the silence after the goodbye counts.
     const from = departure.how === 'left' ? departure.at : Number.NEGATIVE_INFINITY
     return this.host.now() - Math.max(this.silentSince.get(id) ?? from, from) >= UNREACHABLE_MS
   }
@@ -297,7 +298,8 @@ export class PeerLiveness {
   /**
    * Whether the process blocks its event loop briefly enough that two blocks fit into `durationMs`,
    * since one renewal spans two blocks. Each block must also be too short for the process to count
-   * as lost. Otherwise, as an acceptor, it would cause a recovery every time it blocks.
+   * as lost. Otherwise, if it were an acceptor, each block could force a new epoch without a
+   * majority.
    */
   stepsFit(id: string, durationMs: number): boolean {
     return this.longestStepOf(id) < Math.min(durationMs / 2, PATIENCE_MS)

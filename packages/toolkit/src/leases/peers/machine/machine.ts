@@ -244,8 +244,9 @@ export class Machine {
     this.stepDownIfReplaced()
     this.succession.restart()
     if (current.acceptors[0] !== host.self) host.announce(undefined)
-    // An epoch with another `lineage` may come from the other side of a network split, which does
-    // not know this side's claims and leases.
+    // If `lineage` differs, the new epoch did not take over the state of our previous one. It may
+    // come from the other side of a network split, which does not know this side's claims and
+    // leases.
     if (current.lineage !== former?.lineage) {
       if (former !== undefined && acceptor.promised !== current.lineage) {
         this.tokens.makeForeign(host.now())
@@ -298,10 +299,12 @@ export class Machine {
   }
 
   private onResult(vote: Vote): void {
-    // Invariant 3: once this process is sealed, it has already reported the claims and leases that
-    // it won to the proposer of the next epoch. A recovery would miss a win whose vote was still in
-    // flight at that time, so ignore such a vote. A vote for a request that was repeated after the
-    // report does count, because the proposal may have been abandoned.
+    // Once this process has stopped voting for a change of epoch, it has already reported the
+    // claims and leases that it won to the proposer of the next epoch. If that epoch began without
+    // a majority of the previous acceptors, it would miss a win whose vote was still in flight at
+    // that time (invariant 3 of docs/internals/leases.md). So ignore such a vote. A vote for a
+    // request that was repeated after the report does count, because the proposal may have been
+    // abandoned.
     const isUnreported = this.acceptor.isSealed && vote.stamp <= this.reportedAt
     if (isUnreported && !(vote.type === 'grant' && this.leases.holds(vote))) return
     if (vote.type === 'grant') this.leases.onGrant(vote)

@@ -27,8 +27,8 @@ export class Merging {
   }
 
   /**
-   * Whether a claim of the key has to wait, because the leader may not know yet what this side of
-   * the split has decided about the key.
+   * Whether a new claim of the key has to wait after a network split, because the leader may not
+   * know yet that the key was claimed on this side of the split.
    */
   holdsBack(key: string): boolean {
     return this.unmerged.length > 0 || (this.hasUnoffered && this.log.get(key) !== undefined)

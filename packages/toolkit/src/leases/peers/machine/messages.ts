@@ -35,7 +35,10 @@ export interface Snapshot {
    * begun without a majority of the previous acceptors.
    */
   readonly holdMs: number
-  /** How much longer `health()` reports that a recovery may have lost claims. */
+  /**
+   * How much longer `health()` reports that claims may have been lost together with a majority of
+   * the acceptors.
+   */
   readonly incompleteMs: number
 }
 

@@ -20,8 +20,8 @@ export interface Outcome {
 
 const RETRY_MS = 500
 /**
- * How long the new acceptors report a recovery in `health()`. It is short enough not to trigger an
- * alert that waits for a minute.
+ * After a majority of the acceptors was lost, how long the new acceptors report in `health()` that
+ * claims may be missing. It is short enough not to trigger an alert that waits for a minute.
  */
 const INCOMPLETE_MS = 30_000
 
@@ -103,8 +103,8 @@ export class Proposer {
     const acceptors = chooseAcceptors(this.parts, present)
     const number = nextNumber(epochs.highest, host.self)
     const proposal = { number, acceptors, minimum: host.minimum(), lineage: number }
-    // Do not propose an epoch whose majority is unreachable. Such an epoch could not be replaced in
-    // the normal way, only by a recovery.
+    // Do not propose an epoch if a majority of its acceptors is unreachable. Such an epoch could
+    // only be replaced by a recovery, which goes ahead without a majority and may lose claims.
     const able = acceptors.filter((id) => host.statusOf(id) === 'up' || this.answers.has(id))
     if (able.length < Math.max(majorityOf(proposal), proposal.minimum)) return
     this.proposal = proposal
@@ -175,9 +175,10 @@ export class Proposer {
   }
 
   /**
-   * Whether the replies contain everything that the new epoch must know. Doubtful acceptors do not
-   * count towards a quorum: they were stalled, and the others may have run a recovery without them.
-   * A majority of doubtful acceptors would miss every decision made since (invariant 2).
+   * Whether the replies contain everything that the new epoch must know. Acceptors that were
+   * stalled for long (`isDoubtful`) do not count towards a quorum, because the other processes may
+   * have started a new epoch without them. A majority made up of such acceptors would miss every
+   * claim and lease granted since (invariant 2).
    */
   private hasEnough(): boolean {
     if (!this.hasAnswered(this.parts.host.self)) return false
@@ -210,8 +211,8 @@ export class Proposer {
     // Invariant 3: a process that is still joining has not met all members. It could begin an epoch
     // while those members already have another.
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
-    // Acceptors that were stalled (doubtful) do count here. If they had missed a recovery, one of
-    // the replies would have told us about it.
+    // Acceptors that were stalled for long do count here. If a new epoch had begun without them,
+    // one of the replies would have told us about it.
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
     return this.earlier.length > 0 ? this.earlier.every(isSettled) : isReady
@@ -233,8 +234,8 @@ export class Proposer {
     // If a silent process has the only copy of a claim, the new epoch would let that claim be won
     // again.
     if (silent.some(({ id }) => this.mayHaveLastCopy(id))) return false
-    // The silent processes must not be deciding in an epoch of their own. They cannot if they are
-    // fewer than `minimum`.
+    // The silent processes must not be granting claims and leases in an epoch of their own. They
+    // cannot if they are fewer than `minimum`.
     if (silent.length < host.minimum()) return true
     return !this.mayHaveUnknownEpoch() || this.canDoWithout(silent)
   }
@@ -281,25 +282,28 @@ export class Proposer {
     // would know about it. A first epoch cannot be ruled out in this way, because it involves none
     // of the processes that replied.
     if (earlier.length === 0 || !earlier.every((epoch) => this.hasHalf(epoch))) return false
-    // A recovery would have waited for any acceptor that was not stalled, so such an acceptor would
-    // know about it.
+    // A recovery (a new epoch that begins without a majority) would have waited for any acceptor
+    // that was not stalled, so such an acceptor would know about it.
     const wasAwake = (id: string): boolean => this.hasAnswered(id) && !this.isDoubtful(id)
     if (earlier.every(({ acceptors }) => acceptors.some(wasAwake))) return true
-    // Every acceptor that replied was stalled, so nothing proves that there was no recovery. If the
-    // stall broke the links, they will reconnect, so keep waiting. A link that broke earlier may
-    // stay down forever, and is treated as a network split.
+    // Every acceptor that replied was stalled, so nothing proves that no epoch has begun without
+    // them. If the stall broke the links, they will reconnect, so keep waiting. A link that broke
+    // earlier may stay down forever, and is treated as a network split.
     return silent.every(({ id }) => this.parts.liveness.wasSilentBeforeStall(id))
   }
 
-  /** Invariant 3: whether the epoch has lost its majority, and may be ended by a recovery. */
+  /**
+   * Whether the epoch has lost a majority of its acceptors, so that a new epoch may begin without
+   * that majority (invariant 3).
+   */
   private isBeyondRepair(epoch: Epoch): boolean {
     const { liveness } = this.parts
     // Our view may be wrong if it dates from before our own stall, or if another process still sees
     // the leader working.
     if (liveness.isWaking || [...this.answers.values()].some(({ objects }) => objects)) return false
     const [leader] = epoch.acceptors
-    // Invariant 1: an acceptor that is merely silent still counts. Otherwise the processes at both
-    // ends of a broken link would each run a recovery.
+    // An acceptor that is merely silent still counts (invariant 1). Otherwise the processes at both
+    // ends of a broken link would each start their own epoch.
     const remaining = epoch.acceptors.filter((id) => !liveness.isLost(id))
     // The leader has all claims, so its reply is enough. If it is lost, any acceptor may have the
     // last copy of a claim.
@@ -343,8 +347,9 @@ export class Proposer {
     const missing = recovered.flatMap((epoch) => this.lostWithClaims(epoch))
     const lost = [...new Set([...missing, ...this.possibleFounders()])]
     if (lost.length > 0) table.incompleteUntil = now + INCOMPLETE_MS
-    // The lost acceptors may still be running behind a network split. Starting a new lineage makes
-    // the two sides merge when they meet again.
+    // The lost acceptors may still be running behind a network split. So an epoch that begins
+    // without a majority gets a new `lineage` number, which tells the two sides to merge their
+    // claims and leases when they meet again.
     const lineage = recovered.length > 0 ? undefined : epochs.current?.lineage
     return { epoch: { ...proposal, lineage: lineage ?? proposal.number }, table, lost }
   }

@@ -14,8 +14,8 @@ export class RenewalVotes {
   private readonly liveness: PeerLiveness
   private readonly tally = new Tally()
   /**
-   * The send time of the latest renewal confirmed by an acceptor that is sure of its epoch, which
-   * an acceptor is not after a long stall.
+   * The send time of the latest renewal that was confirmed by an acceptor that is sure that its
+   * epoch is still current. An acceptor cannot be sure of that after a long stall.
    */
   private vouchedFor = Number.NEGATIVE_INFINITY
 
@@ -39,9 +39,9 @@ export class RenewalVotes {
   }
 
   /**
-   * Doubtful acceptors were stalled and may have missed a recovery. So a renewal counts only if an
-   * acceptor that is not doubtful has confirmed it, or if all remaining acceptors have. Returns the
-   * stamp of the latest such renewal.
+   * Returns the send time of the latest renewal whose votes can be trusted. An acceptor that was
+   * stalled for long may have missed the start of a new epoch. So a renewal counts only if an
+   * acceptor without such a stall has confirmed it, or if all remaining acceptors have.
    */
   private beyondDoubt(): number {
     const { epoch, host, liveness, tally } = this

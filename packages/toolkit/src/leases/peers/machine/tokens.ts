@@ -51,7 +51,7 @@ class RecentTokens {
  * Remembers the fencing tokens of recent leases, including those that have ended. During a network
  * split both sides grant the same names, and a fenced resource only accepts writes with the highest
  * token that it has seen. So the sides compare their tokens when they meet. A "foreign" token is
- * one that another lineage has granted.
+ * one that was not granted on the current leader's side of the split.
  */
 export class Tokens {
   /** The highest token that the other side of a network split is known to have granted. */

@@ -19,8 +19,9 @@ interface Queue {
 }
 
 /**
- * A client that has been silent for this long is skipped, so that it does not block the queue. A
- * waiting client repeats its first request for a name every second.
+ * The leader skips a waiting process that has sent no request for this long, so that it does not
+ * block the queue. A waiting process keeps repeating its first request for a name, at an interval
+ * that grows from 300 ms to 1 s.
  */
 const SILENT_MS = 3_000
 /**
