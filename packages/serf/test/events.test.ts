@@ -49,7 +49,7 @@ async function oldCluster() {
 }
 
 describe('a burst of user events', () => {
-  test('is delivered completely, and each event only once', { tags: 'slow' }, async () => {
+  test('is delivered completely and without duplicates', { tags: 'slow' }, async () => {
     const [a, b] = await pair()
     for (const name of numbers(1_000)) a.userEvent(name)
     await cluster.until(() => b.heard.length >= 1_000)
@@ -79,7 +79,7 @@ describe('a burst of user events', () => {
     }
   })
 
-  test('that arrives newest first is delivered only for the latest 512 Lamport times, and the older events are counted as missed', {
+  test('is delivered only for the latest 512 Lamport times when it arrives in reverse order, and the older events are counted as missed', {
     tags: 'slow',
   }, async () => {
     const [a, b] = await pair()
@@ -136,7 +136,7 @@ describe('a user event that is sent before the member has merged any peer state'
     expect([b.did.dropped, b.engine.events.items()]).toEqual([['unsent-event'], []])
   })
 
-  test('reaches members that join the sender later only if they set replayEvents', async () => {
+  test('reaches members that join later only if they have set replayEvents', async () => {
     const a = await member('a')
     a.userEvent('old')
     const [b, c] = [await member('b'), await member('c', { replayEvents: true })]
@@ -145,7 +145,7 @@ describe('a user event that is sent before the member has merged any peer state'
     expect([a.heard, b.heard, c.heard]).toEqual([['old'], [], ['old']])
   })
 
-  test('is not counted as missed by a member with replayEvents if it is too old to be replayed', async () => {
+  test('is not counted as missed when it is too old to be replayed to a member that has set replayEvents', async () => {
     await oldCluster()
     const b = await member('b', { replayEvents: true })
     await join(b, 'a')

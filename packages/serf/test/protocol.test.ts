@@ -9,7 +9,7 @@ import { engineOf, nodeOf, payload, query } from './samples.ts'
 const intent = (type, name, time, prune = false) => ({ type, name, time, prune })
 
 describe('Serf membership', () => {
-  test("a member's status follows its latest join or leave intent, in whatever order the intents and the news of the member arrive", () => {
+  test("a member's status follows its latest join or leave intent, even if the intents arrive out of order or before the member is known", () => {
     const steps = [
       intent('join', 'e', 1),
       intent('leave', 'e', 2),
@@ -29,14 +29,14 @@ describe('Serf membership', () => {
     )
   })
 
-  test('a member refutes a leave intent about itself once, with a later join intent', () => {
+  test('a member that receives the same leave intent about itself twice refutes it once, by broadcasting a newer join intent', () => {
     const { did, hear } = engineOf('a')
     hear(intent('leave', 'a', 9, true))
     hear(intent('leave', 'a', 9, true))
     expect(did.broadcast.map(decodeMessage)).toEqual([intent('join', 'a', 10)])
   })
 
-  test('a member refutes a leave intent about itself that it learns of only by push/pull', () => {
+  test('a member refutes a leave intent about itself even if the intent arrives only by push/pull', () => {
     const [a, b] = [engineOf('a'), engineOf('b')]
     a.engine.mergeState(0, b.engine.localState(), true)
     b.hear(intent('leave', 'a', 9))
@@ -73,7 +73,7 @@ describe('Serf membership', () => {
 })
 
 describe('user events', () => {
-  test('events that were sent before a member joined are skipped, and events that it missed later are delivered once by push/pull', () => {
+  test('a member skips events from before it joined, but receives later events that it missed by push/pull, exactly once', () => {
     const [a, b] = [engineOf('a'), engineOf('b')]
     a.engine.outbox.synced(0)
     a.engine.sendEvent(0, 'old', payload, false)
@@ -85,7 +85,7 @@ describe('user events', () => {
     expect(b.did.userEvent).toHaveLength(1)
   })
 
-  test('the history stays within its limit, and accepts no event twice when it is full', () => {
+  test('the event history stays within its size limit, and still rejects duplicates when it is full', () => {
     const history = new History(() => undefined)
     const keys = Array.from({ length: 5_000 }, (_, index) => index)
     const accepted = () => keys.filter((key) => history.add(key >> 6, String(key), key)).length
@@ -95,13 +95,13 @@ describe('user events', () => {
 })
 
 describe('queries', () => {
-  test('a query whose filters exclude this member is gossiped once, and is not acknowledged', () => {
+  test("a member that a query's filters exclude gossips the query once, but does not acknowledge it", () => {
     const { did, hear } = engineOf('a')
     for (let copy = 0; copy < 2; copy++) hear({ ...query, filters: [{ names: ['c'] }] })
     expect([did.broadcast.length, did.send, did.query]).toEqual([1, [], []])
   })
 
-  test('a reply goes to the sender and to distinct relays, and a relay forwards only to members', () => {
+  test("a member sends its reply to the query's sender and to distinct relays, and relays replies only to known members", () => {
     const { did, hear } = engineOf('a')
     hear({ ...query, relayFactor: 2 })
     hear({ type: 'relay', to: nodeOf('stranger'), reply: Uint8Array.of(5) })

@@ -53,12 +53,12 @@ describe('a seed that is restarted without a join address', () => {
     ['Go', 'crashed', 'is joined again'],
     ['Node', 'left', 'is joined again'],
     ['Node', 'was forced to leave', 'is joined again'],
-  ])('after it ran as a %s member and %s, %s', async (kind, end, outcome) => {
+  ])('after it ran as a %s member and %s, then %s', async (kind, end, outcome) => {
     const { again } = await restartSeed(kind, end)
     expect(again.members).toHaveLength(outcome === 'stays out' ? 1 : 2)
   })
 
-  test('is joined again after a leave if the application calls join with its address', async () => {
+  test("is joined again after it has left, if the application calls join() with the seed's address", async () => {
     const { ours, again } = await restartSeed('Go', 'left')
     await again.shutdown()
     await expect(cluster.finish(ours.join([SEED]))).rejects.toMatchObject({ code: 'ERR_JOIN' })

@@ -70,7 +70,7 @@ test('Serf rejects invalid arguments at the call, and sends nothing', async () =
   expect(a.stats().clocks).toEqual({ member: 1, event: 1, query: 1 })
 })
 
-test('a listener that fails causes a warning', async () => {
+test('Serf emits a warning when an event listener fails', async () => {
   const a = await member('a')
   a.on('user', () => Promise.reject(new Error('broken'))).userEvent('deploy')
   expect((await next(a, 'warning')).text).toMatch(/"user" failed: Error: broken/)
@@ -105,7 +105,7 @@ test.each([
   [1, undefined],
   [0, { host: '127.0.0.1', port: 1 }],
 ])(
-  'leave() broadcasts %i leave intents when `nameTakenBy`, the address of another process with our name, is %j',
+  'leave() broadcasts %i leave intents when `nameTakenBy` is %j, because it must not announce a leave for a name that another process holds',
   async (intents, holder) => {
     const a = await member('a')
     vi.spyOn(a.memberlist, 'nameTakenBy', 'get').mockReturnValue(holder)

@@ -46,7 +46,7 @@ describe('a simulation run', () => {
     expect(measures.convergenceMs).toBeDefined()
   })
 
-  it('counts false positives separately, depending on whether a fault affected the accused member or the observer', () => {
+  it('counts false positives in separate categories, depending on whether a fault affected the accused member or the accuser', () => {
     const partition = { at: 0, do: 'partition', who: [0], kind: 'whole' } as const
     const { measures } = simulate(smallScenario([partition]), 1)
     const { falsePositives, wronglyFailed } = measures
@@ -70,7 +70,7 @@ describe('a simulation run', () => {
     expect(sum(traffic.streamBytesOut)).toBeGreaterThan(0)
   })
 
-  it('measures how long a bootstrap takes until all members know each other', () => {
+  it('measures how long the members of a new cluster take to learn about each other', () => {
     const scenario = smallScenario([], { nodes: 20, start: 'bootstrap' })
     const { measures, violations } = simulate(scenario, 1)
     expect(violations).toEqual([])

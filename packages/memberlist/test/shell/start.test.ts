@@ -19,7 +19,7 @@ function create(options: MemberlistOptions = {}): Promise<Memberlist> {
 }
 
 describe('a new member', () => {
-  it('cannot be created with new, and the error points to Memberlist.create', () => {
+  it('cannot be created with the `new` operator, and the error points to Memberlist.create', () => {
     expect(() => new Memberlist({ bind: loopback })).toThrow('Memberlist.create')
   })
 
@@ -48,7 +48,7 @@ describe('a new member', () => {
     expect(other.local.name).not.toBe(one.local.name)
   })
 
-  it('binds the next free port by default, and uses the default port for join addresses that have none', {
+  it('binds the next free port by default, but still dials the default port when a join address has no port', {
     tags: 'slow',
   }, async () => {
     const bind = { host: '127.0.0.1' }
@@ -123,15 +123,12 @@ describe('a member that cannot start', () => {
   it.each([
     ['hook fails', () => Promise.reject(new Error('x')), 'ERR_DELEGATE'],
     ['is too large', () => new Uint8Array(513), 'ERR_TOO_LARGE'],
-  ] as const)(
-    'opens no socket if the reason is that its metadata %s',
-    async (_why, nodeMeta, code) => {
-      const open = vi.spyOn(UdpTcpTransport, 'open')
-      await failure(code, create({ delegate: { nodeMeta } }))
-      expect(open).not.toHaveBeenCalled()
-      open.mockRestore()
-    },
-  )
+  ] as const)('opens no socket when its metadata %s', async (_why, nodeMeta, code) => {
+    const open = vi.spyOn(UdpTcpTransport, 'open')
+    await failure(code, create({ delegate: { nodeMeta } }))
+    expect(open).not.toHaveBeenCalled()
+    open.mockRestore()
+  })
 
   it('releases its sockets and timers if the last step of startup fails', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })

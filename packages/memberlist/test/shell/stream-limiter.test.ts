@@ -31,7 +31,7 @@ function party(maxPlaces = 4) {
   }
 }
 
-describe('the limit on incoming streams', () => {
+describe('when it limits the number of incoming streams, the stream limiter', () => {
   it('evicts the stream that has been idle longest', () => {
     const { limiter, enter, gone } = party()
     const [first, second] = ['a', 'a', 'a', 'a'].map((host) => enter(host))
@@ -40,7 +40,7 @@ describe('the limit on incoming streams', () => {
     expect(gone()).toEqual([second])
   })
 
-  it('evicts a stream of the host with the most streams, even if others are idle longer', () => {
+  it("evicts a stream from the host that has the most streams, even if another host's stream has been idle longer", () => {
     const { enter, gone, evicted } = party()
     enter('honest')
     const [first] = ['flood', 'flood', 'flood'].map((host) => enter(host))
@@ -68,7 +68,7 @@ describe('the limit on incoming streams', () => {
     expect(gone()).toEqual([late])
   })
 
-  it("allows many more streams from a known member's host, but still a bounded number", () => {
+  it("allows a known member's host to open many more streams than other hosts, but not an unlimited number", () => {
     const { enter, gone } = party(256)
     for (let count = 0; count < 4_000; count++) enter('member')
     expect(gone()).toEqual([])
@@ -76,7 +76,7 @@ describe('the limit on incoming streams', () => {
     expect(4_200 - gone().length).toBeLessThanOrEqual(256 * limits.streamsPerPlace)
   })
 
-  it("evicts streams from an unknown host, and none from a member's host, when both hosts open many streams", () => {
+  it("evicts only the unknown host's streams when an unknown host and a member's host both open many streams", () => {
     const { enter, gone } = party(256)
     for (let count = 0; count < 1_000; count++) for (const host of ['flood', 'member']) enter(host)
     expect(new Set(gone().map(({ host }) => host))).toEqual(new Set(['flood']))
@@ -90,10 +90,10 @@ describe('the limit on incoming streams', () => {
   })
 })
 
-describe('the memory limit of streams', () => {
+describe('when it limits the memory of streams, the stream limiter', () => {
   const full = limits.streamBytes
 
-  it('is never exceeded', () => {
+  it('never grants more memory than the limit', () => {
     const { limiter, enter } = party(200)
     const held = new Map<LimitedStream, number>()
     for (let index = 0; index < 200; index++) held.set(enter(`host ${index % 7}`), 0)
@@ -108,7 +108,7 @@ describe('the memory limit of streams', () => {
     }
   })
 
-  it('makes room for a small message however much other streams hold', () => {
+  it('makes room for a small message even if another stream holds all the memory', () => {
     const { limiter, enter, gone } = party()
     const large = enter('flood')
     expect(limiter.reserve(large, full)).toBe(true)
@@ -116,7 +116,7 @@ describe('the memory limit of streams', () => {
     expect(gone()).toEqual([large])
   })
 
-  it('makes room for another host when many small idle streams hold all memory', () => {
+  it("makes room for another host's stream when many small, idle streams hold all the memory", () => {
     const { limiter, clock, enter } = party(256)
     for (let count = 0; count < 512; count++) limiter.reserve(enter('member'), full / 512)
     clock.now += 1_000
@@ -131,7 +131,7 @@ describe('the memory limit of streams', () => {
     expect(gone()).toEqual([flood[0]])
   })
 
-  it('makes a new stream wait while the other streams from its host make progress, and evicts one of them once it stalls', () => {
+  it("makes a new stream wait for memory while its host's other streams make progress, and evicts one of those streams when it stalls", () => {
     const { limiter, clock, enter, gone } = party()
     const [stuck, busy] = [enter('a'), enter('a')]
     for (const each of [stuck, busy]) limiter.reserve(each, full / 2)

@@ -11,18 +11,21 @@ function newCluster() {
 
 const hex = (bytes) => Buffer.from(bytes).toString('hex')
 
-describe('A string as a message or as metadata', () => {
-  it.each(['send', 'sendReliable', 'broadcast'])('arrives from %s as UTF-8', async (call) => {
-    const cluster = newCluster()
-    const [a, b] = await cluster.startAll(['a', 'b'])
-    const [received, warnings] = [new Set(), []]
-    a.on('warning', ({ text }) => warnings.push(text))
-    b.on('message', ({ bytes }) => received.add(hex(bytes)))
-    await cluster.finish(call === 'broadcast' ? a.broadcast('é中').finished : a[call]('b', 'é中'))
-    await cluster.until(() => received.size > 0)
-    expect([...received]).toEqual(['c3a9e4b8ad'])
-    expect(warnings).toEqual([])
-  })
+describe('A string that is used as a message or as metadata', () => {
+  it.each(['send', 'sendReliable', 'broadcast'])(
+    'arrives as UTF-8 when it is sent with %s()',
+    async (call) => {
+      const cluster = newCluster()
+      const [a, b] = await cluster.startAll(['a', 'b'])
+      const [received, warnings] = [new Set(), []]
+      a.on('warning', ({ text }) => warnings.push(text))
+      b.on('message', ({ bytes }) => received.add(hex(bytes)))
+      await cluster.finish(call === 'broadcast' ? a.broadcast('é中').finished : a[call]('b', 'é中'))
+      await cluster.until(() => received.size > 0)
+      expect([...received]).toEqual(['c3a9e4b8ad'])
+      expect(warnings).toEqual([])
+    },
+  )
 
   it('reaches other members when it is set with the `meta` option or with updateMeta()', async () => {
     const cluster = newCluster()
@@ -44,15 +47,18 @@ describe('A string as a message or as metadata', () => {
   })
 })
 
-describe('A string as secretKey', () => {
+describe('A string in the `secretKey` option', () => {
   const keyOf = (length) => Buffer.from(Array.from({ length }, (_, index) => 251 - 5 * index))
   const base64 = keyOf(32).toString('base64')
 
-  it.each([16, 24, 32])('is read as the base64 of %i bytes', async (length) => {
-    const secretKey = `${keyOf(length).toString('base64')}\n`
-    const list = await newCluster().start('a', { secretKey })
-    expect(hex(list.keyring.primary)).toBe(hex(keyOf(length)))
-  })
+  it.each([16, 24, 32])(
+    'is decoded as base64 when it encodes a key of %i bytes',
+    async (length) => {
+      const secretKey = `${keyOf(length).toString('base64')}\n`
+      const list = await newCluster().start('a', { secretKey })
+      expect(hex(list.keyring.primary)).toBe(hex(keyOf(length)))
+    },
+  )
 
   it.each([
     ['a passphrase of 16 characters', 'sixteencharacter'],
@@ -61,7 +67,7 @@ describe('A string as secretKey', () => {
     ['a key in hexadecimal', hex(keyOf(16))],
     ['base64 with an invalid character', `${base64.slice(0, 9)}!${base64.slice(9)}`],
     ['the base64 of 20 bytes', keyOf(20).toString('base64')],
-  ])('is refused without being printed if it is %s', async (_, secretKey) => {
+  ])('is refused if it is %s, and the error does not reveal the string', async (_, secretKey) => {
     const error = await newCluster()
       .start('a', { secretKey })
       .catch((thrown) => thrown)
@@ -75,7 +81,7 @@ describe('A string as secretKey', () => {
   })
 })
 
-describe('A member that advertises an IPv6 address', () => {
+describe('A member that advertises an IPv6 address on a machine without IPv6', () => {
   /** Returns the hosts that it tries to bind, on a machine that has no IPv6. */
   async function hostsTried(bind) {
     const hosts = []
@@ -99,10 +105,7 @@ describe('A member that advertises an IPv6 address', () => {
     [{ port: 7000 }, ['::', '0.0.0.0']],
     [{ host: '0.0.0.0' }, ['0.0.0.0']],
     [{ host: '::' }, ['::', 'ERR_BIND']],
-  ])(
-    'and has the `bind` option %j makes the bind attempts %j on a machine without IPv6',
-    async (bind, hosts) => {
-      expect(await hostsTried(bind)).toEqual(hosts)
-    },
-  )
+  ])('responds to the `bind` option %j with the bind attempts %j', async (bind, hosts) => {
+    expect(await hostsTried(bind)).toEqual(hosts)
+  })
 })

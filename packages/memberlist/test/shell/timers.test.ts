@@ -69,7 +69,7 @@ describe("a member's timers", () => {
     expect(bench.log).toEqual(['gossip', 'probe'])
   })
 
-  it('wait for the sockets to be read when they fire late', async () => {
+  it('wait until the sockets have been read if they are late, and only then fire', async () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 100)
     bench.stall(300)
@@ -78,7 +78,7 @@ describe("a member's timers", () => {
     expect(bench.log).toEqual(['drain', 'probe'])
   })
 
-  it('report that the process was paused before they fire, if they are overdue by more than the threshold', async () => {
+  it('report a process pause and then fire, if they are overdue by more than the threshold', async () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 100)
     bench.stall(3_100)
@@ -86,7 +86,7 @@ describe("a member's timers", () => {
     expect(bench.log).toEqual(['drain', 'stalled 3000', 'probe'])
   })
 
-  it('wait for the sockets to be read only once when several are late, and then fire in order', async () => {
+  it('share a single read of the sockets when several are late, and then fire in order', async () => {
     const bench = new Bench()
     bench.timers.set(SYNC, 300)
     bench.timers.set(PROBE, 100)

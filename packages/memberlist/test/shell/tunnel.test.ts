@@ -31,7 +31,7 @@ describe('with UDP blocked', () => {
     expect(view(a).b).toBe('left')
   })
 
-  it('a join under a name that is taken is refused', async () => {
+  it('a member cannot join under a name that is already taken', async () => {
     await using cluster = withoutUdp()
     const [a] = await cluster.startAll(['a', 'b'], options)
     const joining = cluster.join(await cluster.start('b', options), a)
@@ -52,7 +52,7 @@ describe('with UDP blocked', () => {
   })
 })
 
-describe('an unreachable advertised address', () => {
+describe('advertising an unreachable address', () => {
   const wrong = (host) => ({ ...options, advertise: { host } })
 
   it.each([
@@ -60,7 +60,7 @@ describe('an unreachable advertised address', () => {
     ['the seed', wrong('10.9.9.1'), options, ['a']],
     ['both', wrong('10.9.9.1'), wrong('10.9.9.2'), ['b']],
   ])(
-    'causes a warning that names HEARSAY_ADVERTISE within 10 s, when it is advertised by %s',
+    'causes a warning within 10 s when %s did it, and the warning mentions HEARSAY_ADVERTISE',
     { tags: 'slow' },
     async (_, seed, joiner, expected) => {
       await using cluster = new VirtualCluster()

@@ -13,7 +13,7 @@ function listenOnBoth(network) {
   )
 }
 
-describe('a member that its peers know under an older address of the same machine', () => {
+describe('a member that restarts on another address of the same machine', () => {
   /** Nobody notices that the predecessor has gone. */
   const options = { crashWatch: false, probeIntervalMs: 60_000 }
 
@@ -56,7 +56,7 @@ describe('a member that its peers know under an older address of the same machin
   })
 })
 
-it('a member can join a peer that pinged it earlier and learned an address that it no longer advertises', async () => {
+it('a member can join a peer that knows it under an outdated address from an earlier ping', async () => {
   await using cluster = new VirtualCluster()
   const { network } = cluster
   const secretKey = new Uint8Array(32)

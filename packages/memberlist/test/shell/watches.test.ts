@@ -41,7 +41,7 @@ async function pair() {
 }
 
 describe('a connection that watches a member for crashes', () => {
-  it("reports a provisional failure, without a suspicion, when the peer's sockets close", async () => {
+  it('reports the member as provisionally failed when its sockets close, without suspecting it first', async () => {
     const { one, other } = await pair()
     const event = new Promise((resolve) => one.list.on('fail', resolve).on('suspect', resolve))
     await other.transport.close()
@@ -55,7 +55,7 @@ describe('a connection that watches a member for crashes', () => {
     expect(await report).toBe('failed')
   })
 
-  it('is accepted only with the right key and name, and with crashWatch on', async () => {
+  it('is accepted only if it has the right key and member name, and the watched member has crashWatch on', async () => {
     const keyed = await start('a', { secretKey: new Uint8Array(16) })
     expect((await watch(keyed.list)).answer).not.toBe(HELD)
     const { list } = await start('b')
@@ -64,7 +64,7 @@ describe('a connection that watches a member for crashes', () => {
     expect((await watch((await start('c', { crashWatch: false })).list)).answer).not.toBe(HELD)
   })
 
-  it('does not count towards maxStreams, and the oldest is released if there are too many', async () => {
+  it('does not count towards maxStreams, and the oldest such connection is released when there are too many', async () => {
     const { list } = await start('a', { maxStreams: 1 }, 1)
     const held = []
     while (held.length <= limits.watchers) held.push(await watch(list))

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { canonicalHost, endpointText, unmappedHost } from '../../src/transport/address.ts'
 import { siteNetworks } from '../../src/transport/advertise.ts'
 
-describe('the canonical form of an IP address', () => {
+describe('canonicalHost', () => {
   it.each([
     ['10.0.0.1', '10.0.0.1'],
     ['::ffff:10.0.0.1', '10.0.0.1'],
@@ -13,25 +13,25 @@ describe('the canonical form of an IP address', () => {
     ['0:0:0:0:0:0:0:1', '::1'],
     ['::', '::'],
     ['fe80::1%eth0', 'fe80::1%eth0'],
-  ])('%s is %s', (given, expected) => {
+  ])('turns %s into %s', (given, expected) => {
     expect(canonicalHost(given)).toBe(expected)
   })
 
   it.each(['', 'localhost', '010.0.0.1', '1.2.3', '1.2.3.4.5', '256.1.1.1', ':::', '1::2::3'])(
-    'is undefined for "%s"',
+    'returns undefined for "%s"',
     (given) => {
       expect(canonicalHost(given)).toBeUndefined()
     },
   )
 
   it.each(['10.0.0.1%eth0', 'fe80::1%', '::ffff:10.0.0.1%eth0'])(
-    'is undefined for the invalid zone in "%s"',
+    'returns undefined for the invalid zone in "%s"',
     (given) => {
       expect(canonicalHost(given)).toBeUndefined()
     },
   )
 
-  it("matches the URL parser's form of IPv6, and is idempotent", () => {
+  it('writes IPv6 addresses as the URL parser does, and is idempotent', () => {
     fc.assert(
       fc.property(fc.ipV6(), (given) => {
         const canonical = canonicalHost(given)
@@ -44,7 +44,7 @@ describe('the canonical form of an IP address', () => {
     )
   })
 
-  it('is defined for exactly the strings that Node accepts as IP addresses', () => {
+  it('accepts exactly the strings that Node accepts as IP addresses', () => {
     const nearAddress = fc
       .tuple(
         fc.oneof(fc.ipV4(), fc.ipV6()),
@@ -61,7 +61,7 @@ describe('the canonical form of an IP address', () => {
   })
 })
 
-describe('an address from a dual-stack socket', () => {
+describe("removing the IPv4 mapping from a dual-stack socket's address", () => {
   it.each([
     ['::ffff:10.0.0.1', '10.0.0.1'],
     ['::1', '::1'],
@@ -69,7 +69,7 @@ describe('an address from a dual-stack socket', () => {
     ['fd00::1', 'fd00::1'],
     ['10.0.0.1', '10.0.0.1'],
     ['::f', '::f'],
-  ])('%s is unmapped to %s', (given, expected) => {
+  ])('turns %s into %s', (given, expected) => {
     expect(unmappedHost(given)).toBe(expected)
   })
 })

@@ -32,7 +32,7 @@ describe('binding two sockets to the same port', () => {
     expect(log).toEqual(['open first 4001', 'open second 4001'])
   })
 
-  it('tries another port if the port is taken for the second socket', async () => {
+  it('tries another port when the second socket finds the port taken', async () => {
     const { log, openFirst, openSecond } = openers([4001, 4002, 4003], (port) =>
       port < 4003 ? inUse() : undefined,
     )
@@ -48,7 +48,7 @@ describe('binding two sockets to the same port', () => {
     ])
   })
 
-  it('gives up after a bounded number of ports, with nothing left open', async () => {
+  it('gives up after trying a limited number of ports, and leaves no socket open', async () => {
     const { log, openFirst, openSecond } = openers([], inUse)
     await expect(bindSamePort(0, openFirst, openSecond)).rejects.toMatchObject({
       code: 'ERR_ADDRESS_IN_USE',
@@ -68,7 +68,7 @@ describe('binding two sockets to the same port', () => {
   })
 })
 
-describe('a bind error from the system', () => {
+describe('bindError', () => {
   it.each([
     ['EADDRINUSE', '10.0.0.1', 'ERR_ADDRESS_IN_USE', 'UDP 10.0.0.1:80 is taken'],
     ['EADDRNOTAVAIL', '10.0.0.1', 'ERR_BIND', '10.0.0.1 is not an address of this machine'],
@@ -76,7 +76,7 @@ describe('a bind error from the system', () => {
     ['EAFNOSUPPORT', 'fd00::1', 'ERR_BIND', 'This machine has no IPv6'],
     ['EINVAL', 'fe80::1', 'ERR_ADDRESS', 'UDP [fe80::1]:80 cannot be bound'],
     ['EMFILE', '10.0.0.1', 'ERR_BIND', 'UDP 10.0.0.1:80 cannot be bound: EMFILE'],
-  ])('with the code %s on %s is reported as %s', (code, host, expected, message) => {
+  ])('turns the system error %s for the address %s into %s', (code, host, expected, message) => {
     const cause = Object.assign(new Error(code), { code })
     const error = bindError(cause, 'UDP', host, 80)
     expect(error).toMatchObject({

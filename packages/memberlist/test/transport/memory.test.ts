@@ -64,7 +64,7 @@ describe('MemoryNetwork', () => {
     expect(contents(bob.recorder)).toEqual(['10', '20', '30'])
   })
 
-  it('separates only the groups of a partition, until it is healed', async () => {
+  it('blocks traffic only between the groups of a partition, and only until the partition is healed', async () => {
     const { network, alice, bob } = await create()
     const carol = await network.transport({ host: '10.0.0.3', port: 7946 })
     carol.start(new Recorder())

@@ -31,7 +31,7 @@ describe('resolving a join address', () => {
     expect(resolver.addresses).not.toHaveBeenCalled()
   })
 
-  it('finds every address of a name in order, each once, in canonical form', async () => {
+  it('returns all addresses of a host name in order, in canonical form and without duplicates', async () => {
     const resolver = knowing({ db: ['10.0.0.2', 'FD00::2', '10.0.0.1', '::ffff:10.0.0.2', 'x'] })
     expect(await resolve('db:80', resolver)).toEqual({
       name: undefined,
@@ -51,7 +51,7 @@ describe('resolving a join address', () => {
     expect((await resolve('db', resolver)).endpoints).toEqual([{ host: '10.0.0.9', port: 7946 }])
   })
 
-  it('finds every address of every target of a service, with the ports of the records', async () => {
+  it('returns the addresses of all targets of an SRV name, each with the port from its SRV record', async () => {
     const record = (name: string, port: number, priority: number, weight: number) => ({
       name,
       port,
@@ -78,7 +78,7 @@ describe('resolving a join address', () => {
     ])
   })
 
-  it("limits the concurrent lookups of a service's targets", async () => {
+  it('limits how many SRV targets it looks up at the same time', async () => {
     const records = Array.from({ length: 100 }, (_, index) => ({
       name: `host-${index}`,
       port: 80,
@@ -106,7 +106,7 @@ describe('resolving a join address', () => {
     ['_none._tcp.example', 'ENODATA'],
     ['_unknown._tcp.example', 'ENOTFOUND'],
     ['_dead._tcp.example', 'ENOTFOUND'],
-  ])('fails for %s with ERR_ADDRESS and the reason %s', async (host, reason) => {
+  ])('fails for the name "%s" with ERR_ADDRESS and the reason %s', async (host, reason) => {
     const none = { name: '.', port: 0, priority: 0, weight: 0 }
     const dead = { name: 'dead', port: 80, priority: 0, weight: 0 }
     const resolver = knowing(

@@ -27,7 +27,7 @@ async function create(zone: Zone, lookup?: (name: string) => Promise<string[]>) 
 }
 
 describe('the system resolver', () => {
-  it('leaves no listener on a signal that outlives the lookup', async () => {
+  it('removes its listener from the abort signal when the lookup ends', async () => {
     const { resolve } = await create({ hosts: { 'shop.test': ['10.0.0.1'] }, services: {} })
     const { signal } = new AbortController()
     const combine = vi.spyOn(AbortSignal, 'any')
@@ -110,7 +110,7 @@ describe('the system resolver', () => {
     expect(server.asked).toEqual([])
   })
 
-  it("falls back to the operating system's lookup if the name server does not know a name that contains a dot", async () => {
+  it("falls back to the operating system's lookup when a name contains a dot and the name server does not know it", async () => {
     const { server, resolve } = await create({ hosts: {} }, () => Promise.resolve(['10.9.9.9']))
     expect((await resolve('db.cluster')).endpoints).toEqual([{ host: '10.9.9.9', port: 7946 }])
     expect(server.asked.sort()).toEqual(['udp 1 db.cluster', 'udp 28 db.cluster'])
@@ -123,7 +123,7 @@ describe('the system resolver', () => {
     expect((await resolve('db.example')).endpoints).toEqual([{ host: '10.0.0.1', port: 7946 }])
   })
 
-  it("tries the operating system's lookup long before the query to an unresponsive name server times out", {
+  it("tries the operating system's lookup when the name server does not respond, long before the query times out", {
     timeout: 10_000,
   }, async () => {
     const silent = createSocket('udp4').bind(0, '127.0.0.1')

@@ -41,7 +41,7 @@ describe('the TCP-only transport', () => {
   testAll(checks)
 })
 
-describe.each(Object.entries(framings))('%s', (_name, framing) => {
+describe.each(Object.entries(framings))('the TCP packet framing "%s"', (_name, framing) => {
   it("reads packets however they are split into chunks, and replaces a wildcard sender address with the connection's remote address", {
     tags: 'slow',
   }, () => {
@@ -111,7 +111,7 @@ it('a packet that is sent just before closing still arrives', async () => {
   expect(String((await recorder.received(1))[0].bytes)).toBe('bye')
 })
 
-it("a large message that is sent as a packet arrives with the sender's advertised address, however well it compresses", async () => {
+it("a large message that is sent as a packet arrives with the sender's advertised address, even if it is highly compressible", async () => {
   const alice = await Memberlist.create({
     ...dskitSettings,
     transport: await open(),

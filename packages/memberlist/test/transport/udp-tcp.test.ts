@@ -45,7 +45,7 @@ describe('binding UDP and TCP', () => {
     socket.destroy()
   })
 
-  it('names the protocol whose port is taken, and releases the other socket', async () => {
+  it("says which protocol's port is taken when it fails, and releases the other socket", async () => {
     // A port that was free on both a moment ago: one that UDP alone gives may be in use on TCP.
     const former = await UdpTcpTransport.open({ host: '127.0.0.1', port: 0 })
     const { port } = former.local
@@ -172,7 +172,7 @@ describe('packets that the kernel refuses', () => {
 })
 
 describe('TCP streams', () => {
-  it("deliver a peer's refusal even if a reset follows it", async () => {
+  it("deliver the peer's error reply even if the peer then resets the connection", async () => {
     const { port } = await serve((socket) => {
       socket.on('error', () => undefined)
       // Most of the request is left unread, so closing resets the connection.
@@ -220,7 +220,7 @@ describe('TCP streams', () => {
     await stream.close()
   })
 
-  it('that the peer resets before they are read cause no crash', async () => {
+  it('cause no crash when the peer resets them before they are read', async () => {
     const transport = await open('127.0.0.1')
     const recorder = new Recorder()
     transport.start(recorder)
@@ -234,7 +234,7 @@ describe('TCP streams', () => {
     await eventually(() => counters.streamsOpen === 0)
   })
 
-  it('beyond the limit are reset, so that the sender does not assume delivery', async () => {
+  it('are reset when they exceed maxStreams, so that the sender does not assume delivery', async () => {
     needs('TCP resets')
     await using transport = await UdpTcpTransport.open({
       host: '127.0.0.1',
@@ -278,11 +278,14 @@ it.each([
   ['darwin', 9_216, 65_536],
   ['darwin', 1_000_000, 1_000_000],
   ['linux', 212_992, undefined],
-])('on %s, a UDP send buffer of %d bytes is set to %s', async (platform, before, after) => {
-  onTestFinished(() => void vi.restoreAllMocks())
-  vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
-  vi.spyOn(UdpSocket.prototype, 'getSendBufferSize').mockReturnValue(before)
-  const set = vi.spyOn(UdpSocket.prototype, 'setSendBufferSize')
-  await open('127.0.0.1')
-  expect(set.mock.lastCall?.[0]).toBe(after)
-})
+])(
+  'on %s, the transport finds a UDP send buffer of %d bytes and requests the size %s',
+  async (platform, before, after) => {
+    onTestFinished(() => void vi.restoreAllMocks())
+    vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
+    vi.spyOn(UdpSocket.prototype, 'getSendBufferSize').mockReturnValue(before)
+    const set = vi.spyOn(UdpSocket.prototype, 'setSendBufferSize')
+    await open('127.0.0.1')
+    expect(set.mock.lastCall?.[0]).toBe(after)
+  },
+)

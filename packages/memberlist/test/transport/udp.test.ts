@@ -61,14 +61,14 @@ function create(host = '127.0.0.1') {
 }
 
 describe('a UDP packet socket', () => {
-  it('passes a callback to send() to detect errors, unless it is replying to the host that sent the latest packet', () => {
+  it('passes an error callback to send() when the packet is not a reply to the most recent sender', () => {
     const { socket, send } = create()
     send('10.0.0.1')
     send('10.0.0.2')
     expect(socket.sent.map(({ sent }) => sent !== undefined)).toEqual([true, true])
   })
 
-  it('passes a callback to send() for only one in 64 replies', () => {
+  it('passes an error callback to send() for only one in 64 replies', () => {
     const { socket, send } = create()
     socket.receive('10.0.0.1')
     for (let count = 0; count < 640; count++) send('10.0.0.1')
@@ -76,7 +76,7 @@ describe('a UDP packet socket', () => {
   })
 
   it.each(['ENETUNREACH', 'EHOSTUNREACH', 'EPERM', 'EINVAL'])(
-    'returns false for sends to a host after the error %s, but keeps sending, and returns true again once a send succeeds',
+    'returns false from send() after a send to the same host failed with %s, but keeps sending, and returns true again after a success',
     (code) => {
       const { socket, counters, send } = create()
       expect(send('10.0.0.1')).toBe(true)
@@ -104,7 +104,7 @@ describe('a UDP packet socket', () => {
     },
   )
 
-  it('remembers only a bounded number of the latest unreachable hosts', () => {
+  it('remembers only a limited number of unreachable hosts, and keeps the most recent ones', () => {
     const { socket, send } = create()
     for (let host = 0; host < 1_100; host++) {
       send(`10.0.${host >> 8}.${host & 255}`)
@@ -115,7 +115,7 @@ describe('a UDP packet socket', () => {
     expect(send('10.0.4.75')).toBe(false)
   })
 
-  it('bound to :: remembers an unreachable IPv4 host by its unmapped address', () => {
+  it('remembers an unreachable IPv4 host by its plain IPv4 address when the socket is bound to ::', () => {
     const { socket, send } = create('::')
     send('10.0.0.1')
     expect(socket.sent[0]?.host).toBe('::ffff:10.0.0.1')

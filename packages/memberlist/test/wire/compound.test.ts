@@ -34,7 +34,7 @@ describe('CompoundCursor', () => {
     )
   })
 
-  it('yields the complete parts of a truncated compound, and none if its lengths are truncated', () => {
+  it('yields the complete parts of a truncated compound message, and no parts if the list of lengths is truncated', () => {
     fc.assert(
       fc.property(anyParts, (parts) => {
         const bytes = compound(parts)
@@ -77,7 +77,7 @@ describe('CompoundCursor', () => {
     expect(cursor.failure).toBe('truncated')
   })
 
-  it('yields no parts of the previous compound after a failed reset', () => {
+  it('yields no leftover parts of the previous compound message after a reset fails', () => {
     const cursor = new CompoundCursor()
     cursor.reset(compound([Uint8Array.of(1)]), 0, 4)
     expect(cursor.reset(new Uint8Array(0), 0, 0)).toBe(false)

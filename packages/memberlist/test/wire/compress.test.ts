@@ -19,7 +19,7 @@ describe('a message of the type `compress`', () => {
     ['letters', 4_095, 'da08e9'],
     ['noise', 65_536, 'db00015dfb'],
   ])(
-    'uses the old msgpack raw header for %s of %i bytes',
+    'uses msgpack\'s old raw header when it holds the sample "%s" of %i bytes',
     { tags: 'slow' },
     (name, length, rawHeader) => {
       const message = compress(samples[name](length))

@@ -124,7 +124,7 @@ describe('decryption', () => {
     ['of more than a block', [...key(17, 32)]],
     ['that is longer than the plaintext', [...key(16, 15)].concat(200)],
     ['whose bytes differ', [...key(9, 13), 2, 3, 3]],
-  ])('rejects padding %s, which Go crashes on or overlooks', (_, text) => {
+  ])('rejects padding %s, whereas Go crashes or misses the error', (_, text) => {
     expect(decrypt(keyring, seal(0, Uint8Array.from(text)), none)).toBe('padding')
   })
 

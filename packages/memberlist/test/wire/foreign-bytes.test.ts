@@ -38,7 +38,7 @@ describe('the stream reader', () => {
     ["PostgreSQL's request for TLS", fromHex('00000008 04d2162f')],
     ['a header of the PROXY protocol', bytesOf('\r\n\r\n\0\r\nQUIT\n')],
     ['a newline', bytesOf('\n')],
-  ])('does not report a wrong key or label when it receives %s', (_, bytes) => {
+  ])('does not blame a wrong key or label when it receives %s', (_, bytes) => {
     for (const role of ['request', 'reply']) {
       for (const security of [plain, keyed, labelled]) {
         expect(rejectionOf(bytes, security, role)).toMatch(/^(unknown-type|malformed|truncated)$/)

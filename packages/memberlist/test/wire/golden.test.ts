@@ -212,7 +212,7 @@ describe.each(VERSIONS)('traffic captured from Go memberlist %s', (version) => {
     }
   })
 
-  test('has packets that our builder reproduces from the same messages', {
+  test('has packets that our packet builder reproduces when it is given the same messages', {
     tags: 'slow',
   }, () => {
     for (const capture of packets) {
@@ -255,25 +255,28 @@ describe.each(VERSIONS)('traffic captured from Go memberlist %s', (version) => {
   })
 })
 
-describe('the test vectors from Go memberlist v0.7.0', () => {
+describe('with the test vectors from Go memberlist v0.7.0,', () => {
   const vectors = readGolden<CodecVector>('codecs-v0.7.0').map(({ message, ...rest }) => ({
     message: message === 'user' ? 'userPacket' : message,
     ...rest,
   }))
   const plain = ['ping', 'indirectPing', 'ackResp', 'nackResp', 'suspect', 'dead', 'alive', 'err']
 
-  test.each(plain)('for %s decode to the known values and encode to the same bytes', (name) => {
-    const some = vectors.filter(({ message }) => message === name)
-    expect(some.length).toBeGreaterThan(1)
-    for (const { fields, hex } of some) {
-      const bytes = bytesOf(hex)
-      const reading = readMessage(bytes, 0, bytes.length)
-      expect(reading.fields).toEqual(fields)
-      expect(hexOf(reading.written)).toBe(hex)
-    }
-  })
+  test.each(plain)(
+    '%s messages decode to the known values, and encode back to the same bytes',
+    (name) => {
+      const some = vectors.filter(({ message }) => message === name)
+      expect(some.length).toBeGreaterThan(1)
+      for (const { fields, hex } of some) {
+        const bytes = bytesOf(hex)
+        const reading = readMessage(bytes, 0, bytes.length)
+        expect(reading.fields).toEqual(fields)
+        expect(hexOf(reading.written)).toBe(hex)
+      }
+    },
+  )
 
-  test('for pushPull decode to the known values and encode to the same bytes', () => {
+  test('pushPull messages decode to the known values, and encode back to the same bytes', () => {
     const some = vectors.filter(({ message }) => message === 'pushPull')
     expect(some.length).toBeGreaterThan(1)
     for (const { fields, hex } of some) {
@@ -286,21 +289,24 @@ describe('the test vectors from Go memberlist v0.7.0', () => {
     }
   })
 
-  test.each(['userPacket', 'userStream'])('for %s decode and encode to the same bytes', (name) => {
-    const some = vectors.filter(({ message }) => message === name)
-    expect(some.length).toBeGreaterThan(1)
-    for (const { fields, hex } of some) {
-      const bytes = bytesOf(hex)
-      const reading = readMessage(bytes, 0, bytes.length, name === 'userStream')
-      const { UserMsgLen, Fill } = fields
-      const { payload } = reading.fields
-      const sent = new Uint8Array(Number(UserMsgLen)).fill(Number(Fill))
-      expect(hexOf(payload as Uint8Array)).toBe(hexOf(sent))
-      expect(hexOf(reading.written)).toBe(hex)
-    }
-  })
+  test.each(['userPacket', 'userStream'])(
+    '%s messages decode to the known payload, and encode back to the same bytes',
+    (name) => {
+      const some = vectors.filter(({ message }) => message === name)
+      expect(some.length).toBeGreaterThan(1)
+      for (const { fields, hex } of some) {
+        const bytes = bytesOf(hex)
+        const reading = readMessage(bytes, 0, bytes.length, name === 'userStream')
+        const { UserMsgLen, Fill } = fields
+        const { payload } = reading.fields
+        const sent = new Uint8Array(Number(UserMsgLen)).fill(Number(Fill))
+        expect(hexOf(payload as Uint8Array)).toBe(hexOf(sent))
+        expect(hexOf(reading.written)).toBe(hex)
+      }
+    },
+  )
 
-  test('for compress decode to a user message and encode to the same bytes', () => {
+  test('`compress` messages decode to a user message, and encode back to the same bytes', () => {
     const some = vectors.filter(({ message }) => message === 'compress')
     expect(some.length).toBeGreaterThan(1)
     for (const { fields, hex } of some) {
@@ -315,7 +321,7 @@ describe('the test vectors from Go memberlist v0.7.0', () => {
     }
   })
 
-  test('for refused streams make us reply with the same error text as Go, or send no reply where Go sends none', () => {
+  test('a refused stream gets the same error text as from Go, or no reply if Go sends none', () => {
     const some = vectors.filter(({ message }) => message === 'refusal')
     expect(some.length).toBeGreaterThan(1)
     for (const { fields, hex } of some) {

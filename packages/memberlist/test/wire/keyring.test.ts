@@ -38,7 +38,7 @@ describe('a keyring', () => {
     expect(codeOf(() => new Keyring().add(key(1, length)))).toBe('ERR_KEY')
   })
 
-  it('adds a key only once, after the primary', () => {
+  it('adds a new key after the primary key, and ignores a duplicate', () => {
     const keyring = new Keyring([key(1)])
     keyring.add(key(2))
     keyring.add(key(2))
@@ -47,7 +47,7 @@ describe('a keyring', () => {
     expect(keyring.size).toBe(2)
   })
 
-  it('makes the first key that is added the primary if it was empty', () => {
+  it('makes an added key the primary when the keyring was empty', () => {
     const keyring = new Keyring()
     keyring.add(key(4))
     expect(keyring.primary).toEqual(key(4))

@@ -16,7 +16,7 @@ describe('a label', () => {
     expect(labelOverhead(bytes(''))).toBe(0)
   })
 
-  it('of more than 255 bytes makes writeLabel throw', () => {
+  it('makes writeLabel throw if it is longer than 255 bytes', () => {
     expect(() => writeLabel(new Uint8Array(256), new Uint8Array(300), 0)).toThrow(RangeError)
   })
 

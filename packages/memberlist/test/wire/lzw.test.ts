@@ -86,10 +86,13 @@ describe('the LZW encoder', () => {
     expect(Buffer.from(lzwCompress(fromHex(plain))).toString('hex')).toBe(compressed)
   })
 
-  it.each(longGoldens)("matches Go's output for %s of %i bytes", (name, length, size, hash) => {
-    const compressed = lzwCompress(samples[name](length))
-    expect([compressed.length, digest(compressed)]).toEqual([size, hash])
-  })
+  it.each(longGoldens)(
+    'matches Go\'s output for the sample "%s" of %i bytes',
+    (name, length, size, hash) => {
+      const compressed = lzwCompress(samples[name](length))
+      expect([compressed.length, digest(compressed)]).toEqual([size, hash])
+    },
+  )
 
   it('gives the same output however its input is split', () => {
     const cuts = fc.array(fc.integer({ min: 1, max: 7_000 }), { minLength: 1, maxLength: 20 })
@@ -127,7 +130,7 @@ describe('the LZW decoder', () => {
     )
   })
 
-  it('gives the same output however its input is split into chunks and its work into steps', () => {
+  it('gives the same output regardless of the size of the input chunks and the amount of work per step', () => {
     const cuts = fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1, maxLength: 20 })
     fc.assert(
       fc.property(input, cuts, fc.integer({ min: 1, max: 5_000 }), (bytes, sizes, outputBytes) => {
@@ -166,7 +169,7 @@ describe('the LZW decoder', () => {
     expect(lzwDecompress(bytes, LIMIT)).toEqual(fromHex('010203'))
   })
 
-  it('adds no phrase to a full table until a clear code', () => {
+  it('stops adding entries when its code table is full, until it reads a clear code', () => {
     const codes: [number, number][] = []
     for (let index = 0; index < 4_500; index++) codes.push([index & 255, widthAfter(index)])
     // 3,838 codes make 3,837 phrases and the byte of one more; phrase 4,095 is the last there is.
@@ -216,7 +219,7 @@ describe('the LZW decoder', () => {
     expect(lzwDecompress(compressed, 99_999)).toBe('too-large')
   })
 
-  it('allocates at most twice its output plus a phrase, and never more than its limit', () => {
+  it('allocates at most twice the size of its output plus a small margin, and never more than its limit', () => {
     const bomb = lzwCompress(samples.zeros(3_000_000))
     const decoder = new LzwDecoder(2_000_000)
     expect(decoder.capacity).toBeLessThanOrEqual(4_096)

@@ -40,7 +40,7 @@ describe('MessageCursor', () => {
     expect(walk(bytes.subarray(0, 5))).toEqual(['truncated'])
   })
 
-  it('yields the messages in nested compounds and compress messages', () => {
+  it('yields the messages inside nested `compound` and `compress` messages', () => {
     expect(walk(compound(user(1), compound(user(2), user(3)), user(4)))).toEqual([
       '8:01',
       '8:02',
@@ -91,7 +91,7 @@ describe('MessageCursor', () => {
     ).toEqual(['8:0808080', '8:0808080', 'too-large', '8:02'])
   })
 
-  it('rejects a compress message that is corrupt, empty or has the wrong algorithm', () => {
+  it('rejects a `compress` message that is corrupt, is empty or has the wrong algorithm', () => {
     const algorithm = compress(user(1))
     algorithm[7] = 1
     expect(walk(compound(algorithm, user(2)))).toEqual(['compression', '8:02'])
@@ -102,7 +102,7 @@ describe('MessageCursor', () => {
     expect(walk(compress(new Uint8Array(0)))).toEqual(['empty'])
   })
 
-  it('starts afresh after a reset, wherever the previous packet was abandoned', () => {
+  it('starts afresh after a reset, no matter how much of the previous packet it has read', () => {
     const cursor = new MessageCursor()
     const nested = compound(compound(user(1), user(2)), user(3))
     cursor.reset(nested, 0, nested.length)

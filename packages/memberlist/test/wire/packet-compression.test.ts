@@ -46,7 +46,7 @@ describe('the lower bound for the compressed size', () => {
     }
   })
 
-  it('rules out compressing a ping, even if its two names are similar', () => {
+  it('shows that compression cannot shrink a ping, even if the sender and the target have similar names', () => {
     for (const [node, source] of [
       ['bellatrix-', 'orion-7'],
       ['member-0932', 'member-0931'],

@@ -114,7 +114,7 @@ describe('a packet', () => {
     expect(clear.length + 29 + 6).toBe(packet.length)
   })
 
-  it('with a single message has no compound header', () => {
+  it('has no compound header if it holds a single message', () => {
     expect(hex(build(security(), [user(1, 2)]))).toBe('080102')
     expect(hex(build(security(), [user(1), user(2)]))).toBe('07020002000208010802')
   })
@@ -253,7 +253,7 @@ describe('the packet size limit', () => {
     expect(builder.finish(false)[1]).toBe(127)
   })
 
-  it("keeps a message out of a compound message if it is too long for the compound's length field", () => {
+  it('keeps a message out of a compound message when its size does not fit into the 16-bit length field', () => {
     const builder = new PacketBuilder(security())
     builder.begin(200_000)
     expect(builder.add(new Uint8Array(65_536))).toBe(true)

@@ -12,7 +12,7 @@ function reading(...bytes: readonly number[]): Reader {
 
 describe('a msgpack integer', () => {
   it.each([0, 1, 127, 128, 255, 256, 65_535, 65_536, 2 ** 32, Number.MAX_SAFE_INTEGER])(
-    'of %d is read from every encoding that can hold it',
+    'with the value %d is read correctly from every encoding that can hold it',
     (value) => {
       const reader = new Reader()
       for (const form of integerForms(value)) {
@@ -24,7 +24,7 @@ describe('a msgpack integer', () => {
     },
   )
 
-  it("above the field's maximum is rejected, even where rounding could hide that", () => {
+  it("is rejected if it exceeds the field's maximum, even if floating-point rounding could hide the excess", () => {
     for (const over of [2n ** 53n, 2n ** 63n, 2n ** 64n - 1n]) {
       const reader = reading(0xcf, ...bigEndian(over, 8))
       reader.readUnsigned(Number.MAX_SAFE_INTEGER)
@@ -153,7 +153,7 @@ describe('a field name in a msgpack struct', () => {
     expect(reader.failure).toBe('malformed')
   })
 
-  it('must have 1 to 31 characters to be declared in Fields', () => {
+  it('must be 1 to 31 characters long, or the Fields constructor throws', () => {
     expect(() => new Fields('')).toThrow(RangeError)
     expect(() => new Fields('N'.repeat(32))).toThrow(RangeError)
   })

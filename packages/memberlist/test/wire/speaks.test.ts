@@ -5,7 +5,7 @@ import { joinMeta, splitMeta, takesFailureAsProof } from '../../src/wire/speaks.
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'hex')
 
-describe('the record of supported protocols at the end of the metadata', () => {
+describe('the list of supported protocols that a member appends to its metadata', () => {
   it('contains flags, link versions, the link port, its length and a marker', () => {
     expect(hex(joinMeta(bytes('61'), { map: true, links: undefined }))).toBe(
       '61020000' + '0004f5686c',
@@ -14,13 +14,13 @@ describe('the record of supported protocols at the end of the metadata', () => {
     expect(hex(joinMeta(bytes('61'), { map: false, links }))).toBe('61051222f2' + '04f5686c')
   })
 
-  it("says how the member uses its lease store, and includes the store's tag only if there is room", () => {
+  it('says how the member uses its lease store, and includes the tag that identifies the store only if there is room', () => {
     const links = { port: 8946, lowest: 1, highest: 2, storeUse: 3, storeTag: 0xabcd }
     expect(hex(joinMeta(bytes('61'), { map: false, links }, 11))).toBe('61abcd3c1222f206f5686c')
     expect(hex(joinMeta(bytes('61'), { map: false, links }, 10))).toBe('61341222f204f5686c')
   })
 
-  it('distinguishes toolkit members before 0.5 from all other members', () => {
+  it('shows whether a member runs a toolkit version before 0.5', () => {
     const links = { port: 8946, lowest: 1, highest: 2, isStuck: false }
     expect(takesFailureAsProof(bytes('61021222f2' + '04f5686c'))).toBe(true)
     expect(takesFailureAsProof(joinMeta(bytes('61'), { map: true, links }))).toBe(false)

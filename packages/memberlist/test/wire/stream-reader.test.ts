@@ -220,7 +220,7 @@ describe('a stream is rejected', () => {
     expect([failure, errReply, message]).toEqual([reason, reply, undefined])
   })
 
-  it('for the same reasons when it is a reply as when it is a request, but without sending an error back', () => {
+  it('if it is a reply that cannot be decrypted, and no error is sent back', () => {
     const bytes = seal(ackMessage(), securityOf({ keyring: new Keyring([keyOf(200)]) }), 'reply')
     const { failure, errReply } = read(bytes, keyed, 'reply')
     expect([failure, errReply]).toEqual(['undecryptable', undefined])
@@ -242,7 +242,7 @@ describe('a stream reader', () => {
     expect([sealed[0], read(sealed, security).message?.type]).toEqual([10, 0])
   })
 
-  it('assumes our label if a proxy in front of it removes labels', () => {
+  it('uses the configured label for decryption when a proxy has removed the label from the stream', () => {
     const security = securityOf({
       label: bytesOf('ab'),
       keyring: oneKey(),

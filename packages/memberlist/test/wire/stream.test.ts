@@ -103,7 +103,7 @@ function payloadLength(message: Uint8Array): number {
 
 describe('a stream', () => {
   it.each(messages)(
-    'carries a %s %s with all security settings, however it is split into chunks',
+    'carries a %s %s intact under any security settings, no matter how it is split into chunks',
     { tags: 'slow' },
     (_, role, message) => {
       fc.assert(
@@ -186,16 +186,19 @@ describe('a large message, with compression on', () => {
     expect(Buffer.compare(seal(message, security), message)).toBe(0)
   })
 
-  it.each([8_192, 20_000, 100_000])('is sent uncompressed if it is %i random bytes', (length) => {
-    const message = userMessage(noise(length))
-    expect(Buffer.compare(seal(message, security), message)).toBe(0)
-  })
+  it.each([8_192, 20_000, 100_000])(
+    'is sent uncompressed if it consists of %i random bytes',
+    (length) => {
+      const message = userMessage(noise(length))
+      expect(Buffer.compare(seal(message, security), message)).toBe(0)
+    },
+  )
 
   it.each([
     ['words', samples.words(8_192), 0.35],
     ['hexadecimal digits', Buffer.from(noise(4_096).toString('hex')), 0.7],
     ['half words, half random bytes', Buffer.concat([samples.words(9_000), noise(9_000)]), 0.9],
-  ])('is compressed if it is a few kilobytes of %s', (_what, payload, share) => {
+  ])('is compressed if it consists of a few kilobytes of %s', (_what, payload, share) => {
     expect(seal(userMessage(payload), security).length).toBeLessThan(share * payload.length)
   })
 

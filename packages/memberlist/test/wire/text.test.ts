@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { bytesFromText, textFromBytes } from '../../src/wire/text.ts'
 
-describe('a member name that is decoded to text', () => {
+describe('decoding a member name from bytes to text', () => {
   it.each([
     ['a', [0x61]],
     ['é漢😀', [0xc3, 0xa9, 0xe6, 0xbc, 0xa2, 0xf0, 0x9f, 0x98, 0x80]],
@@ -12,11 +12,11 @@ describe('a member name that is decoded to text', () => {
     ['\udcc0\udc80', [0xc0, 0x80]],
     ['\udced\udca0\udc80', [0xed, 0xa0, 0x80]],
     ['\udcf4\udc90\udc80\udc80', [0xf4, 0x90, 0x80, 0x80]],
-  ])('is %j for the corresponding bytes', (text, bytes) => {
+  ])("gives %j for that name's bytes", (text, bytes) => {
     expect(textFromBytes(Uint8Array.from(bytes))).toBe(text)
   })
 
-  it('converts back to the same bytes, for any bytes', () => {
+  it('can be reversed without loss, for any bytes', () => {
     const bytes = fc.uint8Array({ maxLength: 300 })
     fc.assert(
       fc.property(bytes, (name) => {

@@ -97,9 +97,13 @@ const broken: Partial<Record<CheckerName, () => string[]>> = {
 }
 
 describe("the simulator's checkers", () => {
-  it.each(checkerNames)('report only %s when its invariant is broken', { tags: 'slow' }, (name) => {
-    expect(broken[name]?.()).toEqual([name])
-  })
+  it.each(checkerNames)(
+    "report a violation from %s, and from no other checker, when that checker's invariant is broken",
+    { tags: 'slow' },
+    (name) => {
+      expect(broken[name]?.()).toEqual([name])
+    },
+  )
 
   it('report no violation for a correct run', () => {
     const steps = [
@@ -112,7 +116,7 @@ describe("the simulator's checkers", () => {
   })
 })
 
-it('the checkers copy no more member tables in a long quiet run than in a short one', () => {
+it('the checkers copy member tables equally often in a long and in a short simulation without faults', () => {
   const members = vi.spyOn(Engine.prototype, 'members')
   onTestFinished(() => members.mockRestore())
   const copiesIn = (livenessMs: number) => {

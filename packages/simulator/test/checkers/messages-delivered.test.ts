@@ -28,12 +28,12 @@ function missedAt(
 }
 
 describe('the checker for user messages', () => {
-  it('reports a running member that lacks a message which another member received', () => {
+  it('reports a running member that missed a message which another member received', () => {
     expect(missedAt({ a: true, b: false, c: true })).toEqual(['b'])
     expect(missedAt({ a: false, b: false, c: false })).toEqual([])
   })
 
-  it('does not report a stranded member that no other member can know about', () => {
+  it('does not report a member that never managed to join, since no other member can know about it', () => {
     expect(missedAt({ a: true, b: false, c: true }, { stranded: 'b' })).toEqual([])
   })
 })

@@ -62,7 +62,9 @@ describe('the checker for topic delivery passes a correct simulation, but report
     })
   })
 
-  it('subscribers are not notified of messages that the log has dropped', { tags: 'slow' }, () => {
+  it("subscribers are not notified that messages were dropped from the publisher's log", {
+    tags: 'slow',
+  }, () => {
     const { gap } = TopicMember.prototype
     expectRed([cutOff(1_000, 49_000)], /missed message \d+/, () => {
       vi.spyOn(TopicMember.prototype, 'gap').mockImplementation(function (
@@ -88,7 +90,7 @@ describe('the checker for topic delivery passes a correct simulation, but report
     })
   })
 
-  it('the links are not told which members are present', { tags: 'slow' }, () => {
+  it('the link layer is not told which members are present', { tags: 'slow' }, () => {
     expectRed([], /does not get the messages/, () => {
       vi.spyOn(Links.prototype, 'present').mockReturnValue()
     })

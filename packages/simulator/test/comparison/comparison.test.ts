@@ -97,11 +97,14 @@ describe('A comparison of settings', () => {
     ['healthyFailed', [100, 100, 100, 100, 150], '110 ±27.8'],
     ['healthyFailed', [0, 0, 0, 0, 50], '10 (0 … 37.8)'],
     ['spreadMissed', [1, 1, 1, 1, 0.5], '90 % (62.2 % … 100 %)'],
-  ])('shows the full confidence interval of %s for %j', (figure, values, cell) => {
-    const runs = values.map((value) => run({ [figure]: value }))
-    const one = [outcomeOf({ label: 'x', scenario: crash }, runs)]
-    expect(comparisonTable(one, objectivesOf(one)).rows[0][1]).toBe(cell)
-  })
+  ])(
+    'shows the full confidence interval when the figure %s has the values %j',
+    (figure, values, cell) => {
+      const runs = values.map((value) => run({ [figure]: value }))
+      const one = [outcomeOf({ label: 'x', scenario: crash }, runs)]
+      expect(comparisonTable(one, objectivesOf(one)).rows[0][1]).toBe(cell)
+    },
+  )
 
   test('has three plots, one for each pair of objectives', () => {
     const titles = tradeOffCharts(outcomes, objectives).map(({ title }) => title)

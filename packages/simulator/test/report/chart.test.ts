@@ -9,11 +9,11 @@ describe("A chart's scale", () => {
     [0, 0.3, [0, 0.05, 0.1, 0.15, 0.2, 0.25, 0.3]],
     [-43, 0, [-50, -40, -30, -20, -10, 0]],
     [5, 5, [5, 6]],
-  ])('from %d to %d has even ticks', (from, to, ticks) => {
+  ])('has evenly spaced ticks for values from %d to %d', (from, to, ticks) => {
     expect(linearScale([from, to], [0, 100]).ticks).toEqual(ticks)
   })
 
-  test('that is logarithmic has ticks at powers of ten, evenly spaced', () => {
+  test('has evenly spaced ticks at powers of ten if it is logarithmic', () => {
     const scale = logScale([1, 1_000], [0, 300])
     expect(scale.ticks).toEqual([1, 10, 100, 1_000])
     expect([1, 10, 100, 1_000].map((value) => Math.round(scale.at(value)))).toEqual([

@@ -18,7 +18,7 @@ describe('valueText', () => {
     [12_345, 'count', '12,345'],
     [2.5, 'per-second', '2.50 /s'],
     [Number.POSITIVE_INFINITY, 'ms', '∞'],
-  ] as const)('formats %d in %s as %s', (value, unit, text) => {
+  ] as const)('formats the value %d with the unit "%s" as "%s"', (value, unit, text) => {
     expect(valueText(value, unit)).toBe(text)
   })
 })
@@ -32,7 +32,7 @@ describe('The results of a simulation', () => {
     return summarize(simulate(scenario, 3), scenario)
   }
 
-  test('include the times until the first member and all members detected a crash', {
+  test('include how long it took the first member, and then all members, to detect a crash', {
     tags: 'slow',
   }, () => {
     const { figures, firstDetectionsMs } = figuresOf('crash', 8)
@@ -45,7 +45,7 @@ describe('The results of a simulation', () => {
     expect(figures.convergenceMs).toBeUndefined()
   })
 
-  test('include the times until a broadcast reached half, 99 % and all of the members', {
+  test('include how long a broadcast took to reach half, 99 % and all of the members', {
     tags: 'slow',
   }, () => {
     const { figures, spreadCurveMs } = figuresOf('spread', 8)
@@ -70,7 +70,7 @@ describe('The results of a simulation', () => {
     ])
   })
 
-  test('have a confidence interval only over several runs, and it never goes below zero', () => {
+  test('have a confidence interval only if there are several runs, and the interval never extends below zero', () => {
     const one = figuresOf('steady', 4)
     const runs = [0, 0, 9].map((viewChanges) => ({ ...one, figures: { viewChanges } }))
     expect(resultsOf(runs).map(resultCells)).toEqual([

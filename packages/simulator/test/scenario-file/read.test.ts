@@ -37,7 +37,7 @@ describe('A scenario file', () => {
     }
   })
 
-  test('can extend a built-in scenario, and overrides take precedence', () => {
+  test("can extend a built-in scenario, and the caller's overrides take precedence over both", () => {
     const settings = { suspicionMultiplier: 5 }
     const file = { scenario: 'crash-many', nodes: 200, settings, rules: 'go' }
     const many = scenarioFrom(file, 'a')
@@ -51,7 +51,7 @@ describe('A scenario file', () => {
     expect(scenarioFrom({ settings }, 'a')).toMatchObject({ name: 'crash', nodes: 100, settings })
   })
 
-  test('accepts overrides even if it defines its own scenario', () => {
+  test("accepts the caller's overrides even if it does not extend a built-in scenario", () => {
     const over = { nodes: 30, profile: 'wan', settings: { gossipNodes: 4 }, forMs: 9_000 } as const
     const file = { ...least, settings: { gossipNodes: 2, indirectChecks: 1 } }
     expect(scenarioFrom(file, 'a', over)).toMatchObject({
@@ -151,13 +151,13 @@ describe('A scenario file', () => {
     expect(refuse).toThrow(`a.json: ${sentence}`)
   })
 
-  test("that is not JSON is refused with the parser's message", () => {
+  test("is refused with the parser's message if it is not JSON", () => {
     expect(() => readScenario('{"name": }', 'a.json')).toThrow(/^a\.json is not JSON: /)
   })
 })
 
 describe('The JSON schema of scenario files', () => {
-  test('in the package matches the one that the reader uses', () => {
+  test('is the same in the published package as in the code that reads the files', () => {
     const path = new URL('../../scenario.schema.json', import.meta.url)
     expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual(JSON.parse(JSON.stringify(jsonSchema())))
   })

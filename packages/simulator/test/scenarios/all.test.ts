@@ -17,15 +17,21 @@ describe('The built-in scenarios', () => {
     for (const { answers } of namedScenarios) expect(answers).toMatch(/\?$/)
   })
 
-  test.each(namedScenarios)('$name is a valid scenario at 2 and at 500 members', ({ build }) => {
-    for (const nodes of [2, 500]) {
-      const scenario = build({ nodes, profile: 'lan', settings: {} })
-      expect(readScenario(scenarioText(scenario), 'text')).toEqual(scenario)
-    }
-  })
+  test.each(namedScenarios)(
+    'include $name, which is valid with 2 and with 500 members',
+    ({ build }) => {
+      for (const nodes of [2, 500]) {
+        const scenario = build({ nodes, profile: 'lan', settings: {} })
+        expect(readScenario(scenarioText(scenario), 'text')).toEqual(scenario)
+      }
+    },
+  )
 
-  test.each(namedScenarios)('$name passes all checkers with 8 members', ({ build }) => {
-    const scenario = build({ nodes: 8, profile: 'local', settings: {}, forMs: 30_000 })
-    expect(simulate(scenario, 1).violations).toEqual([])
-  })
+  test.each(namedScenarios)(
+    'include $name, which passes all checkers with 8 members',
+    ({ build }) => {
+      const scenario = build({ nodes: 8, profile: 'local', settings: {}, forMs: 30_000 })
+      expect(simulate(scenario, 1).violations).toEqual([])
+    },
+  )
 })

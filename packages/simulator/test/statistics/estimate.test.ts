@@ -27,7 +27,7 @@ describe('The probability distributions agree with published tables', () => {
     [30, 0.995, 2.75],
     [120, 0.975, 1.9799],
   ])(
-    "Student's t with %d degrees of freedom has, for the probability %d, the quantile %d",
+    "the quantile of Student's t with %d degrees of freedom at the probability %d is %d",
     (freedom, p, expected) => {
       expect(Math.abs(studentTQuantile(p, freedom) - expected)).toBeLessThan(6e-5 * expected)
     },
@@ -48,7 +48,7 @@ describe('The probability distributions agree with published tables', () => {
     [10, 10, 0.3, 1],
     [-1, 10, 0.3, 0],
   ])(
-    'the probability of at most %d successes in %d trials, each with the chance %d, is %d',
+    'the probability of at most %d successes in %d trials with a success rate of %d is %d',
     (hits, of, p, expected) => {
       expect(binomial(hits, of, p)).toBeCloseTo(expected, 6)
     },
@@ -122,9 +122,12 @@ describe('The estimate of a percentile', () => {
     [10, 2, 9],
     [20, 6, 15],
     [100, 40, 61],
-  ])('puts the median of %d values between ranks %d and %d', (count, low, high) => {
-    expect(percentileEstimate(upTo(count), 0.5)).toMatchObject({ low, high })
-  })
+  ])(
+    'gives the median of %d values a confidence interval from rank %d to rank %d',
+    (count, low, high) => {
+      expect(percentileEstimate(upTo(count), 0.5)).toMatchObject({ low, high })
+    },
+  )
 
   test('has no upper bound if the sample is too small', () => {
     // 0.99 ** 368 is the first power that is at most 0.025.

@@ -37,7 +37,7 @@ describe('the virtual network', () => {
     expect(lost(network({ loss: 0.2 }))).toBeCloseTo(0.2, 1)
   })
 
-  it('loses packets in bursts, in proportion to the time that the loss model spends in its lossy state', () => {
+  it('loses packets in bursts when burst loss is configured, and the loss rate matches the share of time that the bursts last', () => {
     const burst = { meanGoodMs: 900, meanBadMs: 100, loss: 1 }
     const world = network({ burst })
     let count = 0
@@ -61,7 +61,7 @@ describe('the virtual network', () => {
     ['of a link', lossyLink(of(0), of(3), 1), ['0>3']],
     ['into a member', lossyMembers(of(0), 'in', 1, undefined), ['1>0', '2>0', '3>0']],
     ['out of a member', lossyMembers(of(0), 'out', 1, undefined), ['0>1', '0>2', '0>3']],
-  ])('cuts exactly the expected paths for a fault that is %s', (_name, fault, cut) => {
+  ])('cuts exactly the expected paths between members for the fault "%s"', (_name, fault, cut) => {
     const world = network()
     world.faults.add(fault)
     const found: string[] = []
@@ -82,7 +82,7 @@ describe('the virtual network', () => {
     expect(fates).toEqual(['cut', 'cut', undefined, undefined, 'cut'])
   })
 
-  it('delays packets according to the configured distribution, and delays them further if they are reordered or a member is slow', () => {
+  it('delays packets according to the configured distribution, and adds more delay for reordered packets and slow members', () => {
     expect(network({ delayMs: [5, 5] }).delayMs(0, 1)).toBe(5)
     const held = network({ delayMs: [5, 5], reordering: 1, reorderingMs: 100 })
     expect(held.delayMs(0, 1)).toBeGreaterThan(5)

@@ -39,7 +39,7 @@ describe('A member whose process is paused', () => {
 })
 
 describe('A member whose traffic is blocked', () => {
-  it('sends nothing and starts no probe, gossip or push/pull round, although its timeouts still fire, and resumes sending afterwards', () => {
+  it('sends nothing and starts no probe, gossip or push/pull round until it is unblocked, but its timeouts still fire', () => {
     const { violations, timers, sent, after } = whileStuck('traffic')
     expect(violations).toEqual([])
     expect(sent).toEqual([])

@@ -27,7 +27,7 @@ describe('members in three zones', () => {
   it.each([
     ['was cut off', { at: 0, do: 'partition', who: firstZone, kind: 'whole' }],
     ['has crashed', { at: 0, do: 'crash', who: firstZone, downMs: 9_000 }],
-  ])('agree again after one zone %s', (_, fault) => {
+  ])('agree on the membership again after one zone %s', (_, fault) => {
     const { violations, measures } = simulate(smallScenario([fault], { nodes, zones: 3 }), 1)
     expect(violations).toEqual([])
     expect(measures.viewChanges).toBeGreaterThanOrEqual(2 * 10 * 20)

@@ -48,7 +48,7 @@ describe('cacheable', () => {
   ]
 
   it.each(pairs)(
-    'ends up with the later value in every process when a key is changed to %s and then to %s, and the changes arrive out of order',
+    'keeps the later value in every process when a key changes to %s and then to %s, even if the changes arrive out of order',
     { tags: 'slow' },
     async (first, second) => {
       const { all, overtake } = await start()
@@ -62,7 +62,7 @@ describe('cacheable', () => {
   )
 
   it.each(pairs)(
-    'never lets an earlier change to %s overwrite a later change to %s, even if one of them comes from a hearsay version that sends no timestamps',
+    'never lets the earlier value %s overwrite the later value %s, even if one writer runs a hearsay version that sends no timestamps',
     { tags: 'slow' },
     async (first, second) => {
       for (const old of [0, 1]) {
@@ -96,7 +96,7 @@ describe('cacheable', () => {
     expect(await read(caches)).toEqual([undefined, undefined, undefined])
   })
 
-  it("deletes a key if a change to it arrives so late that the key's timestamp has already been forgotten", {
+  it("deletes a key when a change arrives so late that the cache has forgotten the key's timestamp", {
     tags: 'slow',
   }, async () => {
     const { world, all, run } = await start()
@@ -118,7 +118,7 @@ describe('cacheable', () => {
   })
 })
 
-it('bentocache records a bounded number of namespaces, and still clears all of them after a missed message', {
+it('bentocache tracks only a limited number of namespaces, but still clears the untracked ones after a missed message', {
   tags: 'slow',
 }, async () => {
   const { world, all, run } = await start()

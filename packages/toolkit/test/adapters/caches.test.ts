@@ -69,7 +69,7 @@ describe('bentocache', () => {
     expect(await read(cache, namespace)).toEqual([2, 2])
   })
 
-  describe('with a second-level cache that it has only read from', () => {
+  describe('in a process that has only read from the second-level cache,', () => {
     const key = 'price'
     const topic = 'bentocache.notifications:all'
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-caches-'))
@@ -157,11 +157,14 @@ it.each([
      import { inStep } from './packages/toolkit/src/adapters/cacheable.ts'
      inStep(new Cacheable())`,
   ],
-])('a process whose %s adapter cannot join exits with the reason', async (_name, program) => {
-  const { error, told } = await run(program, { HEARSAY_JOIN: '192.0.2.1' })
-  expect(error).toMatchObject({ code: 1 })
-  expect(told).toContain('192.0.2.1 is not a loopback address, and there is no gossip key')
-})
+])(
+  'a process exits and prints the reason when its %s adapter cannot join the cluster',
+  async (_name, program) => {
+    const { error, told } = await run(program, { HEARSAY_JOIN: '192.0.2.1' })
+    expect(error).toMatchObject({ code: 1 })
+    expect(told).toContain('192.0.2.1 is not a loopback address, and there is no gossip key')
+  },
+)
 
 function run(program: string, environment: Record<string, string>) {
   const flags = ['--import', './scripts/typescript.mjs', '--input-type=module', '--eval', program]
@@ -174,7 +177,7 @@ function run(program: string, environment: Record<string, string>) {
   })
 }
 
-it('bentocache retries its messages for as long as the join fails', async () => {
+it('bentocache keeps retrying its messages while joining the cluster fails', async () => {
   const bus = hearsayBusDriver({ cluster: Promise.reject(new Error('no join')) }).factory({})
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())

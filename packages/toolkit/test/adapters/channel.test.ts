@@ -52,7 +52,7 @@ it('a channel never throws, breaks a link or silently loses a message, whatever 
   )
 })
 
-it('a channel reassembles a message that was sent in parts, as hearsay 0.4 and earlier do', async () => {
+it('a channel reassembles a message that hearsay 0.4 or earlier has sent in parts', async () => {
   const { network, members } = await virtualCluster(2)
   const heard: unknown[] = []
   new Channel(members[1], 'rows').subscribe((message) => heard.push(message))
@@ -65,7 +65,7 @@ it('a channel reassembles a message that was sent in parts, as hearsay 0.4 and e
   expect(heard).toEqual([{ text: 'in two parts' }])
 })
 
-it('a channel keeps Date values when it converts a message like JSON', async () => {
+it('a channel preserves Date values when it has to fall back on a JSON-like conversion of a message', async () => {
   const { network, members } = await virtualCluster(2)
   const heard: unknown[] = []
   new Channel(members[1], 'rows').subscribe((message) => heard.push(message))

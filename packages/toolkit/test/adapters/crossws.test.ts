@@ -47,7 +47,7 @@ async function start() {
   return { client, heard }
 }
 
-it("crossws delivers a client's text and binary messages once to the room on all servers", async () => {
+it("crossws delivers each text or binary message from a client exactly once to the room's clients on all servers", async () => {
   needs('fetch')
   const cluster = await joinCluster({ app: 'ws', thread: false, logger: false, join: [] })
   ends.push(() => cluster.leave())

@@ -29,7 +29,7 @@ it('a topic works as the source of a GraphQL subscription, and unsubscribes when
   expect(await prices.publish(500)).toEqual({ receivers: 0 })
 })
 
-it('HearsayPubSub delivers a publish to the subscribers of every instance', async () => {
+it('HearsayPubSub delivers a published event to the subscribers of every instance', async () => {
   const pubsubs = [new HearsayPubSub(), new HearsayPubSub()]
   const next = pubsubs.map((each) => each.asyncIterableIterator(['PRICE', 'STOCK']).next())
   await pubsubs[0].publish('OTHER', { other: 1 })
@@ -41,7 +41,7 @@ it('HearsayPubSub delivers a publish to the subscribers of every instance', asyn
   ])
 })
 
-it('HearsayEventTarget delivers a GraphQL Yoga publish to the subscribers of every instance', async () => {
+it('HearsayEventTarget delivers an event from GraphQL Yoga to the subscribers of every instance', async () => {
   const open = () =>
     createPubSub<{ price: [shop: string, cents: number] }>({
       eventTarget: new HearsayEventTarget(),
@@ -56,7 +56,7 @@ it('HearsayEventTarget delivers a GraphQL Yoga publish to the subscribers of eve
   ])
 })
 
-it('local GraphQL subscribers get a payload synchronously, and other servers get a snapshot of it', async () => {
+it('GraphQL subscribers get a payload synchronously on the publishing server, and as it was when published on other servers', async () => {
   const [one, other] = [new HearsayPubSub(), new HearsayPubSub()]
   const [target, otherTarget] = [new HearsayEventTarget(), new HearsayEventTarget()]
   const here: string[] = []

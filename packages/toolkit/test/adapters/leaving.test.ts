@@ -15,7 +15,7 @@ const alone = { app: 'leaving', thread: false, logger: false, join: [] } as cons
 const KEY = 'report:2026-01-01T03:00:00.000Z'
 
 describe('node-cron during a shutdown', () => {
-  it('lets leave() wait for a running job, and records the run as done', {
+  it("makes leave() wait for a running job, and records the job's outcome as done", {
     tags: 'slow',
   }, async () => {
     const { network, members, warnings } = await virtualCluster(2)
@@ -44,7 +44,7 @@ describe('node-cron during a shutdown', () => {
     expect(warnings).toEqual([expect.stringContaining('The job "report" is still running')])
   })
 
-  it('runs a scheduled job during delayMs only if no other process claims that run', {
+  it('runs a job that is due during the shutdown delay (`delayMs`) only if no other process claims it', {
     tags: 'slow',
   }, async () => {
     const { network, members } = await virtualCluster(2)
@@ -90,7 +90,7 @@ describe('the Socket.IO adapter', () => {
   it.each([
     ['a client', (servers, server) => servers.connect(server)],
     ['a listener for serverSideEmit', (_, server) => server.on('invalidate', () => undefined)],
-  ])('warns that a new server has missed broadcasts only if that server has %s', async (_, add) => {
+  ])('warns about missed broadcasts on a new server only if that server has %s', async (_, add) => {
     const warnings: string[] = []
     const logger = { info: () => undefined, warn: (text) => warnings.push(text) }
     const cluster = await joinCluster({ ...alone, logger })
@@ -122,7 +122,7 @@ it('mqemitter reports an error for a message that is emitted after leave()', asy
   expect(await emit()).toMatchObject({ code: 'ERR_CLOSED' })
 })
 
-it('a NestJS app leaves the cluster only after the shutdown hook of a global module that was imported earlier', async () => {
+it("a NestJS app stays in the cluster until a global module's shutdown hook has run, even if that module is imported before HearsayModule", async () => {
   const published = []
   class Events {
     cluster
@@ -154,7 +154,7 @@ it.each([
   [[[], { delayMs: '5' }], 'a number of milliseconds'],
   [[[], { delayMs: Number.POSITIVE_INFINITY }], 'finite'],
   [[[], { afterLeave: Promise.resolve() }], 'afterLeave must be a function'],
-])('shutDownOnSignal refuses %j', async (given, text) => {
+])('shutDownOnSignal refuses the arguments %j', async (given, text) => {
   const [cluster] = (await virtualCluster(1)).members
   expect(() => Reflect.apply(cluster.shutDownOnSignal, cluster, given)).toThrow(text)
 })

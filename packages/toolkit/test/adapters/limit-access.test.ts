@@ -43,7 +43,7 @@ it('the `hearsay limit` command finds an express-rate-limit store by its name, e
   })
 })
 
-it('the `hearsay limit` command unblocks a rate-limiter-flexible key only under the given keyPrefix', async () => {
+it('the `hearsay limit` command unblocks a key only in the rate-limiter-flexible limiter that has the given keyPrefix', async () => {
   const { members } = await virtualCluster(3)
   const { ask } = operatorAt(members[2])
   const limiters = ['logins', 'mails'].map(
@@ -102,7 +102,7 @@ it("the `hearsay limit` command identifies Fastify's rate limits by their store 
   expect(await status('/login')).toBe(200)
 })
 
-it("the `hearsay limit` command finds a client of Nest's throttler by its address, on every route and also after a deploy", {
+it("the `hearsay limit` command finds a client's NestJS throttler counts on all routes by the client's address, even after a deploy", {
   tags: 'slow',
 }, async () => {
   class Base {

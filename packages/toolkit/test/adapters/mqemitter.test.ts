@@ -54,7 +54,7 @@ describe("hearsayEmitter in mqemitter's own test suite", () => {
   })
 })
 
-it("an MQTT client's message reaches the clients of all brokers once, as bytes", async () => {
+it("an MQTT client's message reaches the clients of all brokers exactly once, with its payload as bytes", async () => {
   const start = async (member: string) => {
     vi.stubEnv('HEARSAY_NAME', member)
     const broker = await Aedes.createBroker({ mq: hearsayEmitter() })

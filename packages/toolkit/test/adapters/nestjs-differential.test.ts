@@ -72,7 +72,7 @@ it("the throttler storage behaves like Nest's built-in storage while replicas ar
   expect(blocked).toBeGreaterThan(5)
 }, 300_000)
 
-it('the NestJS throttler keeps a blocked client blocked while its hit count moves between processes under load', async () => {
+it('the NestJS throttler keeps a client blocked during a rolling deploy under load, while its hit count moves between processes', async () => {
   await using network = createTestNetwork({ latencyMs: 5 })
   const [stays, ...others] = await replicas(network, 3)
   const keys = Array.from({ length: 20 }, (_, index) => `key ${index}`)
@@ -97,7 +97,7 @@ it('the NestJS throttler keeps a blocked client blocked while its hit count move
   expect(allowed).toBe(40)
 })
 
-it('the NestJS throttler lets each process allow its share of the limit while the process that counts a key does not answer', async () => {
+it("the NestJS throttler falls back to a per-process share of the limit when the process that counts a key's hits does not answer", async () => {
   await using network = createTestNetwork()
   const [a, b] = await replicas(network, 2)
   const keys = Array.from({ length: 20 }, (_, index) => `key ${index}`)

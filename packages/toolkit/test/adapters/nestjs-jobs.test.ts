@@ -48,7 +48,7 @@ describe('a scheduled NestJS job', () => {
     expect(await runsOf((onTick, add) => Promise.all([add(), onTick(), onTick()]))).toBe(1)
   })
 
-  it('runs in every process that calls it manually, even one that skipped a scheduled run long before', async () => {
+  it('runs in every process that calls it manually, even if that process skipped a scheduled execution an hour earlier', async () => {
     const skipped = new Date(Date.now() - 3_600_000)
     expect(await runsOf((onTick, add) => Promise.all([add(skipped), onTick()]))).toBe(2)
   })
@@ -82,7 +82,7 @@ describe('the name of a NestJS job', () => {
     return [...byInstance.values()].flatMap((names) => [...names.values()])
   }
 
-  it("consists of the instance's class name and the method name, and a method that a subclass overrides is not a job", async () => {
+  it("consists of the instance's class name and the method name, and is not registered for a subclass that overrides the method", async () => {
     const Reports = await declare('Reports')
     class Daily extends Reports {}
     class Manual extends Reports {
@@ -117,7 +117,7 @@ describe('the name of a NestJS job', () => {
   })
 
   it.each(['t', 'Xe', '_a1', 'Reports$1', ''])(
-    'causes a warning for the generated class name "%s", unless a name is given',
+    'causes a warning when it comes from the generated class name "%s", unless the job has an explicit name',
     async (name) => {
       namesOf(new (await declare(name))())
       expect(warnings).toEqual([expect.stringContaining('@OncePerCluster({ name })')])

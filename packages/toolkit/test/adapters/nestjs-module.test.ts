@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { HearsayModule } from '../../src/adapters/nestjs/module.ts'
 
-it('the NestJS module takes a factory and options that are instances of classes', async () => {
+it('the NestJS module accepts class instances as its options factory and as its options', async () => {
   class Options {
     join = []
     thread = false

@@ -40,7 +40,7 @@ it('a process with the throttler leaves without a warning if its peer has no thr
   expect(warnings).toEqual([])
 })
 
-it('the NestJS throttler resends its hit counts if their handover gets no reply, without counting any hit twice', async () => {
+it('the NestJS throttler resends its hit counts when it gets no reply to a handover, and no hit is counted twice', async () => {
   const { network, members, hits } = await start(2, 1)
   await hits[0]()
   const hitLater = await throttlerAt(members[1])
@@ -54,7 +54,7 @@ it('the NestJS throttler resends its hit counts if their handover gets no reply,
   expect(await hitLater()).toEqual([2])
 })
 
-it("the NestJS throttler's long lists of hits count towards the memory budget, are handed over to other processes, and expire", {
+it('the NestJS throttler counts long lists of hits towards the memory budget, hands them over when its process leaves, and frees them when they expire', {
   tags: 'slow',
 }, async () => {
   const { network, members, hits } = await start(2)

@@ -70,7 +70,7 @@ it.each([
   },
 )
 
-it('the shared log of revalidated Next.js tags drops the records of exited processes, and then revalidates all tags', {
+it('Next.js processes revalidate all tags when the shared tag log drops the records of exited processes to stay bounded', {
   tags: 'slow',
 }, async () => {
   const { world, all, join } = await start(1)
@@ -84,7 +84,7 @@ it('the shared log of revalidated Next.js tags drops the records of exited proce
   expect((await join()).applied).toContain(EVERYTHING)
 })
 
-it('a Next.js process revalidates all tags when another process deletes its record from the shared tag log', async () => {
+it("a Next.js process revalidates all tags when another process's record is deleted from the shared tag log", async () => {
   const { world, all } = await start(2)
   const [one, other] = all
   await one.revalidate(['price'])

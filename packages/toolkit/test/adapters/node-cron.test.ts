@@ -4,7 +4,7 @@ import { coordinator, createCoordinator } from '../../src/adapters/node-cron.ts'
 import { joinCluster } from '../../src/index.ts'
 import { virtualCluster } from './virtual.ts'
 
-it('with noOverlap, no replica starts a job while another still runs it', {
+it("with node-cron's noOverlap option, no replica starts a job while another replica is still running it", {
   tags: 'slow',
 }, async () => {
   const { network, members } = await virtualCluster(3)
@@ -31,7 +31,7 @@ it('with noOverlap, no replica starts a job while another still runs it', {
   expect(await starting(key(3), replicas.slice(0, 2))).toHaveLength(1)
 })
 
-it('each run of a node-cron job happens once, however many tasks schedule it', {
+it('a node-cron job runs only once per scheduled time, even if several tasks schedule it', {
   tags: 'slow',
 }, async () => {
   const cluster = await joinCluster({ app: 'jobs', thread: false, logger: false, join: [] })
@@ -58,7 +58,7 @@ it('each run of a node-cron job happens once, however many tasks schedule it', {
   expect(skipped.every((each) => each.endsWith('not-elected'))).toBe(true)
 })
 
-it('the node-cron coordinator records the outcomes of many overlapping runs of a task, and adds only one listener to the task', async () => {
+it('the node-cron coordinator records every outcome when many executions of a task overlap, and adds only one listener to the task', async () => {
   const {
     members: [cluster],
   } = await virtualCluster(1)

@@ -56,7 +56,7 @@ describe('OpenTelemetry topic templates', () => {
 
 describe('enabling tracing does not change behaviour', () => {
   it.each([false, true])(
-    'a lazy query (a thenable) is executed if a request handler returns it, but not if a topic listener does (traced: %s)',
+    'a lazy query (a thenable) runs when a request handler returns it, but not when a topic listener returns it (traced: %s)',
     async (isTraced) => {
       await using network = createTestNetwork()
       const cluster = await network.join()
@@ -111,7 +111,7 @@ describe('enabling tracing does not change behaviour', () => {
   })
 })
 
-it('no OpenTelemetry counter decreases when the things that it counted are removed', {
+it('OpenTelemetry counters never decrease, even when the things that they counted are removed', {
   tags: 'slow',
 }, async () => {
   await using network = createTestNetwork()

@@ -62,7 +62,7 @@ describe('express-rate-limit', () => {
     )
   })
 
-  it('does not count skipped requests, and resets a client', async () => {
+  it("does not count skipped requests, and can reset a client's count", async () => {
     const store = new ExpressStore('api')
     const get = await expressServer({ max: 2, store, skipFailedRequests: true })
     for (let index = 0; index < 5; index++) expect((await get('/missing')).status).toBe(404)
@@ -143,7 +143,7 @@ describe('rate-limiter-flexible', () => {
     expect(await stranger.get('ann')).toBe(null)
   })
 
-  it('sets, rewards and deletes points', async () => {
+  it("supports set(), reward() and delete() on a key's points", async () => {
     const limiter = make('logins', 10)
     await limiter.set('ann', 7, 0)
     expect(await limiter.get('ann')).toMatchObject({ consumedPoints: 7, msBeforeNext: -1 })
@@ -152,7 +152,7 @@ describe('rate-limiter-flexible', () => {
   })
 })
 
-it('the limiter adapters accept a numeric key, and points as a string or bigint, as Redis does', async () => {
+it('the limiter adapters accept a number as the key and a string or bigint as the points, as Redis does', async () => {
   const store = new ExpressStore('by id')
   await store.increment('42')
   expect((await store.increment(42 as never)).totalHits).toBe(2)
@@ -169,7 +169,7 @@ it('rate-limiter-flexible refuses a request that consumes a huge number of point
   }
 })
 
-it('rate-limiter-flexible takes options that are getters of a class', async () => {
+it('rate-limiter-flexible accepts options that a class defines as getters', async () => {
   class Plan {
     duration = 60
     get points() {

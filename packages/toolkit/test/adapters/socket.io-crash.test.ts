@@ -4,7 +4,7 @@ import { createAdapter } from '../../src/adapters/socket.io.ts'
 import { deploy } from '../leases/support.ts'
 
 it.each([2, 3])(
-  'in a cluster of %i Socket.IO servers, fetchSockets() stops waiting for a crashed server within a second',
+  'in a cluster of %i Socket.IO servers, fetchSockets() waits at most a second for a server that has crashed',
   { tags: 'slow' },
   async (size) => {
     const { world, all } = await deploy(size)

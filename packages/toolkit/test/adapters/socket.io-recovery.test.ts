@@ -8,7 +8,7 @@ const newShare = () => nodeParts({ now: () => 0 }).memory.shares.adapters
 const state = { sid: 'sid', pid: 'pid', rooms: ['sid'], data: {} }
 const everyone = { rooms: new Set<string>() }
 
-it('a recovering client gets each broadcast once, in whatever order two servers received them', () => {
+it('a client that recovers its session on another server gets each broadcast once, even if the two servers received the broadcasts in different orders', () => {
   const senders = [...'xxxxyyyyzzzz']
   const order = fc.shuffledSubarray(senders, { minLength: 12 }).map((all) => {
     const counts: Record<string, number> = { x: 0, y: 0, z: 0 }
@@ -61,7 +61,7 @@ it.each<[string, (recovery: Recovery, clock: { now: number }) => unknown]>([
   expect(recovery.restore('pid', offset)).toBeUndefined()
 })
 
-it('a Socket.IO client that was excluded from the latest broadcasts recovers its session on a server that started later, unless it missed an earlier broadcast', () => {
+it('a Socket.IO client can recover its session on a new server if it was excluded from the broadcasts that the server lacks, but not if it missed one', () => {
   let now = 1_000_000
   const old = new Recovery('a', 120_000, () => now, newShare())
   const room = { rooms: new Set(['room']) }

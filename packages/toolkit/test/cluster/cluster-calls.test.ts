@@ -64,7 +64,7 @@ describe('a cluster', () => {
     await expect(one.ask('one', 'h', 1, { signal })).rejects.toThrow('the signal of an AbortCont')
   })
 
-  it('rejects ready() with ERR_CLOSED on leaving, even with an infinite timeout', async () => {
+  it('rejects ready() with ERR_CLOSED when the process leaves, even if the call has an infinite timeout', async () => {
     const one = await join({ name: 'one' })
     const closed = { code: 'ERR_CLOSED' }
     const waiting = expect(one.ready({ members: 2, timeoutMs: Infinity })).rejects
@@ -84,7 +84,7 @@ describe('a cluster', () => {
     expect(runs).toBe(1)
   })
 
-  it('explains invalid request targets, names, keys, listeners and events', async () => {
+  it('throws a descriptive error for an invalid request target, name, key, listener or event', async () => {
     const one = await join({ name: 'one' })
     const two = await join({ name: 'two' })
     await two.leave()
@@ -146,7 +146,7 @@ describe('a cluster', () => {
     expect(got).toEqual([1])
   })
 
-  it('finishes handling running requests before it leaves', async () => {
+  it('waits for running request handlers to finish before it leaves', async () => {
     const one = await join({ name: 'one' })
     const two = await join({ name: 'two' })
     const leaving = new Promise<void>((resolve) => {
@@ -170,7 +170,7 @@ describe('a cluster', () => {
     await expect(failure).rejects.toThrow('"fails" at two failed: long long')
   })
 
-  it('keeps a handler that was registered again when the earlier registration of the same function is stopped', async () => {
+  it('keeps a handler active when the same function is registered twice and the first registration is stopped', async () => {
     const one = await join({ name: 'one' })
     const answer = (): string => 'here'
     const stop = one.handle('h', answer)
@@ -207,7 +207,7 @@ describe('a cluster', () => {
     expect(machine.listeners.size).toBe(0)
   })
 
-  it('reports a name conflict in health() if it meets its peers only after starting', async () => {
+  it('reports a name conflict in health() when the process meets its peers only after startup', async () => {
     const first = await deployment.join({ name: 'one' })
     await join({ name: 'other' })
     const heal = deployment.drop((from, to) => [from, to].includes(deployment.processes[2]))
@@ -224,7 +224,7 @@ describe('a cluster', () => {
     expect(codes()).toEqual([])
   })
 
-  it('is joined quickly even if a crashed member is still listed and refuses connections', async () => {
+  it('lets a new process join quickly even if a crashed member is still listed and refuses connections', async () => {
     await (await join({ name: 'one' })).map('m').set('k', 1)
     const crashed = await deployment.join()
     crashed.crash()
@@ -244,7 +244,7 @@ describe('a cluster', () => {
     expect(await one.ask({ owner: 'document' }, 'greet', 'hi')).toBe('HI one')
   })
 
-  it("moves a singleton away from a paused process, which finds the singleton's signal aborted when it resumes", async () => {
+  it("moves a singleton away from a paused process, and that process sees the singleton's signal aborted as soon as it resumes", async () => {
     const runs = []
     for (const process of [await deployment.join(), await deployment.join()]) {
       process.cluster.singleton('job', ({ signal }) => {

@@ -129,7 +129,7 @@ const endings = {
 } as const
 
 // These tests mostly wait for peers to notice an exit, so they run concurrently.
-describe.concurrent('a process that stops', () => {
+describe.concurrent('a process that stalls, exits or crashes', () => {
   it('is not assigned any keys while its main thread is blocked, or after it has received SIGTERM', async ({
     machine,
     skip,
@@ -223,7 +223,7 @@ describe.concurrent('a process that stops', () => {
   )
 
   it.for(keys)(
-    'delivers its last message to a blocked peer, even if that peer then writes to the link first: %s',
+    'delivers its last message to a peer whose event loop is blocked, even if that peer writes to the connection before reading (%s)',
     async ([, key], { machine }) => {
       const shop = machine.checkout('shop')
       const [stays, exits] = [machine.start(shop, key), machine.start(shop, key)]
@@ -249,7 +249,7 @@ describe.concurrent('a process that stops', () => {
   )
 
   it.for(keys)(
-    'is reported with a `leave` event for every kind of orderly exit, and with `fail` and a message gap only for a crash: %s',
+    'causes a `leave` event after any orderly exit, and causes a `fail` event and a message gap only after a crash (%s)',
     // A goodbye has a time limit, which could be missed if eighteen processes ended at once.
     { concurrent: false },
     async ([, key], { machine }) => {

@@ -13,7 +13,7 @@ const forever = () => new Promise(() => undefined)
 const hold = (cluster, name) => void cluster.lock(name, forever).catch(() => undefined)
 const inspectorOf = (cluster) => internalsOf(cluster).node.use(Inspector)
 
-describe.each(['the peers', 'a coordinator'])('overview(), with leases on %s,', (store) => {
+describe.each(['the peers', 'a coordinator'])('with leases stored on %s, overview()', (store) => {
   it('reports who holds each lock and singleton, for how long, and how many callers wait', async () => {
     const { network } = await virtualCluster(0)
     const options = store === 'the peers' ? {} : { coordinator: network.coordinator() }
@@ -84,7 +84,7 @@ describe('overview() of a singleton whose function throws', () => {
     return after
   }
 
-  it('reports the number of failed starts on every process, until the function starts and keeps running', async () => {
+  it('reports the same number of failed starts in every process, and resets it once the function keeps running', async () => {
     let starts = 0
     const after = await running((_sleep, lease) => {
       if (++starts <= 4) throw new Error('The index is missing.')
@@ -94,7 +94,7 @@ describe('overview() of a singleton whose function throws', () => {
     expect(await after(30_000)).toBe(0)
   })
 
-  it('counts failed starts even if each throws only after a minute', async () => {
+  it('counts each start as failed even if the function throws only after a minute', async () => {
     const after = await running(async (sleep) => {
       await sleep(60_000)
       throw new Error('The database does not answer.')
@@ -102,7 +102,7 @@ describe('overview() of a singleton whose function throws', () => {
     expect(await after(240_000)).toBe(3)
   })
 
-  it('does not add up errors that are ten minutes apart', async () => {
+  it('does not accumulate failed starts when the errors are ten minutes apart', async () => {
     const after = await running(async (sleep) => {
       await sleep(600_000)
       throw new Error('The connection was closed.')
@@ -136,7 +136,7 @@ it('overview() and health() ignore a CLI command that joined the cluster tempora
   expect(await a.ask(a.self.name, 'hearsay:sees', null)).toMatchObject({ sees: [] })
 })
 
-it("the operator's access to maps lists the existing maps when a map name is misspelt", async () => {
+it("an operator who misspells a map's name gets a list of the existing maps", async () => {
   const { members } = await virtualCluster(1)
   const [a] = members
   await Promise.all(['shop:flags', 'carts'].map((name) => a.map(name).set('on', true)))
@@ -149,7 +149,7 @@ it("the operator's access to maps lists the existing maps when a map name is mis
   expect(await ask({ action: 'get', map: 'shop:flags' })).not.toHaveProperty('otherMaps')
 })
 
-it('overview() names a member that times out, and still lists the callers waiting for its lock', async () => {
+it('overview() names a lock holder that does not answer in time, and still counts the callers waiting for the lock', async () => {
   const {
     network,
     members: [a, b],
@@ -167,7 +167,7 @@ it('overview() names a member that times out, and still lists the callers waitin
   expect(network.now - startedAt).toBeLessThan(600)
 })
 
-it('overview() shows which process hosts each object and whether it is stuck, and with `troubled` shows only the problems', async () => {
+it('overview() shows which process hosts each live object and whether the object is stuck, and lists only problems when `troubled` is set', async () => {
   const {
     network,
     members: [a, b],
@@ -204,7 +204,7 @@ it('overview() shows which process hosts each object and whether it is stuck, an
   })
 })
 
-it('overview() lists a member as silent if it lacks the handler or sends an invalid reply', async () => {
+it('overview() lists a member as silent if that member has no handler for overview requests, or sends an invalid reply', async () => {
   const { world, all } = await deploy(3)
   all[1].node.requests.handle('hearsay:overview', anything, () => undefined)()
   all[2].node.requests.handle('hearsay:overview', anything, () => ({ locks: [{ name: 7 }] }))
@@ -296,7 +296,7 @@ describe('the run history of scheduled jobs', () => {
     expect(await runsOf(a)).toMatchObject([lost, lost])
   })
 
-  it('shows a run as undecided only if no process ran it', async () => {
+  it('shows a run as `undecided` only if no process executed the job', async () => {
     const { network } = await virtualCluster(0)
     const coordinator = network.coordinator()
     const members = [await network.join({ coordinator }), await network.join({ coordinator })]
@@ -320,7 +320,7 @@ describe('the run history of scheduled jobs', () => {
     ])
   })
 
-  it('stays bounded when new job names keep appearing, and does not prevent a job from running after its process has left the cluster', async () => {
+  it('stays bounded when new job names keep appearing, and still lets a process run a job after leaving the cluster', async () => {
     const {
       members: [a],
     } = await virtualCluster(1)
@@ -385,7 +385,7 @@ describe('a limiter', () => {
   })
 
   it.each([0, 1, 2])(
-    'can have a key reset from process %i, which also clears the refusals that other processes have cached',
+    'resets a key when process %i calls reset(), and also clears the refusals that other processes have cached',
     async (index) => {
       const { limiters } = await exhausted()
       await limiters[index].reset('ada')
@@ -436,7 +436,7 @@ it('an operator can list, set and delete the keys of a map, and long lists are t
   })
 })
 
-it("an operator's deletion of a map key takes effect even if the process that handles it has not received the key yet", async () => {
+it('an operator can delete a map key even through a process that has not received that key yet', async () => {
   const {
     network,
     members: [a, b],

@@ -48,7 +48,7 @@ it('after the database refuses a login, the circuit breaker delays all calls, in
   expect(await call()).toBe('answer')
 })
 
-it('the circuit breaker tries an unreachable database one call at a time, and soon notices its recovery', async () => {
+it('the circuit breaker sends only one call at a time while the database is unreachable, and notices quickly when it is back', async () => {
   const { engine, flood, call } = failing(away)
   expect(await flood(5_000, 20)).toEqual([away])
   expect(engine.calls).toBeLessThan(80)
@@ -65,7 +65,7 @@ it('the circuit breaker does not delay a renewal during an outage', async () => 
   expect(await call(true)).toBe('answer')
 })
 
-it("the circuit breaker rejects an aborted call with the outage's error, without sending it", async () => {
+it('when a waiting call is aborted, the circuit breaker rejects it with the last database error and never sends it', async () => {
   const [{ engine, call }, caller] = [failing(refused), new AbortController()]
   await call()
   const waiting = call(false, caller.signal)

@@ -40,8 +40,8 @@ function releasedTransaction(answerMs: number) {
   return { use: () => run('UPDATE orders'), warnOnce }
 }
 
-describe('the heartbeats of a fenced PostgreSQL transaction whose lease was released', () => {
-  it('stop with a warning when the transaction has been unused for eight times leaseMs', async () => {
+describe('after its lease is released, a fenced PostgreSQL transaction', () => {
+  it('stops its heartbeats and warns once it has been unused for eight times leaseMs', async () => {
     const { warnOnce } = releasedTransaction(2)
     await vi.advanceTimersByTimeAsync(8 * LEASE_MS)
     expect(warnOnce).not.toHaveBeenCalled()
@@ -49,7 +49,7 @@ describe('the heartbeats of a fenced PostgreSQL transaction whose lease was rele
     expect(warnOnce).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("'error' listener"))
   })
 
-  it('go on for an hour if a timer uses the transaction every 20 s', async () => {
+  it('keeps sending heartbeats for an hour if a timer uses it every 20 s', async () => {
     const { use, warnOnce } = releasedTransaction(2)
     await vi.advanceTimersByTimeAsync(1)
     for (let count = 0; count < 180; count++) {
@@ -59,7 +59,7 @@ describe('the heartbeats of a fenced PostgreSQL transaction whose lease was rele
     expect(warnOnce).not.toHaveBeenCalled()
   })
 
-  it('go on if the process is too busy to tell whether the transaction is in use', async () => {
+  it('keeps sending heartbeats if the process is too busy to tell whether the transaction is in use', async () => {
     const { warnOnce } = releasedTransaction(2_500)
     await vi.advanceTimersByTimeAsync(3_600_000)
     expect(warnOnce).not.toHaveBeenCalled()

@@ -106,7 +106,7 @@ it.each([
   expect(mysqlOptions(`mysql://shop:a%2Fb@[::1]/my%20shop${query}`)()).toEqual({ ...login, ssl })
 })
 
-it('withDeadline accepts an answer that arrives while the event loop is blocked past the deadline', async () => {
+it('withDeadline accepts an answer that arrived in time, even if the event loop was blocked until after the deadline', async () => {
   const { port1, port2 } = new MessageChannel()
   onTestFinished(() => port1.close())
   const answer = new Promise((resolve) => port1.once('message', resolve))
@@ -139,7 +139,7 @@ it.each([
   [fence, 'postgres:{"schema":"public","app":"shop","name":"a","leaseMs":8000}'],
   [fenceMysql, `mysql:{"schema":"\`shop\`","id":"${'0'.repeat(64)}","name":"a","leaseMs":8000}`],
 ])(
-  'fence lists the supported transaction types when it is given something else: %#',
+  'fence() lists the supported transaction types when it is given an unsupported value (case %#)',
   async (fenceOn, resource) => {
     const withOtherResults = { query: () => Promise.resolve({ count: 1 }) }
     for (const given of [undefined, null, 'BEGIN', {}, { sequelize: null }, withOtherResults]) {

@@ -22,9 +22,9 @@ async function open() {
 }
 
 describe('the test coordinator', () => {
-  it.each(builtInStoreChecks(open))('$name', ({ run }) => run())
+  it.each(builtInStoreChecks(open))('passes the conformance check: $name', ({ run }) => run())
 
-  it("has the same connection limit as a real database's pool, and reserves one for renewals", async () => {
+  it("has the same connection limit as a real database's pool, and reserves one connection for lease renewals", async () => {
     const { world, coordinator, stores } = await open()
     const sent: string[] = []
     coordinator.disturb(({ kind }) => {

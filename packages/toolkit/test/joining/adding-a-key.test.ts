@@ -19,7 +19,7 @@ async function start(options) {
 }
 
 it.each(['gossipVerifyIncoming', 'gossipVerifyOutgoing'])(
-  'a process with a gossip key logs a warning, and tells `hearsay doctor` that it allows plaintext, while %s is off',
+  'when a process has a gossip key but %s is off, it logs a warning and tells `hearsay doctor` that it allows plaintext',
   async (name) => {
     const { infos, warnings, report } = await start({ key, settings: { [name]: false } })
     expect(warnings).toEqual([expect.stringContaining(`${name} is off`)])
@@ -46,7 +46,7 @@ it.each([
   [{ suspicionMultiplier: 6 }, '', 0],
   [undefined, 'suspicionMultiplier=6', 0],
 ])(
-  'the `settings` option %j is not merged with HEARSAY_SET=%s, and the process logs %i warnings',
+  'a process with the `settings` option %j and HEARSAY_SET=%s uses only one of the two, and logs %i warnings',
   (settings, text, count) => {
     const logger = recorder()
     const read = clusterSettings({ app: 'shop', settings, logger }, { HEARSAY_SET: text })

@@ -60,7 +60,7 @@ describe('the search for peers', () => {
     [[], ['not-listed']],
     ['no list', ['discovery-failed']],
   ])(
-    'given the lookup result %j, reports the health reasons %j and warns once about each',
+    'turns the lookup result %j into the health reasons %j, and warns once about each reason',
     async (answer, codes) => {
       const { search, host } = searching({ join: () => answer })
       expect(search.isExhaustive).toBe(false)
@@ -71,7 +71,7 @@ describe('the search for peers', () => {
     },
   )
 
-  it('does not warn about a dead address once a member has answered, unless joining takes long', async () => {
+  it('delays its warning about an unresponsive address when another address has answered', async () => {
     const { search, host } = searching({ join: () => ['a self', 'b joined', 'c failed'] })
     await vi.advanceTimersByTimeAsync(3_000)
     expect(search.reasons()).toMatchObject([{ code: 'seeds-unreachable' }])
@@ -82,7 +82,7 @@ describe('the search for peers', () => {
     expect(host.logger.warn).toHaveBeenCalledTimes(1)
   })
 
-  it('waits one second for addresses that the `join` function passes to suggest(), and does not warn if they do not answer', async () => {
+  it('waits one second for an address that the `join` function passes to suggest(), and does not warn if that address does not answer', async () => {
     const { search, host } = searching({
       join: ({ suggest }) => {
         suggest(['slow'])
@@ -160,7 +160,7 @@ describe('a process that listens on a fallback port instead of the default port'
     ['10.0.0.2', 'joined'],
     ['10.0.0.2:7946', 'refused'],
   ])(
-    'can be joined only if its address has no explicit port: joining %s gives "%s"',
+    'is found only through an address without an explicit port, so joining %s gives "%s"',
     async (address, result) => {
       const network = new MemoryNetwork()
       const start = async (host, port) =>
@@ -197,8 +197,8 @@ describe('a process that listens on a fallback port instead of the default port'
   })
 })
 
-describe('a listed seed that restarts and knows no address', () => {
-  it('is contacted within a second, before the next discovery round', async () => {
+describe('a seed that restarts without any join address', () => {
+  it('is contacted by its former peers within a second, before their next discovery round', async () => {
     await using cluster = new VirtualCluster()
     const [seed, a, b] = await Promise.all(['seed', 'a', 'b'].map((name) => cluster.start(name)))
     const { host, port } = seed.local
@@ -214,8 +214,8 @@ describe('a listed seed that restarts and knows no address', () => {
   })
 })
 
-describe('a join list with many unresponsive addresses', () => {
-  it('has its last address dialled within a second', async () => {
+describe('joining a long list of unresponsive addresses', () => {
+  it('dials every address within a second', async () => {
     const network = new MemoryNetwork()
     const transport = await network.transport({ host: '10.0.0.1', port: 7946 })
     await using list = await Memberlist.create({ transport })
@@ -233,10 +233,13 @@ describe('the discovery settings', () => {
   it.each([
     { RAILWAY_REPLICA_ID: '1', RAILWAY_PRIVATE_DOMAIN: 'peers' },
     { RENDER: 'true', RENDER_DISCOVERY_SERVICE: 'peers' },
-  ])("use the platform's DNS name if there is a key, and warn otherwise: %j", (environment) => {
-    expect(settings({ key }, environment).discovery.addresses).toEqual(['peers'])
-    expect(sourcesOf(settings({}, environment))[0].warning).toContain('HEARSAY_KEY')
-  })
+  ])(
+    "use the hosting platform's DNS name if there is a gossip key, and warn if there is none: %j",
+    (environment) => {
+      expect(settings({ key }, environment).discovery.addresses).toEqual(['peers'])
+      expect(sourcesOf(settings({}, environment))[0].warning).toContain('HEARSAY_KEY')
+    },
+  )
 
   it('warn on Azure Container Apps, which has no DNS name for the replicas', () => {
     const [source] = sourcesOf(settings({ key }, { CONTAINER_APP_REPLICA_NAME: 'shop-1' }))
@@ -250,18 +253,21 @@ describe('the discovery settings', () => {
     ['WEBSITE_INSTANCE_ID', 'Azure App Service'],
     ['NOMAD_ALLOC_ID', 'Nomad'],
     ['CF_INSTANCE_GUID', 'Cloud Foundry'],
-  ])('allow starting with %s, and warn unless peers can be discovered', (variable, platform) => {
-    const warningWith = (options, more = {}) =>
-      sourcesOf(settings(options, { [variable]: '1', ...more }))[0]?.warning
-    const coordinator = { HEARSAY_COORDINATOR: 'postgres://db' }
-    expect(warningWith({})).toContain(`On ${platform} this process cannot find other replicas`)
-    expect(warningWith({}, coordinator)).toContain('HEARSAY_KEY')
-    expect([warningWith({ key }, coordinator), warningWith({ join: [] })]).toEqual([
-      undefined,
-      undefined,
-    ])
-    expect(() => warningWith({}, { FUNCTIONS_WORKER_RUNTIME: 'node' })).toThrow('Azure Functions')
-  })
+  ])(
+    'let a process start on the platform that sets %s, but warn if it has no way to discover peers',
+    (variable, platform) => {
+      const warningWith = (options, more = {}) =>
+        sourcesOf(settings(options, { [variable]: '1', ...more }))[0]?.warning
+      const coordinator = { HEARSAY_COORDINATOR: 'postgres://db' }
+      expect(warningWith({})).toContain(`On ${platform} this process cannot find other replicas`)
+      expect(warningWith({}, coordinator)).toContain('HEARSAY_KEY')
+      expect([warningWith({ key }, coordinator), warningWith({ join: [] })]).toEqual([
+        undefined,
+        undefined,
+      ])
+      expect(() => warningWith({}, { FUNCTIONS_WORKER_RUNTIME: 'node' })).toThrow('Azure Functions')
+    },
+  )
 
   it('warn while the temporary folder cannot be written', async () => {
     const home = join(mkdtempSync(join(tmpdir(), 'hearsay-')), 'tmp')
@@ -291,7 +297,7 @@ describe('the discovery settings', () => {
     expect(settings({ key }, environment).advertise).toEqual({ host: 'fdaa::2' })
   })
 
-  it('make a process with `insecure` and no key listen on all addresses, unless all its peers are on this machine', () => {
+  it('listen on all addresses when `insecure` is set without a key, unless all peers are on this machine', () => {
     expect(settings({ insecure: true, join: ['10.0.0.5'] }).hosts).toEqual(['::', '0.0.0.0'])
     expect(settings({ insecure: true }).hosts).toEqual(['127.0.0.1'])
   })

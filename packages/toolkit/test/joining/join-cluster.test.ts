@@ -25,7 +25,7 @@ async function join(...given: Parameters<typeof joinCluster>) {
 }
 
 describe('joinCluster', () => {
-  it('returns the same cluster to every caller, and a new one for another name', {
+  it('returns the same cluster to every caller, unless the caller passes another name', {
     tags: 'slow',
   }, async () => {
     const one = await join({ ...here, name: 'one' })
@@ -38,7 +38,9 @@ describe('joinCluster', () => {
     expect(await joinCluster()).toBe(two)
   })
 
-  it('does not count agents towards `minimum`', { tags: 'slow' }, async () => {
+  it('does not count standalone agents towards the `minimum` number of members', {
+    tags: 'slow',
+  }, async () => {
     const list = await Memberlist.create({
       name: 'agent',
       label: 'test',
@@ -80,7 +82,7 @@ describe('joinCluster', () => {
     expect(warnings).toEqual([expect.stringContaining('are ignored: logger, minimum.')])
   })
 
-  it('warns when another app contacts it, unless it has no join addresses', async () => {
+  it('warns when a process of another app makes contact, unless the `join` list is empty', async () => {
     const warnings: string[] = []
     const loggerOf = (name: string) => ({
       info: () => undefined,
@@ -100,7 +102,7 @@ describe('joinCluster', () => {
     expect(await joinCluster({ logger })).toBe(one)
   })
 
-  it('does not wait for the state of a member that accepts links but does not use the toolkit', async () => {
+  it('does not wait for state from a member that accepts links but does not run the toolkit', async () => {
     const one = await join({ ...here, name: 'one' })
     const other = await Memberlist.create({ name: 'other', label: 'test', bind: { host: HOST } })
     open.push(() => other.shutdown())

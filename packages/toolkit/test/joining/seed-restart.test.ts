@@ -26,7 +26,7 @@ describe('In a cluster of two processes where `join` lists only the first (the s
     ['stop', [SEED], { settings: { reconnectIntervalMs: 0 } }],
     ['crash', [SEED], { settings: { reconnectIntervalMs: 0 } }],
   ])(
-    "maps and claims survive a %s of the seed (the seed's `join`: %j, options: %j)",
+    "replicated maps and claimed keys survive a %s of the seed (the seed's `join`: %j, options: %j)",
     { tags: 'slow' },
     async (end, join, options) => {
       await using deployment = new Deployment(1)
@@ -51,7 +51,7 @@ describe('In a cluster of two processes where `join` lists only the first (the s
   )
 
   test.each(['stop', 'crash'])(
-    'a seed that restarts after a %s has the maps and claims as soon as it is ready',
+    'a seed that restarts after a %s has the replicated maps and claimed keys as soon as it is ready',
     { tags: 'slow' },
     async (end) => {
       await using deployment = new Deployment(1)
@@ -81,7 +81,7 @@ describe('In a cluster of two processes where `join` lists only the first (the s
     expect(newSeed.cluster.map('m').get('k')).toBe('real')
   })
 
-  test('a leaving seed hands its state over to a restarted former member that has no join address, even with a round trip of 250 ms', {
+  test('a leaving seed hands its state over to the other process after that process has restarted without a join address, even if a round trip takes 250 ms', {
     tags: 'slow',
   }, async () => {
     await using deployment = new Deployment(1, 125)
@@ -115,7 +115,7 @@ describe('In a cluster of two processes where `join` lists only the first (the s
   })
 })
 
-describe("When the last process leaves, and a new process runs at a former member's address", () => {
+describe("When a cluster's last process leaves while a new process runs at a former member's address,", () => {
   async function leaveLast(deployment, startHeir) {
     const last = await ready(deployment, 0)
     const gone = await ready(deployment, 1, [SEED], { name: 'second' })
@@ -131,7 +131,7 @@ describe("When the last process leaves, and a new process runs at a former membe
     return heir.cluster.map('m').get('database')
   }
 
-  test('a second deployment of the same app keeps its own maps', async () => {
+  test('the new process keeps its own map values if it belongs to a second deployment of the same app', async () => {
     await using deployment = new Deployment(1)
     const join = ['10.0.9.3:7946']
     await deployment.join({ join }, { host: '10.0.9.3' })
@@ -142,7 +142,7 @@ describe("When the last process leaves, and a new process runs at a former membe
     ['stranger', 'theirs'],
     ['second', 'ours'],
   ])(
-    'a new process named "%s" that has no peers ends up with the map value "%s"',
+    'the new process, if it is named "%s" and has no peers, ends up with the map value "%s"',
     { tags: 'slow' },
     async (name, value) => {
       await using deployment = new Deployment(1)

@@ -25,8 +25,8 @@ function settings(options: JoinClusterOptions = {}, environment: Record<string, 
   return clusterSettings({ logger: false, ...options }, environment, shop)
 }
 
-describe('the app name', () => {
-  it('comes from the nearest package.json that has a name, and the folder that contains .git identifies the checkout', () => {
+describe('app detection', () => {
+  it('takes the app name from the nearest package.json that has one, and treats the folder that contains .git as the checkout', () => {
     folder('repository/.git')
     const server = folder('repository/server', { 'package.json': '{ "name": "server" }' })
     const dist = folder('repository/server/dist', { 'package.json': '{ "type": "module" }' })
@@ -36,7 +36,7 @@ describe('the app name', () => {
     expect(findApp(shop)).toEqual({ name: 'shop', checkout: shop })
   })
 
-  it('must be passed as an option if there is no package.json', () => {
+  it('requires the app name as an option if there is no package.json', () => {
     expect(() => clusterSettings({}, {}, folder('bare'))).toThrow("joinCluster({ app: 'shop' })")
     expect(clusterSettings({ app: 'a' }, {}, folder('bare')).app).toBe('a')
   })
@@ -74,14 +74,17 @@ describe('automatic discovery', () => {
     ['DYNO', 'Private Space'],
     ['FUNCTIONS_WORKER_RUNTIME', 'join: []'],
     ['AWS_LAMBDA_FUNCTION_NAME', 'join: []'],
-  ])('throws with advice on a platform that does not list its replicas: %s', (variable, advice) => {
-    expect(() => settings({}, { [variable]: '1' })).toThrow(advice)
-    expect(settings({ join: ['10.0.0.1'], key }, { [variable]: '1' }).discovery.by).toBe(
-      'addresses',
-    )
-  })
+  ])(
+    'throws an error with advice on a hosting platform that does not list its replicas: %s',
+    (variable, advice) => {
+      expect(() => settings({}, { [variable]: '1' })).toThrow(advice)
+      expect(settings({ join: ['10.0.0.1'], key }, { [variable]: '1' }).discovery.by).toBe(
+        'addresses',
+      )
+    },
+  )
 
-  it('is replaced by `join` entries that are objects with a host and a port', () => {
+  it('is not used when `join` lists objects with a host and a port', () => {
     const join = [
       { host: '127.0.0.1', port: 7946 },
       { host: '::1', port: 1 },
@@ -95,14 +98,11 @@ describe('without a gossip key', () => {
     ['an address to join', { join: ['127.0.0.1', '10.0.0.5'] }],
     ['a name to join', { join: ['shop.internal'] }],
     ['the address to bind to', { bind: { host: '0.0.0.0' } }],
-  ])(
-    '%s that is not a loopback address is rejected, unless `insecure` or a key is set',
-    (_what, options) => {
-      expect(() => settings(options)).toThrow('there is no gossip key')
-      expect(settings({ ...options, insecure: true }).keys).toEqual([])
-      expect(settings({ ...options, key }).keys).toHaveLength(1)
-    },
-  )
+  ])('%s must be on loopback, unless `insecure` or a key is set', (_what, options) => {
+    expect(() => settings(options)).toThrow('there is no gossip key')
+    expect(settings({ ...options, insecure: true }).keys).toEqual([])
+    expect(settings({ ...options, key }).keys).toHaveLength(1)
+  })
 
   it('the member binds to loopback, whereas with a key it binds to all addresses', () => {
     expect(settings().hosts).toEqual(['127.0.0.1'])
@@ -147,7 +147,7 @@ describe('environment variables', () => {
     ['HEARSAY_INSECURE', 'maybe', 'true or false'],
     ['HEARSAY_SET', 'probeMs=1', 'such as probeIntervalMs=500'],
   ])(
-    'with an invalid value are rejected, and the error names the valid values: %s=%s',
+    'are rejected if their value is invalid, and the error names the valid values: %s=%s',
     (variable, value, text) => {
       expect(() => settings({}, { [variable]: value })).toThrow(
         expect.objectContaining({
@@ -159,7 +159,7 @@ describe('environment variables', () => {
   )
 
   it.each([{ key: 'YWJj' }, { key: '' }, { key: [] }, { key: ['no base64!'] }])(
-    'are rejected with ERR_KEY if they contain an invalid gossip key, and so are options: %j',
+    'cause ERR_KEY if they contain an invalid gossip key, as do the options %j',
     (options) => {
       const code = expect.objectContaining({ code: 'ERR_KEY' }) as Error
       expect(() => settings(options)).toThrow(code)
