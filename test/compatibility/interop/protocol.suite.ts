@@ -81,7 +81,9 @@ for (const [first, second] of bothWays(NEW_AND_OLD)) {
       const two = await cluster.member(second, 'two', { settings: versions(3, 4, 3) })
       await assert.rejects(
         two.join(one),
-        second === 'node' ? /understand.*delegate/ : /delegate.*(version|range)|version/i,
+        second === 'node'
+          ? /support delegate protocol versions 3 to 2/
+          : /delegate.*(version|range)|version/i,
       )
       for (const member of [one, two])
         assert.deepEqual(await cluster.namesSeenBy(member), [member.name])
