@@ -68,7 +68,8 @@ export interface JoinClusterOptions {
   readonly thread?: boolean | undefined
   /**
    * Whether to hand over work and state on SIGTERM and other signals. With `false`, hearsay adds no
-   * signal listeners, and your shutdown code has to `await cluster.leave()`. Default true.
+   * signal listeners unless you call `shutDownOnSignal`. Without that call, your shutdown code has
+   * to `await cluster.leave()`. Default true.
    */
   readonly signals?: boolean | undefined
   /**

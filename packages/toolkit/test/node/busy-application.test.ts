@@ -53,7 +53,7 @@ describe('when the application repeatedly blocks the event loop', () => {
     expect(heard).toBe(5_000)
   })
 
-  it("the application keeps half of the CPU time during a flood of messages, and the listeners' time slices shrink once the application goes idle", async () => {
+  it('the application keeps half of the CPU time during a flood of messages, and once it is idle, listeners block the event loop for at most 20 ms at a time', async () => {
     const { world, all } = await deploy(2)
     const application = keepBusy(all[1], () => 200)
     await feed(world, all[0], all[1], 3, 4_000)

@@ -151,8 +151,9 @@ export class CopyCheck {
     this.awaited.catch(() => undefined)
     await written
     if (!(await this.isWonByOther(key))) return true
-    // Both processes won the test key, but a database failover may just have lost our claim. In
-    // that case the other process's claim makes our second attempt fail.
+    // Both processes won the test key, which suggests that they use different stores. But a
+    // failover of a shared database may have lost our claim, so we claim the key again. If that
+    // fails, the other process's claim is in our store, and the store is shared.
     if (!(await this.claim(key))) return true
     if (clock.now() - beganAt < TRIAL_TTL_MS / 2) return false
     throw new Error('The claims may have expired.')

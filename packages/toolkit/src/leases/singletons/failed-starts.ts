@@ -4,9 +4,9 @@ const SHORTEST_RECOVERY_MS = 30_000
 const LONGEST_RECOVERY_MS = 300_000
 
 /**
- * Counts how many consecutive starts of a singleton have thrown. A start may only throw after a
- * timeout of its own, so the count resets once a start has run twice as long as the last failed one
- * (at least 30 s, at most 5 minutes).
+ * Counts how many consecutive starts of a singleton have thrown. A start can fail late, for example
+ * when a connection times out. So the count resets only after a start has run twice as long as the
+ * last failed start (at least 30 s, at most 5 minutes).
  */
 export class FailedStarts {
   private readonly clock: Clock

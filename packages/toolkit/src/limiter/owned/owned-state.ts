@@ -195,10 +195,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Forwards a caller's operations to their owners, unless the caller has given up. In that case
-   * the caller has counted them locally and will send that count to the new owner, so forwarding
-   * would count them twice. They are counted here instead. That is safe because this process's
-   * count reaches the owner only as a copy, and copies are never added up.
+   * Forwards a caller's operations to the owners of their keys. If the caller has given up, this
+   * process counts the operations itself instead. The caller has already counted them and will
+   * report its count to the new owner, so forwarding would count them twice. Counting here is safe,
+   * because the owner never adds this process's reported count to its own.
    */
   private async forwardFor(caller: Caller | undefined, takes: readonly Take[]): Promise<Result[]> {
     const { kind, node, peers } = this

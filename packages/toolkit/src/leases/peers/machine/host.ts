@@ -75,10 +75,9 @@ export interface Host {
    */
   announceMerged(lineage: number): void
   /**
-   * Tells which leader has received all claims of the given process, as that process last
-   * announced. The result is the number that identifies the leader's side of a network split
-   * (`Epoch.lineage`). Undefined if the process has made no such announcement. Version 0.3 never
-   * makes one.
+   * Returns the `Epoch.lineage` (the id of one side of a network split) that the given process last
+   * announced with `announceMerged`. The leader of that side has received all of that process's
+   * claims. Returns undefined if the process has announced none. Release 0.3 never announces one.
    */
   mergedInto(id: string): number | undefined
   /**

@@ -49,7 +49,10 @@ export interface Snapshot {
 export interface Chain {
   readonly epoch: number
   readonly client: string
-  /** How many votes the client needs in total. They may arrive on several chains. */
+  /**
+   * How many votes the client needs in total. The votes may arrive in several messages, and the
+   * client counts each acceptor once.
+   */
   readonly quorum: number
   /**
    * The acceptors that have voted, and in `route` those that have yet to vote, as indexes into the
