@@ -402,7 +402,11 @@ it.concurrent.for(selected(faults))('`hearsay doctor` names the cause if %s', as
   }
   const expected = [row.exitCode, row.exitCode === 0 ? '!' : '✗']
   expect(await eventually('the cause', isNamed, 90_000)).toEqual(expected)
-  if (!row.hasSymptoms) await expectFindings(agent, 1)
+  if (row.hasSymptoms) return
+  // The cause can be known within the first second, while the agent still has a notice for starting.
+  const isStarting = async () => (await findingsOf(agent)).join().includes('not ready: joining')
+  await until('the agent has started', async () => !(await isStarting()))
+  await expectFindings(agent, 1)
 })
 
 it.concurrent.for(selected(harmless))(
