@@ -47,8 +47,9 @@ export function decodeLockFrame(frame: Uint8Array, ends: Ends): Message[] | unde
 }
 
 /**
- * A name with a lone surrogate has no binary form. UTF-8 cannot encode it, so two different names
- * could arrive as the same name.
+ * Whether a message can be encoded in binary. It must be one of the four lock messages, and no lock
+ * name in it may contain a lone surrogate. UTF-8 cannot encode a lone surrogate, so two different
+ * names could arrive as the same name.
  */
 function hasBinaryForm(message: Message): message is LockMessage {
   const { type } = message

@@ -22,8 +22,8 @@ export class Acceptor {
   /** The epoch to which `table` belongs. */
   installed: Epoch | undefined
   /**
-   * The number of the latest proposed epoch (set of voting processes) that this acceptor has
-   * joined, or for which it has stopped voting in earlier epochs.
+   * The highest number of any epoch (set of voting processes) that this acceptor has joined or been
+   * asked to prepare for. The acceptor no longer votes in epochs with a lower number.
    */
   promised = 0
   /**
@@ -40,9 +40,9 @@ export class Acceptor {
   private readonly epochs: Epochs
   private readonly claims: ClaimLog
   /**
-   * The number of the first proposed epoch for which this acceptor stopped voting after a long
-   * stall. The proposer of that epoch knows of the stall, because the acceptor's reply had
-   * `isDoubtful` set.
+   * The number of the latest proposed epoch that this acceptor first heard of after its long stall,
+   * or 0. Our reply told that epoch's proposer of the stall. So the proposer has checked for epochs
+   * that we missed, and installing its epoch clears `isDoubtful`.
    */
   private doubtReportedTo = 0
   private wokeAt = Number.NEGATIVE_INFINITY
@@ -105,8 +105,9 @@ export class Acceptor {
   seal(proposal: Epoch): boolean {
     if (proposal.number < this.promised) return false
     this.epochs.merge({ open: [proposal], current: 0, established: 0 })
-    // Only the proposer of a new proposal is sure to see `isDoubtful` in our reply. A proposer that
-    // repeats its request may already have counted a reply from before our stall.
+    // If the proposal is new to us, its proposer will learn from our reply whether we were stalled
+    // (`isDoubtful`). That is not certain for a repeated request, because the proposer may already
+    // have counted a reply that we sent before the stall.
     if (proposal.number > this.promised) this.doubtReportedTo = proposal.number
     this.promised = proposal.number
     this.sealedAt = this.host.now()

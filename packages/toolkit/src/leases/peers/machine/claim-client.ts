@@ -69,7 +69,8 @@ export class ClaimClient {
 
   /**
    * Ignores replies to the requests sent so far. Called after a long stall, during which the other
-   * processes may have started a new epoch without this process.
+   * processes may have chosen new acceptors without this process. Those acceptors may have given a
+   * key to another caller, although an old reply says that we won it.
    */
   doubt(): void {
     this.wokeAt = this.host.holderNow()

@@ -38,8 +38,8 @@ const PAGE_SIZE = 1_000
 /** The memory that a record uses, not counting its key and holder. */
 const RECORD_BYTES = 180
 /**
- * The maximum number of pages that one call of `after` skips because the reader already has their
- * claims.
+ * One call of `after` skips pages whose claims the reader already has. After about this many pages
+ * it returns an empty result, to limit the work of one call.
  */
 const PAGES_SKIPPED = 50
 /**
@@ -48,8 +48,9 @@ const PAGES_SKIPPED = 50
  */
 const SHARDS = 32
 /**
- * A copied claim seems to expire later than its original, by the time that it spent in transit. A
- * difference up to this size does not count as an extension.
+ * A claim is sent with its remaining time, so the receiver computes an expiry that is later than
+ * the sender's by the time in transit. An expiry that is later by up to this much does not count as
+ * an extension of the claim.
  */
 export const TRAVEL_MS = 100
 
@@ -116,8 +117,9 @@ export class ClaimLog {
       if (isSameOrigin && sequence <= known.sequence) return
       const isLonger = until > known.until + TRAVEL_MS
       const isLater = epoch === known.epoch ? isSameOrigin || isLonger : epoch > known.epoch
-      // Both sides of a network split may have won the key. It stays taken until the later of the
-      // two claims expires.
+      // During a network split, each group of processes may have given the key to a different
+      // caller. Only one caller stays on record, but the key stays taken until the later of the two
+      // claims expires.
       if (!isLater && isLonger) this.write(now, key, known.holder, until, known.epoch)
       if (!isLater) return
       if (known.until > until + TRAVEL_MS) {

@@ -14,16 +14,17 @@ export interface Epoch {
   /**
    * Identifies an unbroken series of epochs, in which each took over the state of the one before.
    * It is the number of the first epoch, or of the latest epoch that began without a majority of
-   * the previous acceptors. So the two sides of a network split have different values.
+   * the previous acceptors. So if both sides of a network split keep deciding, their epochs have
+   * different values.
    */
   readonly lineage: number
 }
 
 /**
- * A process's knowledge of the epochs. An epoch is always sent together with its history, because
- * its acceptors may not have taken over the state of the earlier epochs yet. A process that knew
- * only the new epoch would then ask only that epoch's majority, and would miss the earlier
- * decisions.
+ * A process's knowledge of the epochs (the successive sets of voting processes). A new epoch is
+ * sent together with the earlier ones, because its acceptors may not have received their state yet.
+ * If a process knew only the new epoch, it would build the next epoch from those acceptors' state
+ * alone, and could miss earlier decisions.
  */
 export interface History {
   readonly open: readonly Epoch[]
@@ -41,8 +42,9 @@ export function begunOf({ open, current }: History): Epoch | undefined {
 }
 
 /**
- * The minimum number of votes for a renewal, a grant or a claim. Grants and claims always include
- * the leader's vote, so any two of their quorums overlap.
+ * The minimum number of votes for a renewal, a grant or a claim: half of the acceptors, and at
+ * least `minimum`. Two halves need not overlap, but every grant and claim includes the leader's
+ * vote, so two of those in one epoch cannot conflict.
  */
 export function halfOf({ acceptors, minimum }: Epoch): number {
   return Math.max(Math.ceil(acceptors.length / 2), minimum)

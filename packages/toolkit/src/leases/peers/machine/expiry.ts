@@ -13,9 +13,9 @@ const ASK_INTERVAL_MS = 50
 /**
  * Ends the leases of owners that have stopped renewing them. The leader's own timer is not enough,
  * because a renewal can succeed without reaching the leader. So the leader asks the other
- * acceptors, and looks for one moment at which the owner's session had expired at a majority. At
- * that moment the holder's own deadline had passed too, and a holder never resumes a lease that it
- * has lost.
+ * acceptors, and looks for one moment at which the owner's leases had expired at a majority. Every
+ * successful renewal reaches at least one acceptor of that majority, so the holder's own deadline
+ * had passed at that moment too. A holder never resumes a lease that it has lost.
  */
 export class Expiry {
   private readonly host: Host
@@ -68,8 +68,9 @@ export class Expiry {
   onExpired(from: string, { stamp, owners }: Body<'expired'>): void {
     const now = this.host.now()
     for (const [owner, leftMs] of owners) {
-      // The acceptor read its table at an unknown time between `stamp` and now. Record only the
-      // period in which the leases were expired wherever that time lies.
+      // The acceptor measured `leftMs` at an unknown time between our request (`stamp`) and now. So
+      // its record of the leases expired by `now + leftMs` at the latest, and was not renewed from
+      // then until at least `stamp`. Record only that certain period, which may be empty.
       this.gaps.get(owner)?.set(from, [now + leftMs, stamp])
       this.decide(owner)
     }

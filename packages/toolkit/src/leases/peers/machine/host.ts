@@ -3,7 +3,7 @@ import type { Message } from './messages.ts'
 
 /**
  * How this process sees another one. `unreachable`: no link works. `stuck`: its event loop is
- * blocked. `absent`: gossip does not list it.
+ * blocked. `absent`: gossip does not list it, or lists a different process under its name.
  */
 export type Status = 'up' | 'unreachable' | 'stuck' | 'absent'
 
@@ -17,8 +17,9 @@ export interface Peer {
 }
 
 /**
- * The kinds of state that use memory: a claim that this process decides as the leader, a copy of a
- * claim, and a lease or a waiter for one.
+ * The kinds of state that use memory. `claim`: a claim that this process decides as the leader.
+ * `copy`: a claim that another process has decided and sent here. `lease`: a lease, or a request
+ * that waits for one.
  */
 export type Growth = 'claim' | 'copy' | 'lease'
 
@@ -36,8 +37,9 @@ export interface Host {
    */
   now(): number
   /**
-   * The monotonic time plus any time that the machine was suspended. Holders use it because it
-   * never lags, so they never stop too late.
+   * The monotonic time plus any forward jumps of the wall clock, which reveal that the machine was
+   * suspended. Holders use it so that they do not stop too late. It can still lag if the wall clock
+   * was set back during a suspension.
    */
   holderNow(): number
   wallNow(): number
@@ -70,19 +72,23 @@ export interface Host {
    */
   announce(history: History | undefined): void
   /**
-   * Announces to all processes that the current leader has every claim that this process knows.
-   * @param lineage the number that identifies the leader's side of a network split
+   * Announces to all processes that the current leader has received the claims that this process
+   * had when it began to follow that leader's series of epochs. After a network split, other
+   * processes wait for this before they make new claims.
+   * @param lineage the number that identifies that series of epochs (`Epoch.lineage`)
    */
   announceMerged(lineage: number): void
   /**
-   * Returns the `Epoch.lineage` (the id of one side of a network split) that the given process last
-   * announced with `announceMerged`. The leader of that side has received all of that process's
-   * claims. Returns undefined if the process has announced none. Release 0.3 never announces one.
+   * Returns the number that the given process last announced with `announceMerged`. If it equals
+   * the current epoch's `lineage`, the process has delivered its claims from before a network split
+   * to the leader. Returns undefined if the process has announced none. Release 0.3 never announces
+   * one.
    */
   mergedInto(id: string): number | undefined
   /**
-   * Reports that a new epoch has begun without a majority of the previous acceptors (a recovery).
-   * Any claim that only the `lost` acceptors knew is forgotten.
+   * Reports that a new epoch has begun without the state of the `lost` processes, usually because a
+   * majority of the previous acceptors is gone (a recovery). Any claim that only those processes
+   * knew is forgotten.
    */
   recovered(lost: readonly string[]): void
 }

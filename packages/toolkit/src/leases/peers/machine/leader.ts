@@ -19,8 +19,9 @@ const MAX_LEASE_BYTES = 10 * 2 ** 20
  */
 const LONGEST_CHAIN = 3
 /**
- * How often the leader asks the holder of a contended lease whether it still holds the lease, and
- * how often it compares its leases with the tokens from the other side of a network split.
+ * The interval of two checks by the leader. While requests queue for a lease, it asks the holder
+ * whether it still holds that lease. And it compares its leases with the tokens that the other side
+ * of a network split has granted.
  */
 const CHECK_INTERVAL_MS = 1_000
 
@@ -83,8 +84,9 @@ export class Leader {
       return
     }
     if (record?.holder === holder) {
-      // An intermediate epoch may have recorded another holder. Rewrite the record in this epoch,
-      // so that it wins the merge.
+      // This caller already has the claim, from an earlier epoch. But an epoch between that one and
+      // ours may have recorded another holder, whose record would win when the logs merge. So write
+      // the record again with our higher epoch number.
       if (record.epoch !== epoch.number) {
         record = claims.write(now, key, holder, record.until, epoch.number)
       }
@@ -105,14 +107,17 @@ export class Leader {
     const isHolder = lease?.session.owner === owner && lease.ticket === ticket
     const waiter = { client: from, request, heardAt: now, since: now - request.waitedMs }
     const isFull = lease === undefined && (table.bytes >= MAX_LEASE_BYTES || !host.hasRoom('lease'))
-    // After a network split, a holder from the other side asks for its lease again, and sends its
-    // token as `floor`.
+    // A process that asks for a lease that it already holds sends its token as `floor`. If our
+    // table does not list it as the holder, its lease was probably granted by other acceptors, as
+    // happens during a network split.
     const isForeign = !isHolder && owner === from && request.floor > 0
     if (isForeign && lease !== undefined) tokens.addForeign(now, name, request.floor)
     const isOvertaken = isForeign && tokens.isOvertaken(name, request.floor)
     if (isHolder) {
-      // While new grants are on hold, only confirm a lease whose token the holder already uses. Any
-      // other record may never have had a quorum, so confirming it would amount to a new grant.
+      // The table already lists this request as the holder. While new grants are on hold, confirm
+      // the lease only if the request carries the table's token, which proves that the holder has
+      // received the grant. Otherwise the earlier grant may never have reached a quorum, and
+      // confirming it would amount to a new grant.
       const mayGrant = !this.areGrantsOnHold || request.floor === lease.token
       if (mayGrant) this.grant(waiter, Math.max(lease.token, request.floor), true)
     } else if (isFull || isOvertaken || (owner !== from && this.isClaimed(name, owner))) {
@@ -170,9 +175,9 @@ export class Leader {
   }
 
   /**
-   * Whether new grants are on hold because this epoch began without a majority of the previous
-   * acceptors. The hold lets the lease of a holder on the other side of a network split expire
-   * first.
+   * Whether new grants are on hold. With a `minimum` above 1, an epoch starts with a hold if it may
+   * not know all earlier leases, for example after the loss of a majority. The hold lets the lease
+   * of a holder on the other side of a network split expire first.
    */
   private get areGrantsOnHold(): boolean {
     return this.host.now() < this.table.holdUntil
@@ -189,9 +194,10 @@ export class Leader {
     for (const [name, token] of this.tokens.foreignEntries) {
       const lease = table.get(name)
       if (lease === undefined || lease.token === token) continue
-      // If we learned the other side's token recently, send it even if ours is higher. An earlier
-      // merge may have raised the token in the table, and only the holder knows which token its
-      // work uses.
+      // If our table has the higher token, the holder normally need not be told. But the table's
+      // token may have been raised after an earlier network split, while the holder's work still
+      // uses its first, lower token. Only the holder knows that, so send it any token that we
+      // learned recently.
       if (lease.token > token && !this.tokens.isNews(host.now(), name)) continue
       host.send(lease.session.owner, { type: 'check', leases: [[name, lease.ticket, token]] })
     }
@@ -256,8 +262,9 @@ export class Leader {
   ): boolean {
     const { host, epoch } = this
     const half = halfOf(epoch)
-    // With two acceptors, the leader's vote alone would be enough. Still wait for a reachable
-    // follower, so that the decision survives a crash of the leader.
+    // With an even number of acceptors, half of them can be enough: with two, the leader alone.
+    // Still wait for a majority if one is reachable, so that the decision survives a crash of the
+    // leader.
     const quorum = Math.max(half, Math.min(majorityOf(epoch), followers.length + 1))
     const send = (route: readonly number[]): void => {
       forward(host, epoch, voteOf({ epoch: epoch.number, client, quorum, voters: [0], route }))
@@ -272,8 +279,9 @@ export class Leader {
   }
 
   /**
-   * Returns the positions of the reachable followers in the list of acceptors. If the client is a
-   * follower, it comes first, which saves one hop on the chain.
+   * Returns the positions of the reachable followers (the acceptors other than the leader) in the
+   * list of acceptors. If the client is a follower, it comes first. `propose` reverses the order,
+   * so the client votes last and needs no further message to learn the result.
    */
   private followersUp(client: string): number[] {
     const { acceptors } = this.epoch

@@ -29,8 +29,8 @@ export class Ticket {
   /** The time from which the lease counts, on the holder's clock. */
   stamp = Number.NEGATIVE_INFINITY
   /**
-   * Identifies the side of a network split on which the lease was granted. It is copied from the
-   * `lineage` field of the granting epoch.
+   * The `lineage` of the epoch that granted the lease. If the current epoch has a different one, as
+   * after a network split, its acceptors may not know the lease and must grant it again.
    */
   lineage = 0
   /** True if the other side of a network split has granted the same name with a higher token. */
@@ -78,9 +78,10 @@ interface Renewal {
 }
 
 /**
- * If the first grant of a queued request is older than this, the request is sent again to get a
- * fresher grant. Work that blocks the event loop immediately only keeps its lease if the grant was
- * this fresh. `isTooOld` allows other grants to be half a lease old.
+ * If the first grant of a request that may queue is older than this, the request is sent again to
+ * get a fresher grant. The work may block the event loop immediately, and then needs nearly the
+ * whole lease to last until its first renewal. `isTooOld` allows other grants to be half a lease
+ * old.
  */
 const FRESH_MS = 300
 const RENEW_RETRY_MS = 300
@@ -204,8 +205,9 @@ export class LeaseClient {
     for (const [name, ticket, token] of leases) {
       const known = this.tickets.get(ticket)
       if (known !== undefined && this.held.has(known)) {
-        // While a request for this lease is pending, a higher token may be our own, raised by that
-        // request.
+        // A token above the one that our work uses normally means that another holder was granted
+        // the lease during a network split. But the token may be our own: requesting a held lease
+        // again can raise it, and the grant may not have reached us yet.
         const isOwn = token === known.token || known.request !== undefined
         known.isOvertaken ||= token > known.firstToken && !isOwn
         this.dropIfOver(known, host.holderNow())
@@ -218,8 +220,9 @@ export class LeaseClient {
   }
 
   /**
-   * Starts counting renewal votes from an epoch. Votes from earlier epochs still count, because a
-   * holder whose event loop was blocked may read them only after it has learned of a later epoch.
+   * Starts counting renewal votes from an epoch. Votes from recent earlier epochs of the same
+   * `lineage` still count, because a holder whose event loop was blocked may read those votes only
+   * after it has learned of a later epoch.
    */
   countVotesOf(epoch: Epoch): void {
     if (this.votes.some((each) => each.epoch.number === epoch.number)) return
@@ -244,8 +247,9 @@ export class LeaseClient {
   }
 
   /**
-   * Requests no new leases for the length of one lease. After a network split, this gives the
-   * holders on this side time to register with the new leader, or to expire.
+   * Requests no new leases for the length of one lease. Called when a network split heals and this
+   * process switches to a leader that does not know the leases granted in our part of the cluster.
+   * The pause gives their holders time to register with that leader, or to expire.
    */
   holdBack(): void {
     this.heldBackUntil = this.host.now() + this.host.leaseMs
@@ -314,8 +318,9 @@ export class LeaseClient {
   }
 
   /**
-   * Whether a new grant is too old because this process itself was stalled. Asking for a fresher
-   * grant again and again would keep the lease from all other waiters.
+   * Whether a new grant is too old because this process itself was stalled. The grant is then
+   * released. If we kept asking for a fresher grant, we might be too late each time, while the
+   * leader kept the lease for us and all other waiters starved.
    */
   private isTooBusy(
     { token, leaseMs }: Ticket,

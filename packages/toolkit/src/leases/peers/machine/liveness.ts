@@ -5,9 +5,9 @@ const PATIENCE_MS = 10_000
 /** Gossip reports a process as stuck once its event loop has been blocked for this long. */
 const STUCK_AFTER_MS = 2_000
 /**
- * A process counts as blocked for long once its event loop has been blocked for this duration.
- * Gossip reports a blocked process late, so waiting through a second such block could exceed
- * `PATIENCE_MS`.
+ * A block of a process's event loop counts as long once it has lasted this long. A proposer then
+ * tries to need only one reply from that process. Gossip reports a block late, so waiting through
+ * two such blocks could exceed `PATIENCE_MS`.
  */
 const LONG_STEP_MS = 3_500
 /**
@@ -23,17 +23,20 @@ const ASLEEP_MS = 1_500
 /** How long after a stall it takes for up-to-date membership information to arrive. */
 const WAKING_MS = 1_000
 /**
- * A process that sent a message within this time has not failed, and will soon refute a report that
- * it has.
+ * For this long after a process has sent us a message, we distrust gossip's report that it has
+ * failed or left. The process was just running, and may be about to refute the report.
  */
 const REFUTING_MS = 1_000
 /**
  * How long the link to a departed process must have been down before that process counts as lost. A
- * link needs at least 1 s to notice silence, which makes 5 s in all. Gossip can declare a failure
- * sooner when packets are lost.
+ * link needs at least 1 s to notice silence, so an outage of under 5 s never makes a process lost.
+ * Gossip alone is not enough, because it can declare a failure sooner when packets are lost.
  */
 const UNREACHABLE_MS = 4_000
-/** A leaving process closes its links at most this long before it says goodbye. */
+/**
+ * A leaving process closes its links shortly before it says goodbye in gossip. If its link was
+ * silent for at least this long before the goodbye, we assume that the link was broken.
+ */
 const GOODBYE_MS = 1_000
 const MAX_DEPARTED = 1_000
 /**
@@ -164,8 +167,8 @@ export class PeerLiveness {
     const { departed } = this
     const at = this.host.now()
     const silentMs = at - Math.max(this.silentSince.get(id) ?? at, this.wokeAt)
-    // A blocked process is silent too, but it is not cut off: its links work, and carry its claims
-    // when it leaves.
+    // A process that blocks its event loop is silent too, but it is not cut off. Its links work, so
+    // it can still hand its claims over to us when it leaves.
     const wasCutOff = how === 'left' && silentMs >= GOODBYE_MS && !this.stuck.has(id)
     // Keep the record of the first goodbye. A later report would mistake the silence since that
     // goodbye for a broken link.
@@ -194,9 +197,9 @@ export class PeerLiveness {
   }
 
   /**
-   * Records a goodbye that another process has witnessed. If gossip here does not list the departed
-   * process, our own timing of its silence says nothing about its links, so the witness's
-   * `wasCutOff` replaces ours.
+   * Records that process `id` has said goodbye, as reported by a third process. If our gossip does
+   * not list `id`, it looks silent to us whether or not its links worked. In that case we use the
+   * reporter's `wasCutOff` instead of our own measurement.
    */
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
     if (this.departed.get(id)?.how === 'left' || this.hasEnded(id)) return
@@ -259,8 +262,9 @@ export class PeerLiveness {
     // the process has just sent us a message.
     if (this.isWaking || this.heardAt.has(id)) return false
     // The link must be silent too, or an outage of under 5 s could start a new epoch without a
-    // majority. A goodbye is not preceded by a suspicion that the process could have refuted, so
-    // only the silence after the goodbye counts.
+    // majority. A process had time to refute a suspicion before gossip declared it failed, but a
+    // false goodbye comes without warning. So after a goodbye, count the silence only from then on,
+    // which gives the process time to refute it.
     const from = departure.how === 'left' ? departure.at : Number.NEGATIVE_INFINITY
     return this.host.now() - Math.max(this.silentSince.get(id) ?? from, from) >= UNREACHABLE_MS
   }
@@ -296,10 +300,10 @@ export class PeerLiveness {
   }
 
   /**
-   * Whether the process blocks its event loop briefly enough that two blocks fit into `durationMs`,
-   * since one renewal spans two blocks. Each block must also be too short for the process to count
-   * as lost. Otherwise, if it were an acceptor, each block could force a new epoch without a
-   * majority.
+   * Whether the process blocks its event loop briefly enough that two blocks fit into `durationMs`.
+   * A renewal can span two blocks: one before the request is sent, and one before the reply is
+   * read. Each block must also be too short for the process to count as lost. Otherwise, if it were
+   * an acceptor, each block could force a new epoch without a majority.
    */
   stepsFit(id: string, durationMs: number): boolean {
     return this.longestStepOf(id) < Math.min(durationMs / 2, PATIENCE_MS)

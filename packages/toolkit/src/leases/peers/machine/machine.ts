@@ -180,8 +180,8 @@ export class Machine {
       this.acceptor.table.sweep(now)
       this.tokens.sweep(now)
       this.replication.sweep()
-      // Keep all departures until the first epoch is known, because any failed process may have
-      // begun one.
+      // Keep all departures until we know an epoch. Any failed process may have begun an epoch that
+      // we never heard of, and the proposer of the first epoch must be told about such processes.
       if (this.epochs.current !== undefined) this.liveness.sweep()
       if (!this.isWaking) this.acceptor.askAboutDoubt()
     }
@@ -299,12 +299,12 @@ export class Machine {
   }
 
   private onResult(vote: Vote): void {
-    // Once this process has stopped voting for a change of epoch, it has already reported the
-    // claims and leases that it won to the proposer of the next epoch. If that epoch began without
-    // a majority of the previous acceptors, it would miss a win whose vote was still in flight at
-    // that time (invariant 3 of docs/internals/leases.md). So ignore such a vote. A vote for a
-    // request that was repeated after the report does count, because the proposal may have been
-    // abandoned.
+    // During a change of epoch, this process reports the claims and leases that it has won to the
+    // proposer. A vote that arrives after that report would give us a win that the report lacks. If
+    // the new epoch begins without a majority of the previous acceptors, it may not learn of that
+    // win from them either (invariant 3 of docs/internals/leases.md). So ignore the vote, unless it
+    // is for a lease that we already hold. A vote for a request that was repeated after the report
+    // does count, because the proposal may have been abandoned.
     const isUnreported = this.acceptor.isSealed && vote.stamp <= this.reportedAt
     if (isUnreported && !(vote.type === 'grant' && this.leases.holds(vote))) return
     if (vote.type === 'grant') this.leases.onGrant(vote)

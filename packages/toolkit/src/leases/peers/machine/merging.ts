@@ -3,8 +3,10 @@ import { type Epoch, majorityOf } from './epochs.ts'
 import type { ProposerParts } from './proposer.ts'
 
 /**
- * After a network split heals, sends the claims that this side has decided to the leader whose
- * epoch both sides now follow. This process makes no new claims until that leader knows them.
+ * During a network split, two groups of processes can decide claims under different leaders. When
+ * the split heals, one leader remains. This class sends that leader the claims in this process's
+ * log. Meanwhile it holds back this process's new claims, so that they cannot win a key that is
+ * already taken.
  */
 export class Merging {
   /**
@@ -64,9 +66,9 @@ export class Merging {
   }
 
   /**
-   * Whether the new leader has the claims of a former epoch. That is so once a majority of the
-   * epoch's acceptors has delivered its claims, since any majority knows them all. Overdue
-   * acceptors are not waited for.
+   * Whether the new leader has the claims of an epoch that we followed during a network split. Half
+   * of that epoch's acceptors voted for each claim, so it is enough that a majority of them has
+   * delivered its claims to the leader. Overdue acceptors are not waited for.
    */
   private isMerged(epoch: Epoch, lineage: number): boolean {
     const { host, liveness } = this.parts

@@ -31,8 +31,8 @@ export interface Snapshot {
   readonly owners: readonly OwnerEntry[]
   readonly highestToken: number
   /**
-   * How much longer new grants are on hold. A hold lets unknown leases expire after an epoch has
-   * begun without a majority of the previous acceptors.
+   * How much longer new grants are on hold. With a `minimum` above 1, an epoch that may not know
+   * all earlier leases starts with a hold, so that the unknown leases expire first.
    */
   readonly holdMs: number
   /**
@@ -43,8 +43,9 @@ export interface Snapshot {
 }
 
 /**
- * The routing data of a decision. The leader's decision travels from acceptor to acceptor,
- * collecting votes, and from the last acceptor to the client.
+ * The routing data of a decision. The leader sends its decision along a route of one or more
+ * acceptors, each of which adds its vote. The last acceptor sends the decision on to the client.
+ * The leader may also send one such message to each acceptor.
  */
 export interface Chain {
   readonly epoch: number
@@ -69,7 +70,8 @@ export interface Chain {
 interface Acquire {
   readonly name: string
   /**
-   * The id of the requesting process, or the holder of an older release on whose behalf it asks.
+   * The id of the requesting process. If that process asks on behalf of a process of an older
+   * release, this identifies the holder in the older process.
    */
   readonly owner: string
   /** A number that identifies the request among all requests of the same owner. */
@@ -126,8 +128,9 @@ interface State {
    */
   readonly cutOff?: readonly string[] | undefined
   /**
-   * This field and the next are sent while the sender knows no epoch, as signs that an unknown
-   * epoch may exist. Version 0.3 sends neither.
+   * The processes that the sender has seen depart without a confirmed goodbye. This field and the
+   * next are sent only while the sender knows no epoch. They warn the proposer that other processes
+   * may have begun one. Version 0.3 sends neither.
    */
   readonly failed?: readonly string[] | undefined
   readonly mayHaveMissedOthers?: boolean | undefined
@@ -211,8 +214,8 @@ export interface Bodies {
     readonly isLast: boolean
     readonly known: VersionVector
     /**
-     * After a network split, the tokens that were granted on the sender's side. Version 0.3 omits
-     * them.
+     * After a network split, the fencing tokens that the sender knows to have been granted outside
+     * the current leader's part of the cluster. Version 0.3 omits them.
      */
     readonly tokens?: readonly TokenEntry[]
   }

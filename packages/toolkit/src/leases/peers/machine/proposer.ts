@@ -14,7 +14,10 @@ export interface ProposerParts extends ChoiceParts {
 export interface Outcome {
   readonly epoch: Epoch
   readonly table: LeaseTable
-  /** The missing acceptors that may have had the only copy of some claims. */
+  /**
+   * The missing processes that may have been the only ones to know some claims. They were
+   * acceptors, or may have begun an epoch that we never heard of.
+   */
   readonly lost: readonly string[]
 }
 
@@ -62,7 +65,10 @@ export class Proposer {
     this.isForced = isForced
   }
 
-  /** Whether a higher proposal is known, in which case this one cannot get its quorums. */
+  /**
+   * Whether a proposal with a higher number is known. Acceptors that have seen that proposal refuse
+   * this one, so this attempt is abandoned.
+   */
   get isOutranked(): boolean {
     return this.proposal !== undefined && this.parts.epochs.highest > this.proposal.number
   }
@@ -117,10 +123,11 @@ export class Proposer {
   }
 
   /**
-   * Whether the only missing reply is from a leader whose event loop has long been blocked, and
-   * which is the only other acceptor. Such a leader replies only once between two blocks. The
-   * second round would stop no third process from voting, so the first round does not wait for the
-   * leader. The second round still does.
+   * Whether the first round may end without the leader's reply. It may if the leader's event loop
+   * has long been blocked, and the leader and this process are the only acceptors. Such a leader
+   * replies only once between two blocks, so two rounds would cost two blocks. The first round
+   * exists to avoid stopping other acceptors from voting in vain, and here there is no third
+   * acceptor. The second round still waits for the leader.
    */
   private lacksOnlyBlockedLeader(): boolean {
     const { host, epochs, liveness } = this.parts
@@ -175,10 +182,10 @@ export class Proposer {
   }
 
   /**
-   * Whether the replies contain everything that the new epoch must know. Acceptors that were
-   * stalled for long (`isDoubtful`) do not count towards a quorum, because the other processes may
-   * have started a new epoch without them. A majority made up of such acceptors would miss every
-   * claim and lease granted since (invariant 2).
+   * Whether the replies contain everything that the new epoch must know. Normally a quorum is
+   * enough, but acceptors that were stalled for long (`isDoubtful`) do not count towards it. The
+   * other processes may have started a new epoch during the stall, and the stalled acceptors would
+   * not know any claim or lease granted since (invariant 2).
    */
   private hasEnough(): boolean {
     if (!this.hasAnswered(this.parts.host.self)) return false
@@ -208,11 +215,11 @@ export class Proposer {
     const living = host.peers().filter(({ id }) => !liveness.isLost(id))
     const silent = living.filter(({ id }) => !this.hasAnswered(id))
     if (!this.maySkip(silent, living.length)) return false
-    // Invariant 3: a process that is still joining has not met all members. It could begin an epoch
-    // while those members already have another.
+    // Invariant 3: this process may begin an epoch without a majority only once it has finished
+    // joining. Until then it has not met all members, and those may already have an epoch.
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
-    // Acceptors that were stalled for long do count here. If a new epoch had begun without them,
-    // one of the replies would have told us about it.
+    // Acceptors that were stalled for long do count towards a majority here, because we have asked
+    // all processes. If a new epoch had begun during the stall, some reply would have reported it.
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
     return this.earlier.length > 0 ? this.earlier.every(isSettled) : isReady
@@ -225,17 +232,17 @@ export class Proposer {
    */
   private maySkip(silent: readonly Peer[], livingCount: number): boolean {
     const { host, liveness } = this.parts
-    // Only the larger group may proceed. Otherwise two groups without a link between them would
-    // skip each other.
+    // Proceed only if more than half of the living processes have replied. Otherwise, if two groups
+    // had no link between them, each group would skip the other and begin its own epoch.
     if (2 * silent.length >= livingCount) return false
     // Wait for a process that is only slow, because it may be about to report a lease or a later
     // epoch.
     if (silent.some(({ id }) => !liveness.isOverdue(id))) return false
-    // If a silent process has the only copy of a claim, the new epoch would let that claim be won
-    // again.
+    // If a silent process is the only one that knows some claim, the new epoch would lack that
+    // claim, and its key could be won a second time.
     if (silent.some(({ id }) => this.mayHaveLastCopy(id))) return false
-    // The silent processes must not be granting claims and leases in an epoch of their own. They
-    // cannot if they are fewer than `minimum`.
+    // Make sure that the silent processes are not granting claims and leases in an epoch of their
+    // own. That is impossible if they are fewer than `minimum`, the votes that a decision needs.
     if (silent.length < host.minimum()) return true
     return !this.mayHaveUnknownEpoch() || this.canDoWithout(silent)
   }
@@ -248,10 +255,12 @@ export class Proposer {
     if (epochs.current === undefined && host.hasClaims(id)) return true
     return this.earlier.some((epoch) => {
       // Fewer than half of the acceptors have replied, so all acceptors that voted for some claim
-      // may be missing. The silent process may have won that claim, and so have its only copy.
+      // may be missing. The winner of a claim stores it too. If the silent process is that winner,
+      // it may be the only process left that knows the claim.
       if (!this.hasHalf(epoch)) return this.lostWithClaims(epoch).length > 0
-      // The leader and half of the acceptors could have decided claims without the half that
-      // replied. The leader may then have handed those claims to the silent process when it left.
+      // At least half of the acceptors have replied. If they are no majority, the other half,
+      // including the leader, may have decided claims without them. If that leader left while it
+      // had no link to us, it may have handed those claims to the silent process.
       return liveness.handoverOf(epoch.acceptors[0]) === 'elsewhere' && !this.hasMajority(epoch)
     })
   }
@@ -265,8 +274,9 @@ export class Proposer {
   }
 
   /**
-   * Whether the silent processes may have begun an epoch that we do not know. This is ruled out
-   * only if a majority of the acceptors has neither been lost nor been stalled for long.
+   * Whether other processes may have begun an epoch that we do not know. This is ruled out only if
+   * each earlier epoch still has a quorum of acceptors that are not lost and have reported no long
+   * stall. Without such a quorum, other processes may have given up on that epoch and replaced it.
    */
   private mayHaveUnknownEpoch(): boolean {
     return !this.hasQuorums((id) => !this.parts.liveness.isLost(id) && !this.isDoubtful(id))
@@ -278,17 +288,19 @@ export class Proposer {
    */
   private canDoWithout(silent: readonly Peer[]): boolean {
     const { earlier } = this
-    // A normal change of epoch stops a majority of the acceptors from voting, so any half of them
-    // would know about it. A first epoch cannot be ruled out in this way, because it involves none
-    // of the processes that replied.
+    // A normal change of epoch involves a majority of the previous acceptors. So if half of the
+    // acceptors have replied, at least one of them would have reported such a change. If there is
+    // no earlier epoch, this argument fails: the silent processes could have begun the very first
+    // epoch without any process that replied.
     if (earlier.length === 0 || !earlier.every((epoch) => this.hasHalf(epoch))) return false
     // A recovery (a new epoch that begins without a majority) would have waited for any acceptor
     // that was not stalled, so such an acceptor would know about it.
     const wasAwake = (id: string): boolean => this.hasAnswered(id) && !this.isDoubtful(id)
     if (earlier.every(({ acceptors }) => acceptors.some(wasAwake))) return true
-    // Every acceptor that replied was stalled, so nothing proves that no epoch has begun without
-    // them. If the stall broke the links, they will reconnect, so keep waiting. A link that broke
-    // earlier may stay down forever, and is treated as a network split.
+    // Every acceptor that replied was stalled, so the silent processes may have begun an epoch
+    // during that stall. If our own stall broke the links to those processes, the links will
+    // reconnect, so keep waiting. A link that broke earlier may stay down forever, and is treated
+    // as a network split.
     return silent.every(({ id }) => this.parts.liveness.wasSilentBeforeStall(id))
   }
 
@@ -298,22 +310,23 @@ export class Proposer {
    */
   private isBeyondRepair(epoch: Epoch): boolean {
     const { liveness } = this.parts
-    // Our view may be wrong if it dates from before our own stall, or if another process still sees
-    // the leader working.
+    // Do not give up on the epoch yet if we have just resumed from a stall, because our view of the
+    // acceptors may be out of date. Nor if another process still sees the leader working.
     if (liveness.isWaking || [...this.answers.values()].some(({ objects }) => objects)) return false
     const [leader] = epoch.acceptors
     // An acceptor that is merely silent still counts (invariant 1). Otherwise the processes at both
     // ends of a broken link would each start their own epoch.
     const remaining = epoch.acceptors.filter((id) => !liveness.isLost(id))
-    // The leader has all claims, so its reply is enough. If it is lost, any acceptor may have the
-    // last copy of a claim.
+    // The leader has all claims, so its reply is enough. If the leader is lost, wait for all
+    // remaining acceptors, because each may be the only one left that knows some claim.
     const awaited = remaining.includes(leader) ? [leader] : remaining
     return remaining.length < majorityOf(epoch) && awaited.every((id) => this.hasAnswered(id))
   }
 
   /**
-   * Invariant 2: a process's reply counts only once its claims have been copied, or they could be
-   * won again.
+   * Whether a process has replied and we have fetched its claims. A reply does not count before
+   * that (invariant 2), because the new epoch would lack those claims and let their keys be won
+   * again.
    */
   private hasAnswered(id: string): boolean {
     const state = this.answers.get(id)
@@ -366,10 +379,10 @@ export class Proposer {
   }
 
   /**
-   * Whether the new epoch must grant nothing for the length of one lease. This ensures that a
-   * holder stops before its lease is granted again (invariant 4) even across a network split, which
-   * is only promised if `minimum` is set. If no quorum has all earlier decisions, the other side
-   * may have a holder that we do not know. That holder cannot renew, so it stops within one lease.
+   * Whether the new epoch must grant nothing for the length of one lease. With a `minimum` above 1,
+   * we promise that a holder stops before its lease is granted again (invariant 4), even across a
+   * network split. If the replies may lack earlier decisions, an unreachable process may hold a
+   * lease that we do not know. That holder cannot renew, so it stops within one lease.
    */
   private mustWaitOut(proposal: Epoch): boolean {
     if (proposal.minimum === 1) return false

@@ -45,8 +45,9 @@ export class RenewalVotes {
    */
   private beyondDoubt(): number {
     const { epoch, host, liveness, tally } = this
-    // Check `hasEnded` too. After a restart, gossip lists the same name again, and only a link
-    // would show that it is a new process.
+    // An acceptor that has confirmed its goodbye is not waited for, even if gossip seems to list
+    // it. After a restart, gossip lists the same name again, and only a link would show that the
+    // name now belongs to a new process.
     const remains = (id: string): boolean =>
       host.statusOf(id) !== 'absent' && !liveness.hasEnded(id)
     const stamps = epoch.acceptors.flatMap((id, voter) => (remains(id) ? tally.stampOf(voter) : []))

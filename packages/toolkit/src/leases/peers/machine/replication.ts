@@ -3,7 +3,7 @@ import type { Host } from './host.ts'
 import type { Body } from './messages.ts'
 import type { Tokens } from './tokens.ts'
 
-/** How long a pull may stay unanswered before it is repeated. */
+/** How long a pull may stay unanswered before the next offer causes it to be repeated. */
 const RETRY_MS = 1_000
 
 /**
@@ -29,8 +29,9 @@ export class Replication {
   private readonly tokens: Tokens
   private readonly peers = new Map<string, CopyProgress>()
   /**
-   * The position in the claim log that stands for the fencing tokens from a network split. The page
-   * of claims that passes this position also carries those tokens.
+   * After a network split, the fencing tokens that the other side granted are sent along with the
+   * claims. This is the position reserved for those tokens in the claim log: the page of claims
+   * that covers it also carries the tokens.
    */
   private tokensAt = 0
 

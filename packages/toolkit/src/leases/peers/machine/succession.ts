@@ -6,9 +6,9 @@ import type { Body } from './messages.ts'
 import { type Outcome, Proposer, type ProposerParts } from './proposer.ts'
 
 /**
- * Why this process proposes an epoch. `vacant`: the leader is missing, not working, or leaving.
- * `forced`: this process is the leader or an earlier proposer has given up, so other processes may
- * not object.
+ * Why this process proposes an epoch. `vacant`: there is no leader yet, or the leader is missing,
+ * not working, or leaving. `forced`: this process is the leader or an earlier proposer has given
+ * up, so other processes may not object.
  */
 type Reason = 'forced' | 'vacant'
 
@@ -22,7 +22,10 @@ const STAGGER_MS = 1_000
  * for this long, the acceptor proposes an epoch itself.
  */
 const SEALED_MS = 2_000
-/** How long a process keeps deferring to an older proposer that makes no progress. */
+/**
+ * A process that wants a new epoch lets an older proposer go first. It stops deferring once it has
+ * wanted the epoch for this long.
+ */
 const GIVE_WAY_MS = 15_000
 const OUTRANKED_MS = 300
 
