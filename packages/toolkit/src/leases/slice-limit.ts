@@ -5,13 +5,15 @@ import type { Locks } from './locks/locks.ts'
 import type { Driver } from './peers/driver.ts'
 
 /**
- * The longest turn of the event loop while this process waits for a claim or a lease, or votes on
- * claims. A grant that is read after a longer turn is too late to be used.
+ * How long application callbacks may keep one turn of the event loop busy while this process waits
+ * for a claim or a lease, or votes on claims. After a longer turn, a grant could be read too late
+ * to be used.
  */
 const DECIDING_TURN_MS = 2_500
 /**
- * The longest turn of the event loop while other holders renew at this acceptor. A holder that
- * blocks repeatedly must find our reply waiting when it next reads its sockets.
+ * How long application callbacks may keep one turn of the event loop busy while other processes
+ * renew their leases with this process. Such a holder may block its own event loop repeatedly, and
+ * read its sockets only between blocks. Our reply must have arrived by its next read.
  */
 const ACCEPTING_TURN_MS = 1_250
 

@@ -1,11 +1,12 @@
-// The interfaces through which the vote uses `legacy/` while the cluster has processes of versions
-// 0.1 and 0.2, which have no epochs.
+// Versions 0.1 and 0.2 decide claims and leases with older protocols, which `legacy/` implements.
+// The current vote uses that code through these interfaces while the cluster has processes of those
+// versions.
 import type { ClaimRequest } from '../store/lease-store.ts'
 import type { Ticket } from './machine/lease-client.ts'
 
 /**
- * Reserves each claim and lease that this process wins with the processes of versions 0.1 and 0.2,
- * which vote separately.
+ * Processes of versions 0.1 and 0.2 vote separately, and could grant a name that the current vote
+ * has granted. So while they are present, this process must win each claim and lease from them too.
  */
 export interface OlderAcceptors {
   readonly arePresent: boolean

@@ -21,8 +21,9 @@ import { isProcessId, nameOf } from './protocol.ts'
 export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
 
 /**
- * If a lease was last confirmed longer ago than this, the event loop was blocked. The lease may not
- * survive another turn, so its renewal is written to the sockets immediately.
+ * If a lease's last confirmed request is older than this at a renewal, the event loop may have been
+ * blocked. The lease might not survive another block, so the renewal is written to the sockets
+ * immediately.
  */
 const LATE_MS = 750
 
@@ -48,7 +49,10 @@ export interface Gate {
 interface GrantedLease {
   readonly holder: string
   readonly ticket: Ticket
-  /** True if no work runs under this grant yet. See `keepForNextRequest`. */
+  /**
+   * True if no work runs under this grant yet, and the next `acquire` of the name should adopt it.
+   * See `keepForNextRequest`.
+   */
   isKept?: true
 }
 
@@ -98,8 +102,8 @@ export class PeerStore implements LeaseStore {
   }
 
   /**
-   * The reason why the peers cannot grant claims and leases, if there is one. It is known even
-   * while no request is waiting.
+   * Reports `no-quorum` if so many acceptors are gone or unreachable that the rest cannot grant
+   * claims and leases. This works even while no request is waiting.
    */
   get obstacle(): HealthReason | undefined {
     const { node, driver } = this
@@ -112,8 +116,9 @@ export class PeerStore implements LeaseStore {
   }
 
   /**
-   * Whether at least half of the members have never had a link to this process. They may be a
-   * cluster of their own, and only the larger of the two groups may grant claims and leases.
+   * Whether at least half of the members have never had a link to this process. Those members may
+   * have formed a cluster of their own, and both groups would then grant the same names. So this
+   * process asks for claims and new leases only if its own group is the larger one.
    */
   get isOutnumbered(): boolean {
     const { unknown, joined } = this.node.view
@@ -124,7 +129,8 @@ export class PeerStore implements LeaseStore {
     this.checkReachesOthers()
     throwIfObstacle(this.gate?.obstacleToClaims)
     const decide = async (): Promise<boolean> => {
-      // A winner stores its own claim, so this process needs memory for a copy.
+      // A process that wins a claim also stores that claim itself, so check first that it has the
+      // memory.
       const outcome = this.driver.hasRoom('copy')
         ? await this.until<ClaimOutcome>(signal, (machine, done) =>
             machine.claims.claim(request, done),
@@ -140,8 +146,9 @@ export class PeerStore implements LeaseStore {
   }
 
   /**
-   * @param isRunning true if the work already runs under a coordinator's lease. A request that
-   * cannot be granted now then queues instead of being refused.
+   * @param isRunning true if the work already runs under a coordinator's lease, and now needs the
+   * same lease from the peers. A refusal would end that work, so a request that cannot be granted
+   * now queues instead.
    */
   async acquire(
     requests: readonly LeaseRequest[],
@@ -191,8 +198,9 @@ export class PeerStore implements LeaseStore {
   }
 
   /**
-   * Warns now about claims that were lost with their acceptors. Call this when a switch to a
-   * coordinator ends, because the change of epoch that would normally warn may come too late.
+   * Warns now if claims may have been lost because the acceptors that stored them are gone. The
+   * warning normally comes when those acceptors are replaced. Call this when a switch to a
+   * coordinator ends, because the replacement may then come too late or never.
    */
   warnOfLostClaims(): void {
     const lost = this.driver.machine.missingAcceptors
@@ -200,8 +208,8 @@ export class PeerStore implements LeaseStore {
   }
 
   /**
-   * Whether the peers' lease is valid until `deadline`, the time up to which the holder's work
-   * relies on it.
+   * Whether the lease that the peers granted is valid until `deadline`, the time up to which the
+   * holder's work may run.
    */
   covers(lease: LeaseRequest, deadline: number): boolean {
     return this.ticketOf(lease, deadline - 1) !== undefined
@@ -237,9 +245,10 @@ export class PeerStore implements LeaseStore {
     const ask = (floor: number, waits: boolean): Promise<LeaseOutcome> =>
       new Promise((resolve) => {
         settle = resolve
-        // Resolve at the end of this turn of the event loop. If work that starts there blocks the
-        // loop repeatedly, a renewal still fits in before its second block. An old grant resolves
-        // at once: it has already waited through one block, and would not survive another.
+        // Resolve at the end of this turn of the event loop, so that the work starts there. If the
+        // work then blocks the loop repeatedly, a renewal can still be sent before the second
+        // block. But resolve at once if over a quarter of the lease has passed: the grant has
+        // probably waited through one block already, and might not survive another.
         const done = (outcome: LeaseOutcome): void => {
           if (outcome === 'granted' && driver.holderNow() - ticket.stamp > ticket.leaseMs / 4) {
             resolve(outcome)
@@ -253,8 +262,9 @@ export class PeerStore implements LeaseStore {
       if (outcome === 'full') throw new Error('The acceptors have no room for more leases.')
       if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
       if (outcome === 'refused' || isCancelled) return undefined
-      // A process that returns from a network split may have sent this request before it learned
-      // that the others use a coordinator.
+      // This process may have sent the request during a network split, and learned only since then
+      // that the other processes have switched to a coordinator. One of them may hold the same
+      // lease there, so check the gate again before using the grant.
       const isBack = known === undefined && this.gate?.obstacleToClaims !== undefined
       const obstacle = isBack ? this.gate?.obstacle : undefined
       if (obstacle !== undefined) this.giveUp(ticket)
@@ -285,8 +295,9 @@ export class PeerStore implements LeaseStore {
     if (this.granted.get(ticket.name)?.ticket === ticket) this.granted.delete(ticket.name)
     if (this.older.arePresent) this.older.release(ticket)
     this.driver.call(({ leases }) => leases.release(ticket))
-    // After a stall, send the release now. Other processes may be waiting for the lease, and the
-    // application may block again before this turn ends.
+    // If this process has just resumed after a stall, send the release now. Other processes may be
+    // waiting for the lease, and the application may block the event loop again before this turn
+    // ends.
     if (this.driver.machine.isWaking) this.driver.flush()
   }
 

@@ -19,12 +19,12 @@ interface Lists {
 }
 
 /**
- * Describes the cluster's processes in the terms of the vote on claims and leases, based on gossip,
- * the links and the member state.
+ * Lists the cluster's processes and their status for the vote on claims and leases, based on
+ * gossip, the links and the member state.
  *
  * Gossip may report a failure early and then take it back. While a failure is provisional in that
- * way, the process stays in this list as unreachable, so that a false report cannot make the vote
- * continue without a majority.
+ * way, the process stays in this list as unreachable. Otherwise a false report could make the
+ * remaining processes believe that they may continue without a majority.
  */
 export class ProcessList {
   private readonly node: ClusterNode
@@ -41,13 +41,16 @@ export class ProcessList {
 
   /**
    * The processes that take part in the vote, including this one. A member whose state has not
-   * arrived yet may be such a process, so it is included too.
+   * arrived yet is included too, because it may turn out to take part.
    */
   get peers(): readonly Peer[] {
     return this.lists.peers
   }
 
-  /** The names of the joined processes of versions 0.1 and 0.2, which have no epochs, oldest first. */
+  /**
+   * The names of the joined processes of versions 0.1 and 0.2, oldest first. They use older
+   * protocols, and take no part in this vote.
+   */
   get older(): readonly string[] {
     return this.lists.older
   }

@@ -14,27 +14,31 @@ export const MESSAGES = 'hearsay:leases'
 export const ANNOUNCEMENT = 'lease-leader'
 
 /**
- * The entry in which a process confirms that the leader of the vote has received all its claims.
- * The value is a number that identifies the leader's side of a network split (`Epoch.lineage`).
- * After a split heals, processes wait for these confirmations before they make new claims.
+ * The entry in which a process confirms that the leader of the vote has received all claims that
+ * the process stores. Each side of a network split has its own leader, so the value is a number
+ * that identifies that leader's side (`Epoch.lineage`). After a split heals, processes wait for
+ * these confirmations before they make new claims, or they could win a claim that was already won
+ * on the other side.
  */
 export const MERGED = 'lease-merged'
 
 /**
  * The entry in which a new process lists the members to which it has had no link yet. Those members
- * cannot renew their leases with it, so it cannot replace a voting process. See `BusyHolders`.
+ * could not renew their leases with the new process. So a leaving process keeps voting while one of
+ * the listed members renews leases with it. See `BusyHolders`.
  */
 export const UNLINKED = 'unlinked'
 
 /**
  * The entry that a leaving process sets while it must keep voting, because a lease holder has no
- * link to its replacement yet. See `BusyHolders`.
+ * link yet to the process that would vote in its place. See `BusyHolders`.
  */
 export const STAYS = 'acceptor-stays'
 
 /**
- * The entry that says which store decides a process's claims and leases: `peers`, `coordinator`, or
- * `switching` while a deploy adds or removes the coordinator. Version 0.1 does not set it.
+ * The entry that says which store decides a process's claims and leases. A process without a
+ * coordinator sets `peers`. A process with one sets `coordinator`, or `switching` while a deploy
+ * adds or removes the coordinator. Version 0.1 does not set the entry.
  */
 export const STORE = 'lease-store'
 
@@ -51,15 +55,17 @@ export function usesPeers(store: unknown): boolean {
 export const NEWCOMER_WAIT = 'newcomer-wait'
 
 /**
- * The entry in which processes with a coordinator and a `minimum` pass on a permanent lower bound for
- * `NEWCOMER_WAIT`. They set it once a member has failed, because that member may keep running behind
- * a network split for any length of time.
+ * The entry in which processes with a coordinator and a `minimum` pass on a permanent lower bound
+ * for `NEWCOMER_WAIT`, the time that a new process without a coordinator must wait. The entry is
+ * set once a member has failed, because that member may keep running behind a network split, and
+ * keep its leases at the coordinator, for any length of time.
  */
 export const SPLIT_WAIT = 'split-wait'
 
 /**
- * The prefix of an entry that tells a member without a coordinator that it must win no more claims,
- * because the coordinator has decided claims while that member was cut off. The member's name follows.
+ * The prefix of an entry that tells a member without a coordinator to stop winning claims. The
+ * coordinator may have granted claims while that member was cut off, and the member could win them
+ * a second time. The member's name follows the prefix.
  */
 export const MISSED_CLAIMS = 'missed-claims:'
 
@@ -71,8 +77,9 @@ export const MISSED_CLAIMS = 'missed-claims:'
 export const PLACE = 'lock:'
 
 /**
- * The prefix of the entry with the place of a process's latest call for a lock, if that is behind its
- * first call. Releases before 0.5 neither set nor read it.
+ * The prefix of the entry with the place of a process's latest call in the queue for a lock at a
+ * coordinator. It is only set if that call is behind the process's first waiting call. Releases
+ * before 0.5 neither set nor read it.
  */
 export const LAST_PLACE = 'lock-last:'
 

@@ -5,8 +5,9 @@ const LONGEST_RECOVERY_MS = 300_000
 
 /**
  * Counts how many consecutive starts of a singleton have thrown. A start can fail late, for example
- * when a connection times out. So the count resets only after a start has run twice as long as the
- * last failed start (at least 30 s, at most 5 minutes).
+ * when a connection times out. So a start that is still running only resets the count once it has
+ * run twice as long as the last failed start (at least 30 s, at most 5 minutes). The count also
+ * resets when the function returns or the run is aborted.
  */
 export class FailedStarts {
   private readonly clock: Clock

@@ -38,10 +38,10 @@ const restartMs = backoff(1_000, LONGEST_PAUSE_MS)
 
 /**
  * This process's part in one singleton. The lease decides which process runs it. Each process also
- * announces its role, but only to spare the store a stream of refused requests and to pick the
- * successor. The successor is normally the youngest process, so that a rolling deploy moves the
- * singleton only once. After a crash it is the oldest, because the youngest may be the crashed
- * process again.
+ * announces its role, which spares the store a stream of refused requests and lets the processes
+ * pick a successor. The successor is normally the youngest process, so that a rolling deploy moves
+ * the singleton only once. After a crash it is the oldest, because the youngest may be the crashed
+ * process after a restart.
  */
 export class Singleton {
   readonly name: string
@@ -61,8 +61,8 @@ export class Singleton {
   /** Whether the previous holder crashed. Undefined until this process has seen a holder. */
   private followsCrash: boolean | undefined
   /**
-   * True if this process is the successor of a holder that has stopped, but whose lease is not free
-   * yet.
+   * True if the previous holder stopped gracefully, but the store refused this process's request
+   * for the lease. This process then keeps asking, even if it is no longer the preferred successor.
    */
   private awaitsRelease = false
 
@@ -119,14 +119,15 @@ export class Singleton {
   }
 
   /**
-   * Records that the store refused the lease although no process announces that it runs the
-   * singleton. This is the only way in which a new process learns that the holder has crashed.
+   * Records that the store refused the lease although no reachable process announces that it runs
+   * the singleton. A process that started after the holder crashed can only learn of the crash in
+   * this way.
    */
   noteRefusal(): void {
-    // If the previous holder exited gracefully, keep asking for the lease. A new process would
-    // mistake that exit for a crash, and wait for us because the oldest process takes over after a
-    // crash. We would wait for the new process, because the youngest takes over after a graceful
-    // exit.
+    // If the previous holder exited gracefully, keep asking for the lease even if a younger process
+    // joins. Otherwise the two would wait for each other. We would wait for the new process,
+    // because the youngest takes over after a graceful exit. The new process would mistake that
+    // exit for a crash and wait for us, because the oldest takes over after a crash.
     this.awaitsRelease = this.followsCrash === false
     if (!this.node.view.joined.some((each) => this.roleOf(each) === 'ends'))
       this.followsCrash ??= true
@@ -167,8 +168,9 @@ export class Singleton {
     const working = Promise.resolve().then(() => this.keepRunning(work, lease, aborted))
     this.released = this.releaseAfter(holding, aborted, working)
     this.setRole('runs')
-    // Send the role now. The work may block this thread, and version 0.1 relies on the announced
-    // role alone.
+    // Send the role before the work starts, because the work may block this thread. Processes of
+    // version 0.1 have no leases, so only the announced role stops them from running the singleton
+    // too.
     node.state.flush()
     await aborted
     await working
@@ -219,8 +221,8 @@ export class Singleton {
   }
 
   /**
-   * Calls the singleton's function, unless the lease ended while this start was queued behind many
-   * others.
+   * Calls the singleton's function, unless the run was aborted while this call waited for its turn.
+   * That wait can be long if many singletons start at once.
    */
   private start(work: Run, lease: Lease): unknown {
     if (lease.signal.aborted) return undefined

@@ -64,8 +64,8 @@ export class Singletons implements Feature {
       this.poll()
     })
     node.view.changes.add(this.pollSoon)
-    // Remember which member failed. Its state entries are removed right after its departure, which
-    // triggers the watcher below.
+    // Remember whether the member that just departed has failed. Its state entries are removed
+    // right afterwards, and the watcher below then needs to tell a crash from a graceful exit.
     node.departures.add((name, _instanceId, how) => {
       this.lastFailed = how === 'failed' ? name : undefined
     })
@@ -123,8 +123,8 @@ export class Singletons implements Feature {
   }
 
   /**
-   * Waits for all runs to end. A slow run keeps its lease meanwhile, and the other features hand
-   * over their state in parallel.
+   * Waits until all runs have ended or the deadline has passed. A slow run keeps its lease
+   * meanwhile, and the other features hand over their state in parallel.
    */
   handOver(deadline: number): Promise<unknown> {
     return this.node.leaving.until(() => this.runs === 0, deadline)

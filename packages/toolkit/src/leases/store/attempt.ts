@@ -8,8 +8,8 @@ export const ATTEMPT_MS = 3_000
 /** A timer that fires more than this late was delayed by a blocked event loop. */
 const LATE_MS = 50
 /**
- * How many times a timeout is extended because the event loop was blocked and could not read the
- * reply.
+ * The maximum number of times that one call's timeout is extended because the event loop was
+ * blocked and could not read the reply.
  */
 const EXTENSIONS = 3
 

@@ -2,8 +2,8 @@ import type { ClusterNode } from '../../node/node.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
 /**
- * Smaller changes in the offset between the wall clock and the monotonic clock come from rounding
- * or slewing, and are ignored.
+ * If the wall clock gains no more than this on the monotonic clock between two readings, the gain
+ * is treated as rounding or slewing, and ignored.
  */
 const JUMP_MS = 250
 

@@ -23,15 +23,15 @@ export interface ClaimRequest extends LeaseRequest {
 export const CLAIM_RETENTION_MS = 100_000
 
 /**
- * The maximum number of locks in a process, of its singletons, and of the leases in one call that
- * acquires or releases them. A renewal can name more leases, because it covers all locks,
- * singletons and objects of the process.
+ * The maximum number of locks in a process, and separately of its singletons. It also limits how
+ * many leases one call to a store acquires or releases. A renewal can name more leases, because it
+ * covers all locks, singletons and objects of the process.
  */
 export const MAX_NAMES = 5_000
 
 /**
- * The fraction of a lease that a holder uses. It stops a tenth early, because its clock may run
- * slower than the store's.
+ * The fraction of a lease's duration for which the holder relies on it. The holder stops a tenth
+ * early, because its clock may run slower than the store's.
  */
 export const SAFE_SHARE = 0.9
 

@@ -6,8 +6,9 @@ import type { LeaseStore } from '../store/lease-store.ts'
 
 const COPIES_AT_ONCE = 16
 /**
- * The prefix added to a claim's holder id in the peers' log if the coordinator already has that
- * claim. Such a claim need not be copied.
+ * During a switch of store, a claim is won first at the coordinator and then by the peers' vote.
+ * This prefix is added to the holder id that the peers store for such a claim, to show that the
+ * claim need not be copied to the coordinator.
  */
 export const COORDINATED = '+'
 

@@ -38,8 +38,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     await agreement?.verify()
     agreement?.check(request.ageMs)
     const calledAt = node.clock.now() - request.ageMs
-    // Expired claims are not copied to the coordinator, so a call that was made during the switch
-    // must still ask the peers.
+    // If the application called `claim` before a switch of store ended, ask the peers too, even if
+    // the switch is over by now. A claim at the peers that was valid at the time of the call must
+    // still refuse it. That claim may have expired since, and expired claims are not copied to the
+    // coordinator.
     const wasSwitching = this.switch.asksPeers || calledAt <= this.switch.machine.askedPeersAt
     if (!(await coordinator.claim(request, signal))) return false
     if (!wasSwitching && !this.switch.asksPeers) return true
@@ -52,40 +54,44 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   ): Promise<(Grant | undefined)[]> {
     const { agreement, coordinator, peers } = this.parts
     await agreement?.verify()
-    // Check for a conflicting store over the whole last lease period, because a process that used
-    // another store may have disappeared and still hold its lease.
+    // Refuse if processes that use a different store were active at any time during the last lease
+    // length. Such a process may have disappeared from the cluster and still hold a lease in its
+    // own store.
     agreement?.check(coordinator.leaseMs)
     if (!this.switch.asksPeers) {
       const grants = await coordinator.acquire(requests, signal)
       if (!this.switch.asksPeers) return grants
-      // A switch of store began during the request. We may already have gossiped that the peers
-      // know all our leases (`harmless`), but they do not know the leases just granted.
+      // A process without the coordinator appeared during the request. We may already have gossiped
+      // that the peers know all our leases (`harmless`), but the peers do not know the leases just
+      // granted. That process could win the same names, so these grants must not be used.
       throw new Error('A process without the coordinator has just joined.')
     }
-    // Do not start after a timeout, because the abort listener would never run to release the
-    // reservations.
+    // The code below reserves the names at the peers, and releases them when the signal aborts.
+    // Stop here if the signal has already aborted, because a listener added now would never run.
     signal.throwIfAborted()
     let grants: (Grant | undefined)[] = []
     const giveBack = (): void => {
       for (const [index, each] of requests.entries()) if (!grants[index]) void peers.release(each)
     }
-    // If the coordinator hangs, release the reservations at the timeout, so that processes without
-    // a coordinator can get the names.
+    // If the coordinator hangs, release the names reserved at the peers when the call times out, so
+    // that processes without a coordinator can get those names.
     signal.addEventListener('abort', giveBack)
     try {
-      // Ask the peers first, because a reservation there is cheap to undo.
+      // Reserve the names at the peers before asking the coordinator, because a lease at the peers
+      // is cheap to undo if the coordinator refuses.
       const reserved = await peers.acquire(requests, signal)
       const wanted = requests.filter((_, index) => reserved[index] !== undefined)
       const answers = wanted.length > 0 ? await coordinator.acquire(wanted, signal) : []
-      // Discard a grant that arrives after the timeout, because its reservation at the peers has
-      // been released.
+      // Discard the coordinator's grants if they arrive after the timeout, because the matching
+      // leases at the peers have been released by then.
       signal.throwIfAborted()
       grants = reserved.map((reservation) => reservation && answers.shift())
       return grants
     } finally {
       signal.removeEventListener('abort', giveBack)
-      // After a timeout, the abort listener has already released the reservations at the peers. Any
-      // reservations that this holder has now belong to its next attempt.
+      // Release the names that were reserved at the peers but not granted by the coordinator. Skip
+      // this after a timeout: the abort listener has already released them, and a retry with the
+      // same holder id may have reserved them again.
       if (!signal.aborted) giveBack()
     }
   }

@@ -1,20 +1,23 @@
 // The state machine for switching between the peers' vote and a coordinator, as run by a process
 // that has the coordinator. It does no I/O.
 //
-// It upholds invariant 7 of docs/internals/leases.md: any two processes that gossip connects have a
-// store in common before both decide. A "voter" is a process that has no coordinator and relies on
-// the vote alone, whether or not it is an acceptor. While a voter runs, this process asks the peers
-// as well as the coordinator, and the voter waits until this process has registered its leases with
-// the peers. The "mark" is the flag `isEstablished` in the coordinator's record, which says that no
-// voter runs.
+// It upholds invariant 7 of docs/internals/leases.md: two processes that gossip connects must have
+// a store in common before both may win claims or leases. A "voter" is a process that has no
+// coordinator and relies on the vote alone, whether or not it is an acceptor. While a voter runs,
+// this process asks the peers as well as the coordinator, and the voter waits until this process
+// has registered its leases with the peers. The "mark" is the flag `isEstablished` in the
+// coordinator's record, which says that no voter runs.
 
 /**
  * The states of the switch. With `asksPeers`, a name must be won and renewed at the peers as well
  * as at the coordinator. `reports` is the value that the process announces in its member state.
- * While any process reports `switching`, all others ask the peers too.
+ * Every process that sees another one report `switching` asks the peers too.
  */
 export const STATES = {
-  /** This process has seen no switch, and the coordinator's record is not marked as established. */
+  /**
+   * The initial state. This process has seen no switch of store, and has not read in the
+   * coordinator's record that every process uses the coordinator.
+   */
   fresh: { asksPeers: false, reports: 'coordinator' },
   /**
    * A process without the coordinator runs, and the peers do not know all of this process's leases
@@ -51,7 +54,10 @@ export type State = keyof typeof STATES
 export interface Facts {
   /** Gossip or the member state shows a process without the coordinator. */
   readonly hasVoter: boolean
-  /** Each lease of this process lasts at the peers as long as its work relies on it. */
+  /**
+   * Every lease that this process holds at the coordinator is also held at the peers, for at least
+   * as long as the work relies on it.
+   */
   readonly isRegistered: boolean
   /** Some member seems to have crashed, but may still refute that. */
   readonly hasProvisionalFailure: boolean
@@ -61,13 +67,17 @@ export interface Facts {
    */
   readonly hasOrphanedLease: boolean
   readonly hasUncopiedClaims: boolean
-  /** Another process reports `switching`. */
+  /**
+   * Another process announces a store other than `coordinator`: it is still switching, or has no
+   * coordinator.
+   */
   readonly othersSwitch: boolean
   /** The coordinator's record says that every process uses the coordinator. */
   readonly isMarked: boolean
   /**
-   * The coordinator's record is not marked as established, and this process reaches fewer processes
-   * than `minimum`.
+   * The coordinator's record does not say that every process uses the coordinator, and this process
+   * reaches fewer processes than `minimum`. So processes without the coordinator may be running on
+   * the other side of a network split.
    */
   readonly isCutOff: boolean
   /** This process has joined, and is not leaving. */
@@ -89,39 +99,43 @@ export const TRANSITIONS: readonly Transition[] = [
   ['any', (facts) => facts.hasVoter && facts.isRegistered, 'registered'],
   ['any', (facts) => facts.hasVoter, 'registering'],
   // Keep asking the peers after the last process without the coordinator has gone. That process may
-  // only be paused, and still hold a lease. Also, we have gossiped that the peers know all our
-  // leases (`harmless`), and a new process without the coordinator may rely on that before the
-  // withdrawal reaches it.
+  // only be paused, and still hold a lease. Also, we may have gossiped that the peers know all our
+  // leases (`harmless`). A new process without the coordinator may rely on that statement until it
+  // hears that we have withdrawn it.
   ['registering', always, 'draining', 'starts'],
   ['registered', always, 'draining', 'starts'],
-  // Restart the timer while a failure is unconfirmed. A process that only seems to have crashed
-  // would keep renewing its leases at the peers after the timer ends.
+  // Restart the timer while some member's failure is unconfirmed. That member may be a process
+  // without the coordinator that is still running. It would keep renewing its leases at the peers,
+  // so they would outlast the timer.
   [
     'draining',
     (facts, timerRuns) => timerRuns && facts.hasProvisionalFailure,
     'draining',
     'starts',
   ],
-  // Also wait for known leases of departed processes. The timer lasts one of our leases, but such a
-  // process may have had a longer `leaseMs`.
+  // Keep waiting while the timer runs, and also while we know an unexpired lease of a departed
+  // process. The timer lasts about one of our leases, but that process may have had a longer
+  // `leaseMs`.
   ['draining', (facts, timerRuns) => timerRuns || facts.hasOrphanedLease, 'draining'],
-  // This process may learn of a departed process's lease late, when the acceptors that knew the
-  // lease leave and hand it over.
+  // Go back to waiting if this process learns late that a departed process still has a lease. That
+  // happens when the acceptors that stored the lease leave, and hand their records over to this
+  // process.
   ['copying', (facts) => facts.hasOrphanedLease, 'draining'],
   ['following', (facts) => facts.hasOrphanedLease, 'draining'],
-  // Keep asking the peers until their claims are copied, or the coordinator would let those claims
-  // be won again.
+  // Keep asking the peers until the claims won by their vote have been copied to the coordinator.
+  // Otherwise the coordinator would let those claims be won again.
   ['any', (facts) => facts.hasUncopiedClaims, 'copying'],
-  // Ask the peers while another process is switching, because it may know a process without the
-  // coordinator, or a claim, that we do not.
+  // Ask the peers while another process is switching. That process may know of a process without
+  // the coordinator, or of an uncopied claim, that we have not seen.
   ['any', (facts) => facts.othersSwitch, 'following'],
-  // `isEstablished` is false in a new record too. Without this row, the next row would assume that
-  // another process had cleared the flag, and would end leases needlessly.
+  // Stay `fresh` until the coordinator's record has been seen with `isEstablished` set. The flag is
+  // false in a new record too. The next row would take that to mean that processes without the
+  // coordinator have cleared it, and would end our leases needlessly.
   ['fresh', (facts) => !facts.isMarked, 'fresh'],
-  // Processes without the coordinator on the other side of a network split could get our leases.
-  // The only sign of them is that `isEstablished` has been cleared in the coordinator's record,
-  // which a process on the smaller side reads every second. Below `minimum` the peers renew
-  // nothing, so asking them ends our leases.
+  // This process may be on the smaller side of a network split, while processes without the
+  // coordinator on the other side win the names that we hold. The only sign of those processes is
+  // that `isEstablished` has been cleared in the coordinator's record, which we read every second
+  // while cut off. So ask the peers too. They renew nothing below `minimum`, which ends our leases.
   ['any', (facts) => facts.isCutOff, 'following'],
   ['any', always, 'settled'],
 ]
@@ -160,8 +174,9 @@ export class SwitchMachine {
     if (this.asksPeers(now, facts)) this.askedPeersAt = now
     if (timer === 'starts') this.timerEndsAt = now + this.drainMs
     if (!STATES[to].asksPeers) this.hasDecidedAlone ||= facts.isReady
-    // This process was the one that was cut off, and the processes without the coordinator
-    // continued. Telling them that they have missed claims would stop their claims for no reason.
+    // This process is the one that is cut off, while the processes without the coordinator carry
+    // on. Forget that we relied on the coordinator alone. Otherwise we would tell those processes
+    // after the split that they have missed claims, and they would stop claiming for no reason.
     else if (facts.isCutOff) this.hasDecidedAlone = false
     this.state = to
     return hasDrained

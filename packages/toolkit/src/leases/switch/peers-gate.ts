@@ -8,8 +8,8 @@ import { MISSED_CLAIMS, NEWCOMER_WAIT, SPLIT_WAIT, STORE, usesPeers } from '../p
 import { type Report, UnregisteredMembers } from './unregistered.ts'
 
 /**
- * The lease length to assume for releases that do not gossip theirs, unless our own is longer. It
- * is the longest default of any coordinator.
+ * The lease length to assume for a member whose release is too old to gossip it, unless our own
+ * lease length is longer. It is the longest default of any coordinator.
  */
 const ASSUMED_LEASE_MS = 15_000
 /**
@@ -26,8 +26,8 @@ const TICK_MS = 500
  */
 const NO_VOTER = Number.NEGATIVE_INFINITY
 /**
- * The value of `announcedAt` until a process has gossiped that it has no coordinator. Before that,
- * none of its waits can end.
+ * The value of `announcedAt` until this process has gossiped that it has no coordinator. Waits for
+ * other members' leases count from that announcement, so none of them can run out before it.
  */
 const NOT_YET = Number.POSITIVE_INFINITY
 
@@ -36,20 +36,24 @@ const isWait = where(amount, (ms) => ms <= announcedLeaseMs(StoreUse.highest) + 
 /**
  * Decides whether a process without a coordinator may win claims and leases by the peers' vote.
  * That process must wait while another member may hold a lease that only a coordinator knows. The
- * gate tracks such members by gossip, which still works when links are down. Processes with a
- * coordinator run the gate too, to tell new processes about suspected or failed members, of which
- * gossip does not tell them.
+ * gate tracks such members by gossip, which still works when links are down. Gossip does not tell a
+ * new process about members that are already suspected or failed. So processes with a coordinator
+ * run the gate too, to tell new processes how long to wait for those members' leases.
  */
 export class PeersGate implements Gate {
   private readonly node: ClusterNode
   private readonly peers: PeerStore
   private readonly members = new UnregisteredMembers()
   /**
-   * The members that report that their coordinator decided claims while this process was cut off.
+   * The members that report that their coordinator may have granted claims while this process was
+   * cut off.
    */
   private readonly ahead = new Set<string>()
   private hasSeenCoordinator = false
-  /** When this process gossiped that it has no coordinator. Its waits count from then. */
+  /**
+   * When this process gossiped that it has no coordinator. Its waits for other members' leases
+   * count from then.
+   */
   private announcedAt = NO_VOTER
   /**
    * How long other members have told this process to wait, for suspected or failed members that it
@@ -71,8 +75,8 @@ export class PeersGate implements Gate {
       if (member.storeUse < StoreUse.coordinator) this.announceNewcomerWait()
     })
     membership.suspicions.add((name, isSuspected) => members.suspect(name, isSuspected))
-    // `left` means that the member itself has confirmed its goodbye, so its work has ended
-    // (invariant 6).
+    // `left` means that the member itself has confirmed its goodbye. Its work has then ended, so
+    // there is no need to wait for its leases (invariant 6 of docs/internals/leases.md).
     node.goodbyes.verdicts.add((name, _instanceId, how) => {
       if (how === 'left') members.note(clock.now(), name, undefined)
       else this.rememberSplit(members.fail(clock.now(), name))
@@ -97,15 +101,16 @@ export class PeersGate implements Gate {
     })
     state.watch(MISSED_CLAIMS, flag, (member, id, hasMissed) => {
       if (id !== MISSED_CLAIMS + self.name) return
-      // Ignore the report of missed claims if this process has only just started. A new process has
-      // missed the coordinator's claims too, but that is normal in the deploy that removes a
-      // coordinator.
+      // Another member reports that this process has missed claims granted by the coordinator.
+      // Ignore the report if this process has only just started. Every new process has missed those
+      // claims, which is normal in the deploy that removes a coordinator.
       if (hasMissed && clock.now() > this.announcedAt + SPREAD_MS) this.ahead.add(member)
       else this.ahead.delete(member)
     })
     // As soon as this process stores claims, say so by gossip. Even a process that may not win
-    // claims yet can inherit the last copy of a claim, and the other processes must then wait for
-    // it.
+    // claims yet stores the claims of other processes, and may become the only one that still has
+    // them. The other processes must then wait for this process, or those claims could be won
+    // again.
     this.cancelTicks = every(clock, TICK_MS, () => {
       if (this.peers.claims.size === 0) return
       this.announce(StoreUse.peersWithClaims)
@@ -151,9 +156,9 @@ export class PeersGate implements Gate {
       this.members.note(clock.now(), each.name, this.reportOn(each))
     this.members.sweep(clock.now(), this.announcedAt, view.provisional.names)
     if (this.announcedAt !== NOT_YET) return
-    // Gossip that this process has no coordinator only once it is able to win claims and leases.
-    // The announcement makes every process with the coordinator ask the peers too, which would be
-    // wasted before then.
+    // Do not gossip yet that this process has no coordinator if it could not win claims or leases
+    // anyway. The announcement makes every process with the coordinator ask the peers too, which
+    // would be wasted work until then.
     const hasJoined = view.statusOf(membership.self.name)?.rank !== undefined
     if (hasJoined && !this.peers.isOutnumbered) this.announce(StoreUse.peers)
   }

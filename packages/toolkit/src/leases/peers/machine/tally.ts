@@ -1,15 +1,16 @@
 /**
- * Counts the acceptors' votes for one subject, such as a holder or a token. A vote for a different
- * subject restarts the count.
+ * Counts the acceptors' votes for one subject, such as a claim's holder or a lease's token. Each
+ * acceptor counts once. A vote for a different subject restarts the count.
  */
 export class Tally {
   private subject: unknown
-  /** The latest request time (stamp) that each voter has confirmed. */
+  /** For each voter, the send time (stamp) of the latest request that the voter has confirmed. */
   private readonly stamps = new Map<number, number>()
 
   /**
-   * Records votes. Returns the latest stamp that a quorum has confirmed, or undefined if there is
-   * no quorum yet.
+   * Records the votes for a request that was sent at the time `stamp`. Returns the latest time such
+   * that `quorum` voters have each confirmed a request sent then or later. Returns undefined if
+   * there are too few voters yet.
    */
   add(subject: unknown, voters: readonly number[], quorum: number, stamp = 0): number | undefined {
     const { stamps } = this

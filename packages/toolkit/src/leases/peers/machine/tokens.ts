@@ -3,10 +3,10 @@ import type { TokenEntry } from './messages.ts'
 const NEWS_MS = 15_000
 const MAX_NAMES = 1_000
 const RETENTION_MS = 3_600_000
-/** The memory that an entry uses, assuming a long name. */
+/** The estimated memory of one remembered token, assuming a long lease name. */
 const ENTRY_BYTES = 400
 
-/** Remembers the highest token of each recently granted name. */
+/** Remembers the highest fencing token of each lease name that was granted recently. */
 class RecentTokens {
   private readonly tokens = new Map<string, { readonly token: number; readonly at: number }>()
 
@@ -49,9 +49,10 @@ class RecentTokens {
 
 /**
  * Remembers the fencing tokens of recent leases, including those that have ended. During a network
- * split both sides grant the same names, and a fenced resource only accepts writes with the highest
- * token that it has seen. So the sides compare their tokens when they meet. A "foreign" token is
- * one that was not granted on the current leader's side of the split.
+ * split, both sides may grant a lease on the same name. A fenced resource then only accepts writes
+ * with the highest token that it has seen, so the holder with the lower token is locked out. To
+ * find such holders, the sides compare their tokens when the split heals. A "foreign" token is one
+ * that was not granted on the current leader's side of the split.
  */
 export class Tokens {
   /** The highest token that the other side of a network split is known to have granted. */
@@ -63,12 +64,15 @@ export class Tokens {
     return ENTRY_BYTES * (this.own.size + this.foreign.size)
   }
 
-  /** The tokens that this process has seen granted. */
+  /** The recent fencing tokens that this process has seen granted, each with its lease name. */
   get ownEntries(): TokenEntry[] {
     return this.own.entries
   }
 
-  /** The tokens that the other side of a network split has granted. */
+  /**
+   * The recent fencing tokens that were granted on the other side of a network split, each with its
+   * lease name.
+   */
   get foreignEntries(): TokenEntry[] {
     return this.foreign.entries
   }
@@ -107,8 +111,9 @@ export class Tokens {
   }
 
   /**
-   * Records all tokens seen so far as coming from the other side of a network split. Called when
-   * this process switches to an epoch that began without it.
+   * Records all fencing tokens seen so far as coming from the other side of a network split. Called
+   * when this process adopts a new set of voting processes (an epoch) that did not take over the
+   * state of its previous set. The new leader may not know these tokens.
    */
   makeForeign(now: number): void {
     for (const [name, token] of this.own.entries) this.addForeign(now, name, token)

@@ -2,7 +2,10 @@ import type { Host } from './host.ts'
 import type { Body } from './messages.ts'
 import { textBytes } from './text-bytes.ts'
 
-/** A queued request for a lease, in the version that the leader received last. */
+/**
+ * A request for a lease that waits in the leader's queue. When the client repeats the request, the
+ * repeat replaces it and keeps its place.
+ */
 export interface Waiter {
   readonly client: string
   readonly request: Body<'acquire'>
@@ -25,21 +28,25 @@ interface Queue {
  */
 const SILENT_MS = 3_000
 /**
- * A client that seems unreachable or stuck only gets the lease if its latest request arrived within
- * this time.
+ * A waiting process that seems unreachable or stuck might not use or release the lease. So it is
+ * only granted the lease if its latest request for that name arrived within this time.
  */
 const DOUBTED_MS = 50
 /**
- * A client's requests are dropped if it has not repeated any for this long, because its release may
- * have been lost. A request that is repeated later gets its place back.
+ * The leader drops a client's queued requests for a name if the client has not asked for that name
+ * for this long. The client may have cancelled them with a release message that was lost. A request
+ * that is repeated later gets its place back.
  */
 const FORGET_MS = 10_000
 /**
- * How long the leader keeps a request that does not want to queue, while it checks whether the
- * holder still has the lease.
+ * Some requests want a lease only if it is free now. The leader keeps such a request for this long
+ * while it asks the holder whether the lease is still in use, and then refuses the request.
  */
 const CHECK_MS = 1_000
-/** The maximum number of queued requests. Further requests are dropped, and their clients retry. */
+/**
+ * The maximum number of queued requests across all lease names. Further requests are dropped, and
+ * their clients retry.
+ */
 const MAX_WAITERS = 100_000
 /** The memory that a waiter uses if it is alone in its queue, not counting the lease's name. */
 const WAITER_BYTES = 700
@@ -92,8 +99,9 @@ export class WaitQueues {
   }
 
   /**
-   * Removes and returns the first waiter that can take the lease now. The remaining requests that
-   * do not want to queue are refused.
+   * Removes and returns the first waiter whose process has been heard from recently. If there is
+   * such a waiter, it gets the lease, so the other requests that only wanted a free lease are
+   * refused.
    */
   takeFirst(name: string): Waiter | undefined {
     const { host } = this
@@ -112,8 +120,8 @@ export class WaitQueues {
   }
 
   /**
-   * Refuses the requests for a name that do not want to queue, if they were made before the given
-   * time.
+   * Refuses the queued requests for a name that wanted the lease only if it was free, and that were
+   * made before the given time.
    */
   refuseImpatient(name: string, before = Number.POSITIVE_INFINITY): void {
     if (this.impatient === 0) return
@@ -138,8 +146,9 @@ export class WaitQueues {
   }
 
   /**
-   * Drops the requests of silent clients, refuses overdue requests that do not want to queue, and
-   * returns the names that still have waiters.
+   * Drops the requests of clients that have stopped asking. Also refuses the requests that only
+   * wanted a free lease and have been queued for longer than `CHECK_MS`. Returns the names that
+   * still have waiters.
    */
   sweep(): string[] {
     const { queues } = this
