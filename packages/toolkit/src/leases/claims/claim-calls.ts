@@ -13,8 +13,9 @@ const CALLED = 'hearsay:claim-called'
 const MAX_KEYS = 10_000
 const SWEEP_MS = 60_000
 /**
- * How long a leaving process waits for another process to claim the same key, since that process's
- * scheduler may fire a little later. It fits into the second that a process gets after a signal.
+ * The longest that a leaving process waits for another process to claim the same key, since that
+ * process's scheduler may fire a little later. The wait fits into the one second that a process
+ * gets after a signal.
  */
 const PATIENCE_MS = 800
 const POLL_MS = 100
@@ -26,7 +27,7 @@ const POLL_MS = 100
  */
 export class ClaimCalls {
   private readonly node: ClusterNode
-  /** The recently claimed keys. Each is kept until its claim would expire. */
+  /** The keys of recent `claim` calls. Each is kept for the call's `ttlMs` plus `PATIENCE_MS`. */
   private readonly recent = new Expiring(MAX_KEYS)
   private readonly sweepLater: () => void
 

@@ -22,7 +22,7 @@ export interface ClaimOptions {
   /**
    * How long to wait while the cluster cannot decide the claim. After that the call returns false
    * and logs a warning. By default it waits until the process has joined, and then for `ttlMs`, but
-   * for at least 1 s and at most 90 s. It never waits longer than `ttlMs` plus 90 s.
+   * for at least 1 s and at most 90 s. Any timeout is capped at `ttlMs` plus 90 s.
    */
   readonly timeoutMs?: number | undefined
 }
@@ -35,8 +35,8 @@ export interface ClaimStats {
    */
   readonly lost: number
   /**
-   * The number of calls that the store neither granted nor refused in time. Their jobs may not have
-   * run anywhere.
+   * The number of calls that returned false without a decision, for example because the store did
+   * not answer in time or too many calls were waiting. Their jobs may not have run anywhere.
    */
   readonly undecided: number
   /** The number of calls that are waiting now. */
@@ -54,9 +54,9 @@ interface Call {
 
 const SHORTEST_WAIT_MS = 1_000
 /**
- * The longest default timeout, and also the longest that a call waits beyond its `ttlMs`. Stores
- * forget expired claims after `CLAIM_RETENTION_MS`, so a call that waited longer than that beyond
- * its `ttlMs` could miss the claim that another process won for the same run of the job.
+ * The longest default timeout, and also the most by which any timeout may exceed the call's
+ * `ttlMs`. Stores forget a claim `CLAIM_RETENTION_MS` after it expires. A call that waited beyond
+ * that point could miss the claim that another process won, and run the same job a second time.
  */
 const LONGEST_WAIT_MS = CLAIM_RETENTION_MS - 10_000
 /**
@@ -76,8 +76,9 @@ const retryMs = backoff(10, 500)
 const WARN_INTERVAL_MS = 10_000
 
 /**
- * Implements `claim`. Each call waits until the store can decide it, and a call that gets no
- * decision is never skipped silently.
+ * Implements `claim`. Each call waits until the store decides it or its timeout passes. A call that
+ * gets no decision is counted and causes a rate-limited warning, so that jobs are not skipped
+ * silently.
  */
 export class Claims implements Feature {
   /**
@@ -183,8 +184,8 @@ export class Claims implements Feature {
 
   /**
    * Resolves with whether the call wins, or rejects with the reason if there is no decision in
-   * time. A call keeps its in-flight slot through its retries, so that the queued calls cause no
-   * work while the store cannot decide.
+   * time. A call occupies one of the `MAX_IN_FLIGHT` slots through all its retries. So while the
+   * store cannot decide, the other calls stay in the queue and cause no work.
    */
   private async decide(call: Call, wait: Wait): Promise<boolean> {
     const { inFlight } = this
@@ -202,9 +203,9 @@ export class Claims implements Feature {
   /** Waits for an in-flight slot. Resolves with false if the call does not get one in time. */
   private queue({ leftMs }: Call, wait: Wait): Promise<boolean> {
     return new Promise((resolve) => {
-      // Under overload, the call at the front of the queue is always about to time out. An attempt
-      // that cannot finish would waste the slot, and might take the key without any process running
-      // the job.
+      // Under overload, the call at the front of the queue is usually about to time out. Admit it
+      // only if it has time for the store's answer. Otherwise it would waste the slot, and the
+      // store might grant the key to a call that has given up, so that no process runs the job.
       const admit = (): boolean => {
         const isInTime = leftMs() >= 2 * this.decisionMs
         if (isInTime) resolve(true)
@@ -236,8 +237,8 @@ export class Claims implements Feature {
         ageMs: Math.min(ageMs, CLAIM_RETENTION_MS),
         ttlMs: Math.max(1, ttlMs - ageMs),
       }
-      // Give the attempt a minimum of time: if it is cut short, it may take the key without any
-      // process running the job.
+      // Give the attempt a minimum of time, even beyond the call's timeout. If we stopped waiting
+      // too early, the store might still grant us the key, and then no process would run the job.
       const attemptMs = Math.min(Math.max(leftMs(), SHORTEST_ATTEMPT_MS), ATTEMPT_MS)
       const sentAt = node.clock.now()
       const isWon = await backend.decide((store, signal) => store.claim(request, signal), attemptMs)

@@ -72,12 +72,16 @@ export class Backend implements Feature {
   private lookupProblem: string | undefined
   private calls = 0
   /**
-   * Until this time, the process does not queue for locks at the leader of the peers' vote. If it
-   * reaches the front of a queue and its store call then times out, every other waiter is delayed.
-   * So after a failed call, it stays out of the queues for twice as long as that call took.
+   * Until this time, the process does not queue for locks at the leader of the peers' vote. If the
+   * process reached the front of a queue and its store call then timed out, every other waiter
+   * would be delayed. So after a failed call, the process stays out of the queues for twice as long
+   * as that call took, up to twice `ATTEMPT_MS`.
    */
   private skipsTurnsUntil = Number.NEGATIVE_INFINITY
-  /** The time since which calls have been waiting for the store without any of them finishing. */
+  /**
+   * When the first call to the store began since the last one finished. Undefined if no call has
+   * begun since then. This shows how long the store has been silent.
+   */
   private awaitedSince: number | undefined
 
   constructor(node: ClusterNode, joining: Joining, peers: PeerStore, gate: PeersGate) {
@@ -148,8 +152,9 @@ export class Backend implements Feature {
   }
 
   /**
-   * Updates this application's record at the coordinator. Waits briefly for the write, because a
-   * short script may exit right afterwards.
+   * Reads this application's record at the coordinator, and updates its `isEstablished` flag (every
+   * process uses the coordinator). Waits briefly for the write, because a short script may exit
+   * right afterwards.
    */
   async register(): Promise<void> {
     const { coordinator, node } = this
@@ -169,9 +174,9 @@ export class Backend implements Feature {
 
   /**
    * Whether this process has a coordinator, but must also queue for locks at the leader of the
-   * peers' vote, as the processes without a coordinator do. Like those processes, it first waits
-   * for the current holders to register their leases with the peers. Otherwise the holders would
-   * lose those leases.
+   * peers' vote, as the processes without a coordinator do. It stays false until the holders of the
+   * coordinator's leases have registered those leases with the peers. Before that, the peers could
+   * grant a lock that is still held, and its holder would lose the lease.
    */
   get sharesQueue(): boolean {
     if (this.coordinator?.switch.machine.state !== 'registered') return false
@@ -232,8 +237,8 @@ export class Backend implements Feature {
   }
 
   /**
-   * Makes one call to the store. Rejects if the call fails or times out, so that it is unknown
-   * whether the store granted the request.
+   * Makes one call to the store, and records the outcome for the health report. Rejects if the call
+   * fails or times out. In that case the store may still have granted the request.
    */
   async decide<Result>(
     call: (store: Decider, signal: AbortSignal) => Promise<Result>,

@@ -1,7 +1,8 @@
-// A request that got no answer may still reach the store at any later time, and must not affect a
-// lease that is granted afterwards. Every request names a holder, and a store only acts on that
-// holder's lease. So it is enough to run work only under a holder that was named in exactly one
-// request, and only if that request was answered.
+// A lease request that got no answer may still reach the store at any later time, and must not
+// affect a lease that is granted afterwards. Every request names a holder id, and a store only acts
+// on the lease of that holder. So each attempt uses a new holder id, and work only runs under an id
+// whose first and only request was answered. A late request then never names the holder of running
+// work.
 import { Expiring } from '../../common/expiring.ts'
 import type { InitialCopy } from '../../node/initial-copy.ts'
 import type { HolderClock } from '../store/holder-clock.ts'
@@ -65,9 +66,10 @@ export class Grants {
   }
 
   /**
-   * Cleans up after lease requests that got no answer: repeats them to learn their tokens, and
-   * releases the leases that the store grants. Returns the names that other holders have. The
-   * original requests for those names may still reach the store later.
+   * Cleans up after lease requests that got no answer: repeats each request to learn its token, and
+   * releases the lease if the store grants it. Returns the names that other holders have. The
+   * unanswered requests for those names stay on record, because they may still reach the store
+   * later.
    */
   private async withdraw(requests: readonly LeaseRequest[]): Promise<Set<string>> {
     const leases = await this.send(requests)

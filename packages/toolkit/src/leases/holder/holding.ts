@@ -15,8 +15,8 @@ export class Holding {
   readonly held: HeldLease
   readonly acquiredAt: number
   /**
-   * The position in this process's map writes at which the lease was acquired. Later writes may
-   * come from the lease's work.
+   * How far this process's writes to shared maps had got when the lease was acquired. Writes after
+   * this position may come from the lease's work, so they are sent to the peers before the release.
    */
   readonly writeMark: number
   /**
@@ -58,8 +58,8 @@ export class Holding {
   }
 
   /**
-   * The error if the lease is lost. This reads the clock, because after a pause the work may run
-   * before any timer fires.
+   * The error if the lease is lost. This reads the clock, because after the process was paused or
+   * blocked, the work may resume before the timer for the lease's deadline fires.
    */
   get lost(): HearsayError | undefined {
     return this.lostAt(this.holder.now())

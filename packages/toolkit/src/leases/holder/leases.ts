@@ -17,7 +17,10 @@ const TICK_MS = 250
  * keep a lease of the default length.
  */
 const STEP_MS = 2_500
-/** With a longer `leaseMs`, a holder may block the event loop for this fraction of the lease. */
+/**
+ * With a longer lease, a holder may block the event loop for this fraction of the lease. The
+ * fraction applies to the store's lease length or the `leaseMs` option, whichever is shorter.
+ */
 const STEP_SHARE = 0.4
 
 /**
@@ -44,9 +47,10 @@ function longestStepMs(leaseMs: number, configuredMs: number): number {
 }
 
 /**
- * Returns the interval between renewals. A holder that repeatedly blocks the event loop sends the
- * renewal after one block (a "step"), and reads the reply after the next. So two steps must fit
- * between the time at which the renewal is due and the lease's deadline.
+ * Returns the interval between renewals, which is at most a quarter of the lease. A holder that
+ * repeatedly blocks the event loop sends the renewal after one block (a "step"), and reads the
+ * reply after the next. So two steps should fit between the time at which the renewal is due and
+ * the lease's deadline. If the lease is too short for that, the interval is a quarter of the lease.
  */
 function renewalIntervalMs(leaseMs: number, configuredMs: number): number {
   const slackMs = SAFE_SHARE * leaseMs - 2 * longestStepMs(leaseMs, configuredMs) - TICK_MS
@@ -80,8 +84,9 @@ export class Leases implements Feature, Holder {
   private cancelTicks: CancelTimer | undefined
   private cancelDeadline: CancelTimer | undefined
   /**
-   * The number of renewals in flight. A grant that arrives late starts an extra renewal, so there
-   * can be several. Counting them keeps each one from starting its own follow-up renewal.
+   * The number of renewals in flight. There can be several, for example because a grant that
+   * arrives late starts an extra one. The next regular renewal waits for all of them. Otherwise
+   * each would start its own follow-up, and the extra renewals would go on forever.
    */
   private renewals = 0
   private renewedAt = Number.NEGATIVE_INFINITY
@@ -98,9 +103,10 @@ export class Leases implements Feature, Holder {
     this.clock = clock
     this.grants = grants
     this.writes = writes
-    // Renew at once when the membership changes. New acceptors that run an older release should
-    // hear from this holder before the old acceptors are gone. Also, a new process without the
-    // coordinator waits until this holder has registered its leases with the peers.
+    // If the peers vote on leases, renew at once when the membership changes. An acceptor (a voting
+    // process) of an older release learns of a lease from its renewals, so a new one should get a
+    // renewal before the acceptors that know the lease are gone. Also, a new process without the
+    // coordinator has to wait until this holder has registered its leases with the peers.
     node.view.changes.add(() => {
       if (!backend.involvesPeers) return
       this.isUrgent = this.holdings.size > 0
@@ -132,8 +138,8 @@ export class Leases implements Feature, Holder {
 
   /**
    * Call this after the event loop has been busy. It sends a due renewal even if an earlier renewal
-   * is in flight, because the earlier one extends the leases only from a time before the busy
-   * period.
+   * is in flight. A renewal extends the leases from the time at which it was sent, so one that was
+   * sent before the busy period may add too little time.
    */
   renewIfDue(): void {
     if (this.holdings.size > 0) this.check(true)

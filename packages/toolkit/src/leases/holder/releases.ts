@@ -15,7 +15,10 @@ const LEASES_PER_MESSAGE = 100
 /** How many processes release an exited process's leases, in case some cannot reach the store. */
 const HELPERS = 3
 const RETRY_MS = 500
-/** How long a leaving process delays its own exit to release the leases of another exiting process. */
+/**
+ * The longest that a leaving process delays its own exit to release the leases of another exiting
+ * process.
+ */
 const HELP_MS = 2_000
 /** Two batches may run at once, so that one hanging call to the store does not block all releases. */
 const BATCHES = { size: MAX_NAMES, concurrency: 2 }
@@ -114,7 +117,10 @@ export class Releases implements Feature, Releaser {
     return this.node.membership.peers.length === 0 && !this.backend.listsOtherProcess
   }
 
-  /** Starts a release during the exit. It only takes effect if the driver can send it at once. */
+  /**
+   * Starts a release during the exit, without waiting for the result. It only takes effect if the
+   * store's client library can send it at once.
+   */
   private releaseWithoutWaiting(leases: readonly HeldLease[]): void {
     if (leases.length === 0) return
     this.store.releaseAll(leases, new AbortController().signal).catch(() => undefined)
@@ -135,9 +141,9 @@ export class Releases implements Feature, Releaser {
     const { node } = this
     if (node.view.successors('youngest').indexOf(node.self.name) >= HELPERS) return
     this.exitMessages.add(message)
-    // The sender's exit cannot have been reported yet, because its goodbye follows this message on
-    // the link. The callback recognizes the sender by its instance id, which is the prefix of its
-    // holder ids.
+    // Wait until the sender has ended. We cannot have missed that event, because the sender's
+    // goodbye follows this message on the same link. The callback recognizes the sender by its
+    // instance id, which is the prefix of its holder ids.
     const stopWaiting = node.exits.ended.add((_name, instanceId) => {
       if (!message.some(([, holder]) => holder.startsWith(instanceId))) return
       stopWaiting()

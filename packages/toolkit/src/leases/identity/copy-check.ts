@@ -14,8 +14,8 @@ const TRIAL_TTL_MS = 60_000
 const ANSWER_MS = 8_000
 const MAX_ASKED = 3
 /**
- * How long this process delays its first claim or lease while it waits for another process to
- * answer the store check. That process may be busy or unreachable.
+ * The longest that this process delays its first claim or lease while it waits for another process
+ * to answer the store check. That process may be busy or unreachable.
  */
 const PATIENCE_MS = 1_500
 /**
@@ -27,9 +27,9 @@ const RETRY_MS = 5_000
 const isTrialKey = where(text, ({ length }) => length <= 100)
 
 /**
- * A process whose coordinator store we compare with ours. Both stores have the same id. If one
- * turns out to be a copy, that process keeps using its store, and this process stops winning claims
- * and leases.
+ * A process whose coordinator store we compare with ours. Both stores have the same id, but one may
+ * be a copy of the other, such as a restored snapshot. In that case the other process keeps using
+ * its store, and this process stops winning claims and leases.
  */
 export interface Reference {
   readonly name: string
@@ -54,9 +54,9 @@ interface Parts {
 
 /**
  * Checks that this process and another one use the same store, and not two copies of it. A restored
- * snapshot, a database branch and a promoted standby all have the same record as their original, so
- * only a new write can tell them apart. In a "trial", both processes claim the same new key. If
- * both win, they use different stores.
+ * snapshot, a database branch and a promoted standby all have the same store id as their original,
+ * so only a new write can tell them apart. In a "trial", both processes claim the same new key. If
+ * both win, and the first process can then win the key again, they use different stores.
  */
 export class CopyCheck {
   private readonly parts: Parts
@@ -103,7 +103,8 @@ export class CopyCheck {
 
   /**
    * Delays this process's first claims and leases until its store has been compared with another
-   * process's store. Rejects if the caller has to retry later.
+   * process's store, or until that process has been silent for `PATIENCE_MS`. Rejects if the caller
+   * has to retry later: the store has failed, or the slower check for version 0.3 has not finished.
    */
   async settled(): Promise<void> {
     const [first] = this.parts.references()

@@ -27,8 +27,8 @@ const REFRESH_IN_CONFLICT_MS = 5_000
  */
 const ANNOUNCE_MS = 250
 /**
- * The suffix that a process adds to its store's id when that store is a copy: it has the same
- * record as another process's store, but not the same writes.
+ * The suffix that a process adds to its store's id when that store is a copy, such as a restored
+ * snapshot: it has the same id as another process's store, but does not see that process's writes.
  */
 const COPY = '-copy'
 
@@ -113,7 +113,9 @@ export class StoreAgreement {
     // Keep reading the record while this process is joining, because another process may set
     // `isEstablished` (every process uses the coordinator) at any moment.
     const isAwaited = !this.isAnnounced || (phase === 'joining' && !this.record?.isEstablished)
-    // A process on the other side of a network split may clear the record's `isEstablished` mark.
+    // While this process reaches fewer than `minimum` processes, read the record on every tick. The
+    // network may be split, and a process that we cannot reach may clear `isEstablished`, which
+    // means that the coordinator alone may no longer grant claims and leases.
     const isDue = isAwaited || !reachesMinimum(this.node)
     const intervalMs = this.otherStoreUsers.length > 0 ? REFRESH_IN_CONFLICT_MS : REFRESH_MS
     if (!isStarted || (!isDue && clock.now() < this.readAt + intervalMs)) return
@@ -130,8 +132,8 @@ export class StoreAgreement {
   }
 
   /**
-   * Like `identify`, but also waits until the store has been checked against that of another
-   * process.
+   * Like `identify`, but also waits for the check that this process's store is not a copy of
+   * another process's store. If that process is slow to answer, this resolves without the result.
    */
   async verify(): Promise<void> {
     await this.identify()
@@ -172,8 +174,9 @@ export class StoreAgreement {
   }
 
   /**
-   * Notices a change of database server, as after a failover or a move to a copy. The store is then
-   * read and checked again, as at startup.
+   * Notices a change of database server, as after a failover or a move to a restored snapshot. The
+   * store's record is then read again, and the store is compared with that of another process, as
+   * at startup.
    */
   private followServer(): void {
     const server = this.registry.serverId?.()
@@ -236,15 +239,16 @@ export class StoreAgreement {
     this.copyCheck.update()
     if (hadOtherStoreUsers || this.otherStoreUsers.length === 0) return
     node.logger.warn(this.describe(own))
-    // A conflict may just mean that our own copy of the record is out of date, so read it again.
+    // The store ids may differ only because the record has changed since we last read it, so read
+    // it again.
     this.read().catch(() => undefined)
   }
 
   /**
    * Returns the members that use a different store according to gossip, but whose member state has
-   * not arrived. They may still be winning claims and leases at that store. So if this process has
-   * not joined yet, or has already stopped winning them because of a conflict, it gives way to
-   * those members.
+   * not arrived. Such a member may still be winning claims and leases at its store. So it is ranked
+   * ahead of this process if this process has not joined yet, or has already stopped winning claims
+   * and leases because of a store conflict.
    */
   private unlinked(record: StoreRecord): Announcer[] {
     const { membership, state } = this.node
@@ -256,10 +260,10 @@ export class StoreAgreement {
   }
 
   /**
-   * Chooses the processes whose database this process tests against its own, to detect that one is
-   * a copy of the other, such as a restored snapshot. A process normally picks the processes that
-   * `byPrecedence` sorts before it, which are usually the older ones. So the comparisons form a
-   * tree.
+   * Chooses the processes whose database this process tests against its own, to detect that one
+   * database is a copy of the other, such as a restored snapshot. A process normally picks the
+   * processes that `byPrecedence` sorts before it, which are usually the older ones. So the
+   * comparisons form a tree that connects every process to the first one.
    */
   private chooseReferences(self: Announcer, others: readonly Announcer[]): void {
     const related = others.filter(({ id }) => id === self.id || id === self.id + COPY)
@@ -273,8 +277,9 @@ export class StoreAgreement {
       older.location !== self.location &&
       this.registry.listedUntil !== undefined &&
       this.node.view.active.some(({ name }) => name === older.name)
-    // A process that has moved to another database server gives way to the processes that stayed on
-    // the former server, even if it is older than they are.
+    // If this process has moved to another database server, it tests its store against the
+    // processes that stayed on the former server, even if they are younger. So if the new server is
+    // only a copy, this process is the one that stops winning claims and leases.
     const hasStayed = ({ server, yields }: Announcer): boolean =>
       !yields && server !== undefined && server === this.formerServer
     const ahead = [

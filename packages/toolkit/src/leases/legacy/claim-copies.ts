@@ -155,8 +155,9 @@ export class ClaimCopies implements Feature, OlderCopies {
 }
 
 /**
- * Adds a claim from an older process to the log. The claim may never have reached a quorum, so it
- * can extend an unexpired claim but does not replace that claim's holder.
+ * Adds a claim from a process of version 0.1 or 0.2 to the log. That process may have recorded the
+ * claim although it never won a quorum. So if the log has an unexpired claim of the same key, the
+ * imported claim can extend it, but does not replace its holder.
  */
 export function importClaim(driver: Driver, [key, leftMs, holder = '']: Claim): void {
   const { machine } = driver

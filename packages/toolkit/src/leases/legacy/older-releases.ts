@@ -1,11 +1,12 @@
 // Keeps claims and leases exclusive in a cluster that still has processes of versions 0.1 and 0.2
-// ("older" processes). Those have no epochs: each caller asks the oldest processes that it knows,
-// and needs a majority of them.
+// ("older" processes). Newer processes agree on a set of voters, called an epoch. Older processes
+// do not: each caller asks the longest-running processes that it knows, and needs a majority of
+// them.
 //
-// If that majority includes a newer process, that process votes only for requests that the current
-// epoch has granted. To cover majorities of only older processes, newer callers also reserve each
-// name at the older processes. Claims are copied in both directions, so that they survive a deploy
-// or a rollback.
+// If that majority includes a newer process, that process first puts the request to the vote of the
+// current epoch, and agrees only if the epoch grants it. But a majority may consist of older
+// processes alone, so newer callers also reserve each name at the older processes. Claims are
+// copied in both directions, so that they survive a deploy or a rollback.
 import { sleep } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Driver } from '../peers/driver.ts'
@@ -24,8 +25,10 @@ import {
 } from './wire.ts'
 
 /**
- * The lease length while processes of version 0.2 run. A lease shorter than the default is renewed
- * less often, which matters here because each lease needs its own renewal requests.
+ * The longest lease while processes of version 0.2 run. Each lease then needs its own renewal
+ * requests, so renewals should be rare. A lease of the default length is renewed several times a
+ * second, to survive a blocked event loop. This one is too short for that scheme, and is renewed
+ * only after a quarter of its length.
  */
 const TERM_MS = 5_600
 const TIMEOUT = { timeoutMs: 1_500 }
@@ -159,8 +162,9 @@ export class OlderReleases implements OlderAcceptors {
 
   /**
    * Whether a quorum agrees, among the acceptors that a process of version 0.2 would ask. An
-   * acceptor of a newer release counts as agreeing: once the current epoch has granted a name, such
-   * an acceptor refuses that name to callers of older versions.
+   * acceptor of a newer release is not asked, and counts as agreeing if its member state has
+   * arrived. That is safe because the newer processes also vote on the request, and once they have
+   * granted a name, each of them refuses it to callers of older versions.
    */
   private hasQuorum(agrees: (name: string) => boolean): boolean {
     const { acceptors, names, node } = this
@@ -178,6 +182,7 @@ export class OlderReleases implements OlderAcceptors {
   }
 
   /**
+   * Asks the reachable processes of versions 0.1 and 0.2 to reserve a key, and returns their votes.
    * @param inOrder asks the oldest process before the rest, so that simultaneous callers do not
    * split the votes
    */

@@ -80,7 +80,8 @@ export class ProxyVotes implements Feature {
       return { type: 'lent', token: ticket.token > (token ?? 0) ? ticket.token : 0 }
     }
     driver.machine.leases.forget(ticket)
-    // Version 0.1 does not understand abstentions, so it gets a refusal, which makes it retry.
+    // If the newer processes did not decide in time, abstain. Version 0.1, which sends no `view`,
+    // does not understand abstentions, so it gets a refusal, which makes it retry.
     const abstains = outcome === undefined && view !== undefined
     return abstains ? { type: 'lent', abstains } : { type: 'lent-to', id: '' }
   }

@@ -5,8 +5,9 @@ import type { LockRequest } from './lock-request.ts'
 import type { PollingPlaces } from './polling-places.ts'
 
 /**
- * How long a grant from the leader is kept while waiting for the previous holder's release at the
- * coordinator, and again while waiting for this process's poll.
+ * The longest that a lock granted by the leader of the peers' vote is kept while the previous
+ * holder releases it at the coordinator. The same limit then applies to the wait for this process's
+ * poll.
  */
 const KEEP_MS = 1_000
 /**
@@ -23,13 +24,14 @@ interface Parts {
 }
 
 /**
- * Gives a process with a coordinator its turn at a lock during a switch of store. Processes without
- * the coordinator queue at the peers' leader, so polling alone would never find a contended lock
+ * Gives a process with a coordinator its turn at a lock while a deploy adds or removes the
+ * coordinator. Processes without the coordinator queue at the leader of the peers' vote, which
+ * passes the lock straight to the next waiter. So polling alone would never find a contended lock
  * free. This class waits in the same queue, and keeps the leader's grant for the next poll. It only
- * sets the order: that poll still has to win the lock at both stores.
+ * sets the order: that poll still has to win the lock from both the peers and the coordinator.
  *
  * The waiter joins the queue with the time of its call. After a call to the store has failed, the
- * process stays out of the queue for twice as long as that call took. This leaves the other
+ * process stays out of the queue for up to twice as long as that call took. This leaves the other
  * processes time for their turns while a coordinator hangs.
  */
 export class LeaderTurn {
@@ -56,8 +58,9 @@ export class LeaderTurn {
   }
 
   /**
-   * Waits for a poll, and then lets go of the kept grant. The poll may have failed before it
-   * adopted the grant, which must then go to the next waiter at once.
+   * Waits for a poll of the coordinator. If the leader's grant of the lock was kept for this poll,
+   * it is no longer kept afterwards. The poll may have failed before it took over the grant, and
+   * the lock must then go to the next waiter at once.
    */
   async during<Result>(poll: Promise<Result>): Promise<Result> {
     if (!this.isDue) return await poll
@@ -101,8 +104,8 @@ export class LeaderTurn {
         waits: true,
         waitedMs: clock.now() - request.calledAt,
       })
-      // Forget the request once it is answered: cancelling it later could take the grant away from
-      // the poll that has adopted it.
+      // Forget the request once the leader has answered it. A poll may take over the granted lease,
+      // and cancelling the request after that could take the lease away from the poll.
       const grant = await this.pendingGrant.granted.finally(() => (this.pendingGrant = undefined))
       if (grant !== undefined && (await this.isUsable())) {
         peers.keepForNextRequest(lease)
@@ -117,10 +120,10 @@ export class LeaderTurn {
   }
 
   /**
-   * Waits until the previous holder gives up its place in the polling order, which it does after
-   * releasing the lock at the coordinator. Returns whether this process is next. A waiter with an
-   * earlier place goes first, because a waiter of version 0.5 only polls, and relies on us to
-   * respect its place.
+   * Waits up to `KEEP_MS` until the previous holder gives up its place in the polling order, which
+   * it does after releasing the lock at the coordinator. Returns whether this process is next. A
+   * waiter with an earlier place goes first, because it may run version 0.5, which never joins the
+   * leader's queue and relies on us to respect its place.
    */
   private async isUsable(): Promise<boolean> {
     const { places } = this

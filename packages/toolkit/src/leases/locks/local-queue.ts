@@ -80,9 +80,10 @@ export class LocalQueue {
   }
 
   /**
-   * Whether the next call takes over the store request of a withdrawn first call, which it does if
-   * it has waited at least half as long. Under overload the first call is always about to time out,
-   * so a grant would otherwise always come too late.
+   * Whether the pending store request is kept for the next call after the first call was withdrawn.
+   * It is kept if the next call has waited at least half as long as the call that made the request.
+   * Under overload the first call is usually about to time out, so if each call started a new
+   * request, the grants would keep coming too late.
    */
   private passesOn(): boolean {
     const { request } = this

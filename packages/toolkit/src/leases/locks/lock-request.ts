@@ -17,7 +17,10 @@ export class LockRequest {
    */
   readonly place: number
   isCancelled = false
-  /** Why the latest attempt to get the lock failed, other than that another process holds it. */
+  /**
+   * Why an attempt to get the lock has failed, other than that another process holds it. With a
+   * coordinator, later polls do not clear the text.
+   */
   problem: string | undefined
   /** Interrupts the request's current wait, so that it notices a cancellation. */
   interrupt: (() => void) | undefined

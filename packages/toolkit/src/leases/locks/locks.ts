@@ -14,8 +14,8 @@ import { LocalQueue, type LockHost } from './local-queue.ts'
 import type { LockOrder } from './lock-request.ts'
 
 /**
- * Signals that the lease expired before the work could start, because the event loop was blocked.
- * The call then requests the lock again.
+ * Signals that the lease was lost before the work could start, usually because the event loop was
+ * blocked. The call then requests the lock again, unless its timeout has passed.
  */
 const NOT_BEGUN = Symbol('not begun')
 
@@ -27,7 +27,10 @@ export interface LockOptions {
   readonly signal?: AbortSignal | undefined
   /** How long to wait for the lock before rejecting with ERR_TIMEOUT. Default: no limit. */
   readonly timeoutMs?: number | undefined
-  /** If the lock is held, resolves with undefined instead of waiting. Default: false. */
+  /**
+   * If the lock is held or other calls are waiting for it, resolves with undefined instead of
+   * waiting. Default: false.
+   */
   readonly ifAvailable?: boolean | undefined
 }
 

@@ -96,8 +96,8 @@ export class PolledLocks implements LockOrder {
     const turn = new LeaderTurn({ clock: node.clock, backend, peers }, request, places)
     request.interrupt = () => places.turn.notify()
     try {
-      // While the work of this process's previous call still runs, this call only queues and does
-      // not poll.
+      // Do not poll while the work of this process's previous call still runs. Meanwhile, this call
+      // can already wait in the queue at the leader of the peers' vote, if that queue is in use.
       while (places.isWorking) {
         turn.join()
         await places.turn.wait(BEHIND_POLL_MS)
@@ -136,8 +136,8 @@ export class PolledLocks implements LockOrder {
       const decision = await turn.during(this.polls.add(leaseName))
       if (typeof decision === 'string') {
         request.problem = decision
-        // A process that cannot use its turn gives up its place, so that it does not delay the
-        // waiters behind it.
+        // If the store keeps failing, or this process has yet to copy the shared maps, it cannot
+        // use its turn. It gives up its place, so that it does not delay the waiters behind it.
         if (this.backend.isFailing || this.copy.isWaiting) places.stepAside()
       } else if (decision !== undefined) {
         if (!wasBehind || !isBehind() || gaveWayAt === places.moves) {
@@ -145,8 +145,9 @@ export class PolledLocks implements LockOrder {
           places.hold()
           return decision
         }
-        // This process won out of turn. The lock may have become free only just now, so give it
-        // back and let the waiter ahead have one more interval to take it.
+        // This process polled out of turn because the queue had stalled, and it won. But the lock
+        // may have become free only just now, before the waiter ahead could poll. So release the
+        // lock once. If the queue has still not moved at the next win, this process keeps the lock.
         await this.leases.release(decision)
         gaveWayAt = places.moves
       } else if (ifAvailable) break

@@ -13,8 +13,8 @@ export class PollingPlaces {
   /** Notified when it may be this process's turn to poll. */
   readonly turn: Condition
   /**
-   * Notified whenever a process, including this one, changes or gives up its place in the lock's
-   * queue.
+   * Notified when another process changes or gives up its place in the lock's queue, and when this
+   * process's next call becomes its first. `LeaderTurn` also uses it to wake its own waits.
    */
   readonly changed: Condition
   /** True while the lock's work runs in this process, even if it has lost its lease. */
@@ -101,8 +101,8 @@ export class PollingPlaces {
   }
 
   /**
-   * Records that this process holds the lock. It announces a place only if other processes wait, so
-   * that giving up the place wakes them.
+   * Records that this process holds the lock. If other processes are waiting, it also announces a
+   * place, because they are woken when that place is given up at the release.
    */
   hold(): void {
     this.isHeld = true
@@ -150,7 +150,8 @@ export class PollingPlaces {
   private publish(): void {
     const { node, name, lastPlace, isAnnounced } = this
     // While other processes wait, the holder announces 0 as its place. So its state entry changes
-    // each time it takes the lock, and waiters can tell a long queue from a stalled one.
+    // each time it takes the lock, even for consecutive calls that share a place. Waiters see those
+    // changes, and can tell a long queue from a stalled one.
     const place = this.isHeld && this.places.size > 0 ? 0 : this.place
     node.state.set(PLACE + name, isAnnounced ? place : undefined)
     node.state.set(LAST_PLACE + name, isAnnounced && lastPlace > place ? lastPlace : undefined)

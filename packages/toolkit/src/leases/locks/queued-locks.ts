@@ -15,8 +15,8 @@ import type { LockOrder, LockRequest } from './lock-request.ts'
 
 const retryMs = backoff(10, 500)
 /**
- * How long a request lets a waiter of version 0.2 go first. That version polls twice a second, and
- * gets a lock only if the leader's queue is empty at that moment.
+ * The longest that a request lets a waiter of version 0.2 go first. That version polls twice a
+ * second, and gets a lock only if the leader's queue is empty at that moment.
  */
 const GIVE_WAY_MS = 1_200
 
@@ -64,8 +64,8 @@ export class QueuedLocks implements LockOrder {
   async acquire(request: LockRequest): Promise<Holding | undefined> {
     const { backend, leases, peers, running } = this
     const { name, ifAvailable } = request
-    // Retries can reuse this holder, because the leader tells requests apart by their ticket
-    // numbers.
+    // Retries can reuse this holder id. Each request to the leader of the peers' vote has its own
+    // ticket number, so the leader cannot mistake a late message of one attempt for another.
     const lease = { name: request.leaseName, holder: backend.newHolder() }
     const isOver = (): boolean => request.isCancelled
     if (!ifAvailable && this.older.waitsFor(name)) {
@@ -74,7 +74,8 @@ export class QueuedLocks implements LockOrder {
     }
     for (let retries = 0; ; retries++) {
       if (isOver()) return undefined
-      // A request that has failed goes to the back of the queue.
+      // The leader orders requests by how long they have waited. A retry reports no waiting time,
+      // so it goes to the back of the queue.
       const waitedMs = retries === 0 ? this.clock.now() - request.calledAt : 0
       request.problem = backend.obstacle ?? this.copy.obstacle()
       try {

@@ -12,11 +12,12 @@ const MOST_NAMES = 32
 const isNames = list(text)
 
 /**
- * Protects the leases of a holder that blocks its event loop for long periods. Opening a link to a
- * new process takes such a holder several of those periods. If a deploy replaced its acceptors
- * faster than that, the holder could not renew anywhere. So a new process announces the members to
- * which it has had no link yet, and a leaving acceptor keeps its role while one of those members
- * renews leases with it.
+ * Protects the leases of a holder that blocks its event loop for long periods. A holder renews its
+ * leases with the acceptors (the processes that vote on leases), and opening a link to a new
+ * process takes it several of those periods. If a deploy replaced the acceptors faster than that,
+ * the holder could not renew anywhere. So a new process announces the members to which it has had
+ * no link yet, and a leaving acceptor keeps its role while one of those members renews leases with
+ * it.
  */
 export class BusyHolders implements Feature {
   private readonly node: ClusterNode
@@ -39,9 +40,9 @@ export class BusyHolders implements Feature {
   }
 
   /**
-   * Announces that this leaving process remains an acceptor for now, if a lease holder relies on
-   * it. This must happen before the other processes learn that it is leaving, because they would
-   * otherwise replace it.
+   * Announces that this leaving process remains an acceptor (a voter on leases) for now, if a lease
+   * holder relies on it. The announcement must go out before the other processes learn that this
+   * process is leaving, because they would otherwise choose another acceptor in its place.
    */
   drain(): Promise<void> {
     const { isStarted, state, view, self } = this.node
@@ -81,8 +82,8 @@ export class BusyHolders implements Feature {
   }
 
   /**
-   * Announces the members to which this process has had no link yet. After joining, the list only
-   * shrinks, because processes that join later announce their own lists.
+   * Announces up to `MOST_NAMES` members to which this process has had no link yet. After joining,
+   * the list only shrinks, because processes that join later announce their own lists.
    */
   private announce(): void {
     const { membership, state, phase } = this.node

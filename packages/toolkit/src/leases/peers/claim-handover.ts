@@ -14,9 +14,9 @@ import { nameOf } from './protocol.ts'
  */
 const SILENT_MS = 700
 /**
- * How long a leaving acceptor (a process that votes on claims and leases) waits while the set of
- * acceptors is changing, or while holders renew their leases with it. It is also how long a joining
- * process waits to become an acceptor.
+ * How long a leaving acceptor (a process that votes on claims and leases) waits without progress
+ * while the set of acceptors is changing, or while holders renew their leases with it. It is also
+ * the longest that a joining process waits to become an acceptor.
  */
 const CHANGE_MS = 3_000
 /**
@@ -53,7 +53,8 @@ interface Parts {
 
 /**
  * Keeps claims from being lost in a rolling deploy. A joining process copies the claims before it
- * reports ready, and a leaving process waits until a process that stays has its claims.
+ * reports ready. A leaving process waits, for a limited time, until its claims have been copied to
+ * a "successor": a process that is not leaving.
  */
 export class ClaimHandover implements Feature {
   private readonly node: ClusterNode
@@ -85,8 +86,9 @@ export class ClaimHandover implements Feature {
 
   /**
    * Whether this joining process has copied the leader's claims and, if it is due to become an
-   * acceptor, has become one. Both must happen before it reports ready, because a deploy may then
-   * stop the older processes.
+   * acceptor, has become one. Both should happen before it reports ready, because a deploy may then
+   * stop the processes that it replaces. It does not wait if no leader is reachable, and waits at
+   * most `CHANGE_MS` to become an acceptor.
    */
   private isSynced(): boolean {
     const { driver } = this
@@ -103,8 +105,8 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * Starts searching for a new process early, while the processes that are stopping together with
-   * this one still answer.
+   * Starts searching for a new process that could take over the claims. The search begins this
+   * early because the processes that are stopping together with this one still answer.
    */
   drain(): Promise<void> {
     if (this.node.isStarted) this.searchForNewcomer()
@@ -135,9 +137,10 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * Whether to keep waiting for a new process that has not been found yet. A new process whose
-   * connections are refused still reports ready, so during a short outage a deploy may stop the
-   * last process that has the claims. The new process would then win them again.
+   * Whether this leaving process should keep waiting for a new process that it has not found yet.
+   * During a short outage, a new process whose connections are refused reports ready without the
+   * claims. The deploy may then stop the last process that has them, and the new process could win
+   * the same keys again.
    */
   private awaitsNewcomer(): boolean {
     const { node, driver, joining, searchingUntil } = this
@@ -154,8 +157,9 @@ export class ClaimHandover implements Feature {
     let offeredAt = since
     const isDone = (): boolean => {
       const now = driver.now()
-      // If no successor is left right after the handover begins, the successors are leaving too, as
-      // when the whole cluster shuts down. A successor that disappears later is treated as failed.
+      // If no process remains to take the claims right after the handover begins, the other
+      // processes are leaving too, as when the whole cluster shuts down, and the handover ends
+      // without a warning. If the last of them disappears later, we assume that it has failed.
       if (!machine.isNeeded || (this.isAlone && now < since + SILENT_MS)) return true
       const taker = this.successors.find((id) => driver.statusOf(id) === 'up')
       if (taker === undefined || this.isSafe || now < offeredAt + OFFER_INTERVAL_MS) return false
@@ -168,14 +172,15 @@ export class ClaimHandover implements Feature {
     const stallsAt = (): number => (this.isAlone ? since : progressAt() + this.patienceMs(since))
     const hasFinished = await node.leaving.until(isDone, deadline, stallsAt)
     if (!hasFinished && !this.isSafe) node.leaving.warn(WARNING)
-    // No successor is left, so reset the timer. A successor that appears later gets the full
-    // waiting time.
+    // No process remains to take the claims, so reset the start time of the handover. If a new
+    // process appears later, the handover to it gets the full waiting time.
     if (this.isAlone) this.offeringSince = undefined
   }
 
   /**
-   * Warns if the claims have no safe copy after all. The process that took them may have been
-   * leaving too, unnoticed because its link was broken.
+   * Warns if it turns out that no remaining process has this process's claims. The process that
+   * received the claims may have been leaving too, which we could not see while the link to it was
+   * broken.
    */
   completeWork(): void {
     const { node, driver } = this
@@ -209,15 +214,18 @@ export class ClaimHandover implements Feature {
     return this.successors.length + this.older.successors.length === 0
   }
 
-  /** Whether a process that is not leaving has all of this process's claims. */
+  /**
+   * Whether this process can leave without losing claims: it has none, or a process that is not
+   * leaving has them all.
+   */
   private get isSafe(): boolean {
     const { driver } = this
     const { log, replication, epochs, merging } = driver.machine
     const leader = epochs.current?.acceptors[0]
     const hasAll = (id: string): boolean =>
       replication.hasDelivered(id) || (id === leader && !merging.hasUnoffered)
-    // Skip successors without a recent working link, because we would not have heard if they were
-    // leaving too.
+    // Do not count on a process that was unreachable within the last `RESYNC_MS`. It may have begun
+    // to leave too, and its announcement would not have reached us yet.
     const staying = this.successors.filter((id) => {
       if (driver.statusOf(id) === 'unreachable') this.cutOffAt.set(id, driver.now())
       return driver.now() >= (this.cutOffAt.get(id) ?? Number.NEGATIVE_INFINITY) + RESYNC_MS
@@ -230,12 +238,14 @@ export class ClaimHandover implements Feature {
     const { driver } = this
     const { length } = this.successors
     const isLeader = driver.machine.epochs.current?.acceptors[0] === driver.self
-    // With fewer successors than `minimum`, no epoch can begin without this process, so waiting is
-    // pointless.
+    // The claims are safe, so this process only waits for a new set of acceptors (an epoch) to
+    // replace it. If fewer than `minimum` processes remain, they cannot form one, so waiting is
+    // pointless. The leader still waits as long as any process remains.
     if (length === 0 || (length < driver.minimum() && !isLeader)) return 0
-    // Wait longer during a change of epoch, or while holders renew their leases at this acceptor.
-    // If this process left first, the change would need the reply of a holder whose event loop may
-    // be blocked, and the delay could cost that holder its leases.
+    // Wait longer while the set of acceptors is changing, or while holders renew their leases at
+    // this acceptor. If this process left before the change, the remaining acceptors would have to
+    // ask the holders for their leases. A holder whose event loop is blocked would answer late, and
+    // the delay could cost it those leases.
     const { changingAt, holders } = driver.machine
     return changingAt >= since || holders.length > 0 ? CHANGE_MS : SILENT_MS
   }

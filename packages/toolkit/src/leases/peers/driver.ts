@@ -25,12 +25,14 @@ import {
 
 /**
  * The leader refuses claims of new keys once its log has this many keys, including those of
- * recently expired claims. Copies of claims are limited only by memory.
+ * recently expired claims. Claims that are copied from other processes are limited only by memory.
  */
 export const MAX_CLAIMS = 2_000_000
 /**
- * The fraction of the memory share that each kind of state must leave free. So a full claim log does
- * not stop locks, and the other acceptors have room for every claim that their leader has decided.
+ * The fraction of the memory for claims and leases that must stay free when a new claim, a claim
+ * copied from another process, or a lease is added. Leases need none, so a full claim log does not
+ * stop locks. Copied claims need less than new ones, so the other acceptors have room for the
+ * claims that their leader has decided.
  */
 const HEADROOM: Readonly<Record<Growth, number>> = { claim: 1 / 16, copy: 1 / 32, lease: 0 }
 const TICK_MS = 500
@@ -223,8 +225,9 @@ export class Driver implements Feature, Host {
   }
 
   /**
-   * Passes each epoch history that another process announces to the lease state machine, including
-   * the histories that were announced before this call.
+   * Watches the epoch histories that other processes announce, and passes each to the lease state
+   * machine, including those announced before this call. An epoch is an agreed set of the processes
+   * that vote on claims and leases.
    */
   private watchEpochs(): void {
     const { node } = this
@@ -263,8 +266,8 @@ export class Driver implements Feature, Host {
   private watchDepartures(): void {
     const { exits, goodbyes, state, view } = this.node
     view.provisional.confirmed.add((name, instanceId, how) => {
-      // Ignore a goodbye from an unknown instance. It would also count for the next process with
-      // that name.
+      // Ignore a goodbye if we do not know which instance of the process sent it. Recorded under
+      // the name alone, the goodbye would also apply to the next process with that name.
       if (instanceId === undefined && how === 'left') return
       const id = processId(name, instanceId ?? UNKNOWN_INSTANCE)
       const isReplaced = (state.instanceOf(name) ?? instanceId) !== instanceId
@@ -283,8 +286,9 @@ export class Driver implements Feature, Host {
   private noteEnded(name: string, instanceId: string): void {
     const { capabilities, membership, self } = this.node
     this.run((machine) => machine.onEnded(processId(name, instanceId)))
-    // Forward the `bye` to the acceptors. An acceptor that the departed process could not reach still
-    // hears its goodbye by gossip, and needs this confirmation to free its leases.
+    // Forward the departed process's `bye`, its confirmation that it has ended, to the acceptors.
+    // An acceptor that the process could not reach only learns from gossip that it has left, and
+    // needs the confirmation before it can free that process's leases.
     const acceptors = (this.machine.epochs.current?.acceptors ?? []).map(nameOf)
     const to = acceptors.filter((each) => each !== self.name && capabilities.has(each, 'epochs'))
     membership.passOn({ name, instanceId, to })
