@@ -61,8 +61,9 @@ export interface Counted {
    */
   readonly setAt?: number | undefined
   /**
-   * @internal True if the operation was made before the key's last `set` or `delete`, and so only
-   * read the count. Undefined if the operation had no logical time.
+   * @internal True if the owner did not apply the operation, because it was made before the key's
+   * last `set` or `delete`. The result then only reports the current count. Undefined if the
+   * operation had no logical time.
    */
   readonly isDropped?: boolean | undefined
 }
@@ -83,8 +84,9 @@ interface Window {
   /** The logical time of the key's last reset (a `set` or a `delete`), or 0. */
   setAt: number
   /**
-   * Grows with every change, by at least as much as the count changes. So a window always wins
-   * against an earlier copy of itself, and against any of its counts that another process has seen.
+   * Decides which of two states of the same window is newer, when processes exchange them. It grows
+   * with every change, by at least as much as the count changes. So the current state wins against
+   * an earlier state, and against any count of this window that another process has seen.
    */
   version: number
   /**
@@ -94,7 +96,10 @@ interface Window {
   limit: number
 }
 
-/** Records a `set` or a `delete`, so that an older copy of the window cannot undo it. */
+/**
+ * Records a `set` or a `delete`, so that an older state of the window, arriving from another
+ * process, cannot undo it.
+ */
 interface Tombstone {
   readonly setAt: number
   readonly endsAt: number
@@ -109,8 +114,9 @@ export const KEY_BYTES = 400
  */
 const TOMBSTONE_MS = 3_600_000
 /**
- * The age from which an operation counts as expired, because its caller may have stopped waiting
- * and counted it locally. This is half of the shortest wait for a reply from a key's owner.
+ * An operation that was made before its key's last `set` or `delete` is dropped if it is older than
+ * this, because its caller may have stopped waiting and counted it locally. This is half of the
+ * shortest wait for a reply from a key's owner.
  */
 const EXPIRED_MS = 25
 const UNKNOWN = Number.POSITIVE_INFINITY
@@ -222,8 +228,9 @@ export class Counts {
     const limit = Math.min(own?.limit ?? UNKNOWN, hostLimit)
     if (own !== undefined) own.limit = limit
     if (stamp < ownSetAt || count <= (own?.version ?? 0)) return
-    // If the key has used up its limit, keep the reported time of its last `set` or `delete`, so
-    // that an earlier one cannot arrive late and unblock the key.
+    // If the reported count has used up the limit, also adopt the reported time of the key's last
+    // `set` or `delete`. Otherwise an older `set` or `delete` that arrives late would look new, and
+    // would unblock the key.
     const setAt = isUsedUp && at ? at : ownSetAt
     this.entries.set(now, key, { count, endsAt: now + windowMs, setAt, version: count, limit })
   }
@@ -251,8 +258,8 @@ export class Counts {
     const now = this.clock.now()
     const { key, count, resetAfterMs, keepMs, setAt } = copy
     const ownSetAt = this.setAtOf(key)
-    // The copy is from before the key's last `set` or `delete`. Its sender still remembers that
-    // outdated count, so notify the other processes of the current one.
+    // The received window is from before the key's last `set` or `delete`, so ignore it. Its sender
+    // still remembers that outdated count, so notify the other processes of the current count.
     if (setAt < ownSetAt) {
       this.onNews?.(key)
       return
@@ -269,8 +276,8 @@ export class Counts {
   }
 
   /**
-   * Forgets a window after its new owner has received the copy. Returns false, and keeps the
-   * window, if it has changed since it was copied.
+   * Forgets a window after the key's new owner has acknowledged receiving it. Returns false, and
+   * keeps the window, if it has changed since it was sent.
    */
   release({ key, setAt, version }: Copy): boolean {
     const own = this.copy(key)

@@ -51,16 +51,20 @@ export interface LimiterHost {
    */
   count(take: Take, done: Done): void
   /**
-   * Like `count`, but if the limit has room, also reserves part of it for this process to spend
-   * later without asking the key's owner.
+   * Like `count`, but if another process owns the key and the limit has room, may also reserve part
+   * of the limit for this process to spend later without asking that owner.
    */
   countAndReserve(take: Take, limit: number, done: Done): void
   /**
    * Clears what this process has cached about a key: the owner's refusal, the reserved part of the
-   * limit, and the last count that it saw.
+   * limit, and the last count that it saw. That count stays if a `set` or `delete` of the key still
+   * awaits the owner's confirmation.
    */
   lift(limiter: string, key: string): void
-  /** Makes every other process clear what it has cached about the key. Never rejects. */
+  /**
+   * Asks every other process to clear what it has cached about the key, and waits up to a second
+   * for the replies. Never rejects.
+   */
   liftElsewhere(limiter: string, key: string): Promise<unknown>
 }
 

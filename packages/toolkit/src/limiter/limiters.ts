@@ -110,8 +110,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     const limiter = new Limiter(name, options, this.host)
     this.byName.keep(name, limiter)
-    // Send our logical time to the other processes now. They need it before the first call, because
-    // the owner of that call's key may already be stalled.
+    // Send our logical time to the other processes now, instead of with the first call. The owner
+    // of that call's key may already be stalled, and the processes then need synchronized logical
+    // clocks to order their calls without it.
     this.counts.logicalClock.next(this.node.clock.now())
     void this.notices.informNewcomers()
     return limiter
@@ -133,10 +134,10 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   protected countAlone(take: Take): Counted {
     this.totals.fallbacks++
     if (overwrites(take)) {
-      // A block or a deletion must not be lost, so store it here and hand it over when the key's
-      // owner is back. Send no notice about it: the other processes already know of it, because we
-      // announced the unanswered operation, and they would assume that a notice came from the
-      // owner.
+      // The key's owner did not answer this `set` or `delete`, which must not be lost. So store it
+      // in our own table, and hand it over when the owner is back. Send no notice about it. The
+      // other processes learned of the operation when we announced it as unanswered, and they would
+      // take a notice for a message from the key's owner.
       this.counts.take(take, () => undefined)
       this.handover.check([take])
     }
@@ -148,8 +149,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     this.counts.logicalClock.catchUp()
     const { refusals } = this.host
     if (refusals.byKey.size === 0) return
-    // Recheck cached refusals after a link has opened. The `lift` message, which reports that a key
-    // was reset, is lost if the link is down or its sender exits.
+    // Recheck cached refusals after a link has opened. While the link was down, or if a peer
+    // exited, we may have missed a `lift` message, which reports that a key was reset. We would
+    // then keep refusing that key until its window ends.
     for (const { openMs } of this.node.linkStates) refusals.doubt(this.node.clock.now() - openMs)
   }
 
@@ -197,9 +199,10 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   }
 
   /**
-   * Sends an operation to the process that owns its key. The owner drops an operation whose logical
-   * time is before the key's last `set` or `delete`. If the caller is still waiting, the operation
-   * may really have been made afterwards, so it is repeated once with a later time.
+   * Sends an operation to the process that owns its key. The owner may drop a delayed operation
+   * whose logical time is before the key's last `set` or `delete`. But our logical clock may just
+   * have been behind, and the caller is still waiting, so a dropped operation is repeated once with
+   * a later time. If it is dropped again, it is counted locally.
    */
   private count(take: Take, done: Done, isRepeat = false): void {
     this.route(take, (counted) => {

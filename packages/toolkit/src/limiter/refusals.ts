@@ -21,14 +21,16 @@ interface Refusal {
 
 /**
  * Caches the refusals that came from the keys' owners, until each key's window ends. Only
- * `Limiter.reset` frees up a limit earlier, so the same answer holds for any call that costs at
- * least as much. A refused client that keeps trying therefore puts no load on other processes. When
- * the cache is full, some refusals are forgotten, and their owners are asked again.
+ * `Limiter.reset` frees up a limit earlier, so the same answer holds for any call that costs more
+ * than the remaining amount. A refused client that keeps trying therefore puts no load on other
+ * processes, except for a recheck once a second while a reset may have been missed. When the cache
+ * is full, some refusals are forgotten, and their owners are asked again.
  */
 export class Refusals {
   /**
-   * How often `lift` has been called because a key's count was cleared. A refusal that was in
-   * flight during such a call may be outdated.
+   * The number of `lift` calls so far, each of which means that some key's count was cleared. If
+   * this number changes while a request is in flight, the owner's refusal may be outdated and is
+   * not cached.
    */
   lifts = 0
   readonly byKey: Expiring<Refusal>
@@ -65,7 +67,8 @@ export class Refusals {
 
   /**
    * Records that, until the given time, this process may have missed messages saying that a key's
-   * count was cleared. Cached refusals are then rechecked with their keys' owners.
+   * count was cleared. A cached refusal is then rechecked when it is used, until the key's owner
+   * has confirmed it at least `SETTLE_MS` after that time.
    */
   doubt(at: number): void {
     this.doubtsUntil = Math.max(this.doubtsUntil, at + SETTLE_MS)

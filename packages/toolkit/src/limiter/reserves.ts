@@ -3,7 +3,10 @@ import type { Share } from '../node/load/memory.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import { type Counted, KEY_BYTES, type Take } from './counts.ts'
 
-/** All processes together reserve at most this fraction of a key's remaining limit. */
+/**
+ * The fraction of a key's remaining limit that all processes together may reserve. Each process
+ * computes its part from the last count that the key's owner reported with a request for a reserve.
+ */
 const RESERVED_PART = 1 / 4
 /**
  * A process reserves at most this multiple of the amount that it has used, so that little of the
@@ -31,11 +34,17 @@ interface Reserve {
   limit: number
   count: number
   resetsAt: number
-  /** The earliest time at which the window can end at the owner. */
+  /**
+   * When this process must stop spending the reserve: the earliest time at which the key's window
+   * can end at the owner, or at which a shorter `validMs` can run out.
+   */
   spendUntil: number
   /** `spendUntil` on the wall clock, which keeps running while the machine is suspended. */
   spendUntilWall: number
-  /** The latest time at which the window can end at the owner. */
+  /**
+   * When this entry expires: the latest time at which the key's window can end at the owner, or at
+   * which a shorter `validMs` can run out.
+   */
   endsAt: number
 }
 
@@ -129,8 +138,8 @@ export class Reserves {
         if (!allowed) return
         // Subtract 1 ms, because the owner rounds the time up.
         const safeMs = (1 - DRIFT) * validMs - 1
-        // The remainder of the previous reserve is not carried over, because its window may have
-        // ended.
+        // The unspent part of the previous reserve is not added to the new one. The owner may have
+        // counted it in a window that has ended, so spending it now could exceed the limit.
         const isNewWindow = sentAt + safeMs > reserve.endsAt
         reserve.lost = isNewWindow ? 0 : reserve.lost + reserve.left
         reserve.left = amount

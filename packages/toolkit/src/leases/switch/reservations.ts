@@ -8,9 +8,10 @@ import type { HeldLease } from '../store/lease-store.ts'
 type Holdings = Iterable<{ held: HeldLease; deadline: number; lost: Error | undefined }>
 
 /**
- * While a deploy adds or removes the coordinator, keeps a matching lease at the peers (a
- * reservation) for each lease at the coordinator. The reservation stops processes without the
- * coordinator from getting the same name.
+ * While a deploy adds or removes the coordinator, some processes get their leases only by a vote of
+ * the peers, and cannot see the coordinator's leases. So for each lease that this process holds at
+ * the coordinator, this class also holds the same name by vote (a reservation). That stops a
+ * process without the coordinator from getting the name.
  */
 export class Reservations {
   private readonly peers: PeerStore
@@ -26,8 +27,8 @@ export class Reservations {
 
   /**
    * Whether each lease at the coordinator has a matching lease at the peers that lasts until the
-   * work's deadline. A shorter one would let another process start too soon (invariant 4 of
-   * docs/internals/leases.md).
+   * work's deadline. If the peers' lease ended earlier, a process without the coordinator could get
+   * the name while our work still runs (invariant 4 of docs/internals/leases.md).
    */
   get areComplete(): boolean {
     for (const { held, deadline, lost } of this.holdings) {
@@ -47,8 +48,9 @@ export class Reservations {
     while (this.reserving !== undefined) await this.reserving.catch(() => undefined)
     signal.throwIfAborted()
     const missing = leases.filter((lease) => !peers.holds(lease) && !this.released.has(lease))
-    // These requests queue at the leader. A refusal would end the lease, although the peers may
-    // only have put new grants on hold.
+    // Let these requests queue at the peers' leader if they cannot be granted now. The peers may
+    // only have put new grants on hold, and a refusal would needlessly end a lease whose work is
+    // running.
     const reserving: Promise<unknown> = peers.acquire(missing, signal, true).finally(() => {
       if (this.reserving === reserving) this.reserving = undefined
       // If a lease was released while its reservation was being requested, release the reservation
@@ -75,8 +77,8 @@ export class Reservations {
    * such a lease were left to expire, it would block its own holder if the peers were needed again.
    */
   releaseAll(): void {
-    // Skip this while a renewal is in flight. It would find its reservation gone, and end the
-    // lease.
+    // Release nothing while a renewal is in flight. That renewal would find its reservation gone,
+    // and report the lease as lost although the coordinator still grants it.
     if (this.renewals === 0) for (const { held } of this.holdings) void this.peers.release(held)
   }
 }

@@ -49,14 +49,15 @@ export class StoreSwitch {
     this.stop = every(clock, TICK_MS, () => this.step())
     view.changes.add(() => this.step())
     state.watch(STORE, text, stepSoon)
-    // Step as soon as gossip shows a process without the coordinator. If our event loop was
-    // blocked, that process may be gone again before the view changes, while its lease is still
-    // valid.
+    // Step as soon as gossip shows a process without the coordinator, instead of waiting for the
+    // view to change. If our event loop was blocked, that process may have come and gone before the
+    // view is updated. We would then miss it, although its lease may still be valid.
     membership.present.add(({ storeUse }) => {
       if (announcesPeers(storeUse)) this.step()
     })
-    // Tell a process without the coordinator that returns from a network split that it has missed
-    // claims. Otherwise it could win again the claims that the coordinator decided meanwhile.
+    // A process without the coordinator may be returning from a network split, during which we
+    // decided claims at the coordinator alone. The peers have no record of those claims, so that
+    // process could win them a second time. Tell it that it has missed claims.
     membership.on('join', ({ member: { name } }) => {
       if (!this.machine.hasDecidedAlone || minimum === 1) return
       const { storeUse } = membership.peers.find((each) => each.name === name) ?? {}
@@ -121,8 +122,10 @@ export class StoreSwitch {
     if (!node.isStarted) return void machine.step(node.clock.now(), this.facts(false))
     const wasRegistered = machine.state === 'registered'
     this.copier.advance()
-    // Claims that only crashed processes knew are lost (invariant 3). Warn now, because the change
-    // of epoch that would normally warn may never happen.
+    // The machine returns true when it has finished waiting for the leases of processes without the
+    // coordinator. Claims that only crashed acceptors knew are then lost (invariant 3 of
+    // docs/internals/leases.md). The peers normally warn of that when they choose new acceptors,
+    // but after the switch they may never do so. So warn now.
     if (machine.step(node.clock.now(), this.facts(reservations.areComplete)))
       peers.warnOfLostClaims()
     const { asksPeers, reports } = STATES[machine.state]
@@ -133,8 +136,9 @@ export class StoreSwitch {
   }
 
   /**
-   * @param isRegistered passed in because computing it visits every lease. It does not affect which
-   * stores are asked.
+   * Gathers the inputs of the state machine.
+   * @param isRegistered whether the peers know all of this process's leases. The caller passes it
+   * in, because computing it visits every lease. It does not affect which stores are asked.
    */
   private facts(isRegistered: boolean): Facts {
     const { node, peers } = this.parts
@@ -170,9 +174,10 @@ export class StoreSwitch {
    */
   private get gossipShowsVoter(): boolean {
     const { membership, state, phase } = this.parts.node
-    // An older release reports its store only in its member state, which normally arrives while we
-    // join. If that is still missing and the store is not established, assume that the member has
-    // no coordinator.
+    // An older release does not gossip its store, and reports it only in its member state, which
+    // normally arrives while we join. If a member's state is still missing after that, and the
+    // coordinator's record does not say that every process uses the coordinator, assume that the
+    // member has no coordinator.
     const isFirstUse = phase !== 'joining' && this.mark === false
     return membership.peers.some(
       ({ name, storeUse }) =>

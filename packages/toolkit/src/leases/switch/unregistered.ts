@@ -14,8 +14,9 @@ const NEVER = Number.NEGATIVE_INFINITY
 const FOR_EVER = Number.POSITIVE_INFINITY
 
 /**
- * For each condition of a member, computes until when that member may have renewed leases at the
- * coordinator alone. `former` is the previously computed time.
+ * For each condition of a member, computes the latest time at which that member may renew a lease
+ * that only the coordinator knows. The wait for its leases to expire counts from that time.
+ * `former` is the previously computed time.
  */
 const RENEWS_UNTIL = {
   running: () => FOR_EVER,
@@ -23,8 +24,9 @@ const RENEWS_UNTIL = {
   /** A failed member may only be paused, so its leases still have to expire. */
   failed: (now: number, former = FOR_EVER) => Math.min(former, now),
   /**
-   * A release before 0.5 reports `switching` first, and registers its leases with the peers at its
-   * next renewal.
+   * A member of a release before 0.5 reports `switching` before it has registered its leases with
+   * the peers. It registers them at its next renewal, so it makes no further renewal at the
+   * coordinator alone.
    */
   switching: (now: number, former = NEVER) => Math.min(former, now),
 }
@@ -50,8 +52,8 @@ interface Member extends Report {
 
 export class UnregisteredMembers {
   /**
-   * The tracked members. The map is bounded by the members that gossip lists, plus those that
-   * failed within the last lease.
+   * The tracked members. The map is bounded by the members that gossip lists, plus the failed
+   * members that this process or a new process may still have to wait for.
    */
   private readonly byName = new Map<string, Member>()
 

@@ -10,8 +10,9 @@ export const MAX_BATCH = 1_000
 /** A callback for the owner's result. It receives undefined if the owner did not answer in time. */
 export type ResultCallback<Result> = (result: Result | undefined) => void
 /**
- * Sends a batch to a member. The function must call `deliver` exactly once for the whole batch.
- * After a timeout, the batch's operations are then counted locally before any other code runs.
+ * Sends a batch to a member. The function must call `deliver` exactly once for the whole batch. It
+ * takes a callback instead of returning the results, so that after a timeout all of the batch's
+ * operations are counted locally before any other code runs.
  */
 type Send<Take, Result> = (
   member: string,

@@ -7,8 +7,9 @@ import type { OwnerPeers } from './peers.ts'
 import { decode, encode, keyCodec } from './wire.ts'
 
 /**
- * The fraction of an operation's timeout that may be spent fetching the key's entry from its former
- * owner. The operation waits for that fetch, and must still be answered in time.
+ * The fraction of `answerMs` that a key's new owner may spend fetching the entry from the former
+ * owner, in addition to the network's round trips. An operation on the key waits for that fetch,
+ * and must still be answered before its caller times out.
  */
 const FETCH_PART = 0.6
 const STORE_MS = 2_000
@@ -73,7 +74,10 @@ export class CountHandover<Copy extends Keyed> {
     )
   }
 
-  /** Fetches the entries of these keys from the processes that may still have them. */
+  /**
+   * Fetches the entries of these keys from the reachable processes that may not have handed them
+   * over yet.
+   */
   async fetch(takes: readonly Keyed[]): Promise<void> {
     const { kind, node, peers } = this
     const keys = [...new Set(takes.map(({ key }) => key))]
@@ -90,9 +94,9 @@ export class CountHandover<Copy extends Keyed> {
   }
 
   /**
-   * Copies the local counts of these keys into `LastSeen`, from which this process continues
-   * counting if an owner does not answer. No other process may know these counts, and their new
-   * owner can stall or crash too.
+   * Saves the counts that this process has as the keys' former owner in `LastSeen`, from which it
+   * continues counting if the new owner does not answer. No other process may know these counts,
+   * and the new owner can stall or crash too.
    */
   remember(keys: readonly Keyed[], knownTo: string | undefined): void {
     for (const { key } of keys) {
@@ -102,8 +106,9 @@ export class CountHandover<Copy extends Keyed> {
   }
 
   /**
-   * Called when operations are sent to another owner. If their keys' entries may not have reached
-   * that owner yet, the local counts are copied into `LastSeen`, in case the owner does not answer.
+   * Called when operations are sent to another owner. During a handover, the operations may arrive
+   * there before their keys' entries do. So the local counts are saved in `LastSeen`, from which
+   * this process continues counting if that owner does not answer.
    * @param view the digest of the owners when the operations were routed. If it has changed since,
    * the keys may be ours again.
    */
@@ -219,12 +224,14 @@ export class CountHandover<Copy extends Keyed> {
     const sendTo = async ([owner, copies]: [string, Copy[]]): Promise<void> => {
       if (!silent.has(owner) && !(await this.store(owner, copies))) silent.add(owner)
       const { moved } = this
-      // Save the counts again, because this process may have owned the keys once more while the
-      // copies were in flight.
+      // Save the counts in `LastSeen` again after sending them. While the request was in flight,
+      // this process may have owned the keys once more, which moves their saved counts back into
+      // its table.
       if (this.peers.remembers(owner)) this.remember(copies, this.peers.instanceOf(owner))
       for (const copy of copies) {
-        // Keep an entry that has been written again: a receiver that sees different owners may have
-        // sent it back in the meantime.
+        // Forget an entry only if its owner has acknowledged it and still owns the key, and the
+        // entry has not been written since. A receiver that sees different owners may have sent the
+        // entry back to us meanwhile, and forgetting it would then lose the count.
         const isSafe =
           !silent.has(owner) &&
           !this.pending.has(copy.key) &&
@@ -239,8 +246,8 @@ export class CountHandover<Copy extends Keyed> {
 
   private async store(owner: string, copies: readonly Copy[]): Promise<boolean> {
     const { peers } = this
-    // Wait until the owner's release is known. The legacy request overwrites the owner's count, so
-    // it must only go to an owner that needs it.
+    // Send nothing until the owner's release is known. Until then the owner looks like a legacy
+    // release, and the legacy request would overwrite its count instead of merging with it.
     if (!peers.isKnown(owner)) return false
     if (peers.isLegacy(owner)) return await this.legacy().store(owner, copies, STORE_MS)
     if (peers.remembers(owner)) this.remember(copies, peers.instanceOf(owner))

@@ -36,8 +36,8 @@ export interface Table<Take, Result, Copy> {
   /** Merges an entry from another process. The same copy may arrive twice, or after a newer one. */
   merge(copy: Copy): void
   /**
-   * Forgets an entry after its new owner has received the copy. Returns false, and keeps the entry,
-   * if it has changed since it was copied.
+   * Forgets an entry after the key's new owner has acknowledged receiving it. Returns false, and
+   * keeps the entry, if it has changed since it was sent.
    */
   release(copy: Copy): boolean
   /**
@@ -65,7 +65,10 @@ export interface Scope {
 
 /** The counter table and codecs of one rate limit algorithm. */
 export interface Kind<Take, Result, Copy> extends Scope {
-  /** How long to wait for an owner's answer, in addition to the network's round trips. */
+  /**
+   * How long to wait for a reachable owner's answer, in addition to the network's round trips. An
+   * owner that cannot be reached only gets `ANSWER_MS`.
+   */
   readonly answerMs: number
   readonly table: Table<Take, Result, Copy>
   readonly takes: Codec<Take>

@@ -161,8 +161,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Forwards operations to the owners of their keys. The sender's list of owners differs from ours,
-   * so the keys' entries may have moved away from this process.
+   * Forwards another process's operations to the owners of their keys, and counts an operation
+   * locally if its owner does not answer. The sender may see different owners than we do, so the
+   * keys' entries may not be in this process.
    */
   forward(takes: readonly Take[]): Promise<Result[]> {
     const count = (take: Take): Promise<Result> =>
@@ -173,8 +174,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Sends an operation to the process that owns its key, or counts it directly if this process is
-   * the owner.
+   * Sends an operation to the process that owns its key. If this process is the owner, it counts
+   * the operation itself, after fetching the key's entry if a handover is still under way.
    */
   protected route(take: Take, answered: ResultCallback<Result>, batcher = this.own): void {
     const { keepAlive, self } = this.node
@@ -195,10 +196,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Forwards a caller's operations to the owners of their keys. If the caller has given up, this
-   * process counts the operations itself instead. The caller has already counted them and will
-   * report its count to the new owner, so forwarding would count them twice. Counting here is safe,
-   * because the owner never adds this process's reported count to its own.
+   * Forwards a caller's operations to the owners of their keys, unless the caller has timed out.
+   * Such a caller has counted the operations locally, and will report its count to the new owner,
+   * so forwarding them too would count them twice. This process then counts them in its own table
+   * instead. That is safe, because the owner never adds a count that we hand over to its own count.
    */
   private async forwardFor(caller: Caller | undefined, takes: readonly Take[]): Promise<Result[]> {
     const { kind, node, peers } = this
@@ -210,8 +211,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
       const ask = (take: Take): Promise<Result | undefined> =>
         new Promise((resolve) => this.route(take, resolve, this.forwarded))
       const results = await Promise.all(takes.map(ask))
-      // If an owner did not answer, return no results, so that the caller counts locally. It may
-      // know more about its keys than this process does.
+      // If an owner did not answer, return no results, so that the caller counts the operations
+      // locally. The caller may have seen more recent counts for these keys than this process has.
       return results.includes(undefined) ? [] : (results as Result[])
     }
     for (const take of takes) {
@@ -244,8 +245,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const timeoutMs = answerMs + ROUND_TRIPS * peers.roundTrips.msTo(member)
     const owner = peers.instanceOf(member)
     const remembers = peers.remembers(member)
-    // We cannot send our last seen counts to an owner whose release is still unknown. So note which
-    // keys have used up their limits, and ignore that owner's answers for those keys.
+    // While the owner's release is unknown, we cannot send it the last counts that we saw, so it
+    // may allow a key that has used up its limit. Note the operations on such keys now. The owner's
+    // answers to them are ignored below, and they are counted locally.
     const refused = remembers || peers.isKnown(member) ? undefined : this.usedUpAmong(takes)
     // If the owner answers late, the waiting operations are announced to the other processes.
     // Forwarded operations are left out, because the process that made them announces them.
@@ -268,8 +270,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
         if (read?.length !== takes.length) return undefined
         if (!remembers) return read
         const accepted = this.accept(sentAt, owner, takes, read)
-        // The owners have changed, so resend the last counts that we saw to the new owners. Do it
-        // now, because the member's next message may be an operation on one of these keys.
+        // The owners changed while we waited, so the counts in this answer may have to go to new
+        // owners. Mark them for sending now, and not after the `await`: the member's next message
+        // may be an operation on one of these keys, and must not be counted without them.
         if (view !== peers.view) this.recovery.repeat()
         return accepted
       })
@@ -312,8 +315,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   private timedOut(member: string, owner: string, takes: readonly Take[]): void {
     const { kind, node, seen } = this
     this.timings.slowOwners.timedOut(member)
-    // An owner that is only slow will still count these operations. An owner without a link has to
-    // be sent the counts later.
+    // An owner that is reachable but slow will still receive and count these operations. If the
+    // owner is unreachable, the request may be lost, so we must send it our local counts later.
     const willCount = node.canReach(member)
     // If this process has become a key's owner during the wait, the key's last seen count has moved
     // into the table. Copy it back into `LastSeen`, from which unanswered operations are counted.

@@ -41,9 +41,9 @@ export class OwnerPeers {
 
   /**
    * The processes that own keys. If the list is empty, each process counts on its own and allows
-   * the whole limit. So keys keep their owners even with fewer processes than `minimum`, unless one
-   * of those processes runs a release up to 0.5, because those releases hand over no counts below
-   * `minimum`.
+   * the whole limit. To avoid that, keys keep their owners even with fewer processes than
+   * `minimum`. The exception is when one of those processes runs a release up to 0.5. Such a
+   * release hands over no counts below `minimum`, so the list is then empty.
    */
   get owners(): readonly string[] {
     const { view } = this.node

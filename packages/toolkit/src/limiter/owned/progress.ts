@@ -6,8 +6,9 @@ import type { ClusterNode } from '../../node/node.ts'
 import type { Scope } from './kind.ts'
 
 // Each process announces its handover progress in its member state, under the algorithm's name. The
-// value is one of these two, or the digest of the owners for which it has finished its handover.
-// Releases with a legacy protocol announce nothing.
+// value is `EMPTY` (it has no entries), `MOVING` (it has entries to send), or the digest of a set
+// of owners for which it has finished a handover. That digest is only kept up to date for peers
+// that cannot ask for the progress. Releases with a legacy protocol announce nothing.
 const EMPTY = 'empty'
 const MOVING = 'moving'
 /**
@@ -28,10 +29,10 @@ export type Stage = 'empty' | 'done' | 'sending' | 'left over'
  * Tracks which processes may still have entries for keys that this process owns. A process that has
  * none is "settled".
  *
- * Which of two processes owns a key does not depend on which other processes come or go. So once
- * another process has finished a handover while both were owners, it stays settled for this
- * process. Only a new process has to ask, and a membership change costs a few messages per process
- * instead of per pair of processes.
+ * With rendezvous hashing, a key never moves between two processes that both remain owners,
+ * whichever other processes come or go. So once another process has finished a handover while it
+ * and this process were both owners, it stays settled for this process. Only a new process has to
+ * ask, and a membership change costs a few messages per process instead of per pair of processes.
  */
 export class Progress {
   private readonly node: ClusterNode
@@ -88,8 +89,9 @@ export class Progress {
   }
 
   /**
-   * Records this process's handover progress. It is only announced when the other processes cannot
-   * learn it by asking.
+   * Records this process's handover progress. Other processes normally ask for it, so the member
+   * state is only updated when the stage is `empty` or `left over`, when it has to replace `EMPTY`
+   * or `MOVING`, or when a peer's release cannot ask.
    */
   report(stage: Stage): void {
     const { capabilities, state } = this.node
@@ -130,8 +132,9 @@ export class Progress {
     const { capabilities, state } = this.node
     const { name, handler } = this.scope
     const progress = state.get(member, name)
-    // A process that has the handler but announces no progress runs an older release, and may have
-    // entries at any time.
+    // The member announces no handover progress. If it nevertheless has the algorithm's handler, it
+    // runs an older release, which may have entries for our keys at any time. Otherwise it counts
+    // as settled.
     if (progress === undefined)
       return !handler || state.get(member, HANDLES + handler) === undefined
     if (progress === EMPTY || progress === MOVING) return progress === EMPTY
@@ -151,9 +154,9 @@ export class Progress {
   }
 
   /**
-   * Forgets that another process has finished its handover to this one, when either of the two
-   * stops being an owner. The remaining owner then takes over keys that it may have to return
-   * later.
+   * Forgets that another process has finished its handover to this process, when either of the two
+   * stops being an owner. Keys may then move between the two, and move back later, so the earlier
+   * handover no longer proves that the other process has none of our entries.
    */
   private followView(): void {
     const { self } = this.node

@@ -11,7 +11,11 @@ import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 //   hearsay:KIND:notice    tallies              one-way
 //   hearsay:KIND:late      head text | takes    one-way; the head is "ORDER OWNER"
 
-/** The value sent instead of the owners' digest in a request that must not be forwarded again. */
+/**
+ * The value sent instead of the owners' digest in a forwarded request. The receiver counts such a
+ * request even if it sees different owners, so that requests do not circle. It only forwards the
+ * request again if its own list of owners changes before it has counted.
+ */
 export const FORWARDED = ''
 
 /**

@@ -16,9 +16,10 @@ const STALL_MS = 5_000
 const MAX_WAITING = 10_000
 
 /**
- * Corrects the guessed end of a rate limit window. A process that first sees a key while its owner
- * is stalled has to guess that the window begins now. It then asks the owner for the real end, or
- * the operations that it counted locally would also count against the key's next window.
+ * Corrects the guessed end of a rate limit window. A process that first sees a key while the key's
+ * owner is stalled has to guess that the window begins now. The real window may end earlier, and
+ * the operations counted locally would then also count against the key's next window. So the
+ * process asks the owner for the real end.
  */
 export class GuessedWindows {
   private readonly node: ClusterNode

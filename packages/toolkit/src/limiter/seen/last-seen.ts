@@ -43,8 +43,9 @@ interface SeenCount {
    */
   late: number
   /**
-   * The cost that this process has allowed locally in this window, multiplied by the number of
-   * processes.
+   * How much of its share of the limit this process has used by counting locally in this window.
+   * Each cost is multiplied by the number of processes (up to the limit), so the share is used up
+   * when this value reaches the limit. Operations without a limit add nothing.
    */
   shareUsed: number
   isBlocked: boolean
@@ -218,9 +219,11 @@ export class LastSeen {
   /**
    * Counts an operation locally, because the key's owner did not answer. The processes may not hear
    * from each other either, so each allows only its share of the limit, although its first
-   * operation may exceed that share. No share applies to an adapter's operation without a limit.
-   * The adapter's library may block a client for a long time, so it must see only the hits that
-   * really happened.
+   * operation may exceed that share.
+   *
+   * No share applies to an adapter's operation without a limit, because enforcing a share would
+   * mean reporting an inflated count. The adapter's library may block a client for a long time, so
+   * it must see only the hits that really happened.
    */
   countAlone(made: Take, processes: number): Counted {
     const now = this.clock.now()
@@ -248,9 +251,10 @@ export class LastSeen {
   }
 
   /**
-   * Returns the operations that would change a count if this process had to count them locally.
-   * Their cost is set aside from this process's share of the limit until `release` is called. So
-   * the operations that it announces to other processes never add up to more than its share.
+   * Selects which of the operations that are waiting for an owner to announce to the other
+   * processes: those that change a count and fit into this process's share of the limit. Their cost
+   * is set aside from that share until `release` is called, so several waiting batches together
+   * never announce more than the share.
    */
   hold(takes: readonly Take[], processes: number): HeldShare {
     const now = this.clock.now()
@@ -325,11 +329,11 @@ export class LastSeen {
   }
 
   /**
-   * Whether to ignore an owner's answer that allows an operation. An owner that resumes after a
-   * stall reads its links one at a time, so its first answers may not include the operations that
-   * other processes sent during the stall. Those answers must not allow a key that this process
-   * found used up while counting locally. For operations sent after such an answer, the owner is
-   * trusted again.
+   * Whether to ignore an owner's answer that allows an operation on a key that this process found
+   * used up while counting locally. An owner that resumes after a stall reads its links one at a
+   * time. Its first answers may therefore miss the operations that other processes sent during the
+   * stall, and wrongly allow the key. Once such an answer has arrived, the owner has had time to
+   * catch up, so it is trusted for operations that are sent afterwards.
    */
   overrules(sentAt: number, take: Take, answer: KeyState, owner: string): boolean {
     const seen = this.usedUp.size === 0 ? undefined : this.usedUp.get(sentAt, take.key)
@@ -363,10 +367,11 @@ export class LastSeen {
   }
 
   /**
-   * Returns the key's unconfirmed `set` or `delete`, if it should be sent to the given owner. If
-   * another process sent that operation to an earlier owner, the new owner may not know its logical
-   * time, and would apply it again. So it is then only returned if the key has been counted since.
-   * Otherwise, the process that made the operation hands it over itself.
+   * Returns the key's unconfirmed `set` or `delete`, if it should be sent to the given owner. One
+   * case is special: another process made the operation, and sent it to a former owner. The new
+   * owner may not know the operation's logical time, and would then apply it a second time. So we
+   * only send it if we have counted the key since. If we have not, we leave the handover to the
+   * process that made the operation.
    */
   private pendingFor(now: number, key: string, owner?: string): PendingReset | undefined {
     const reset = this.pending.get(now, key)
@@ -417,8 +422,9 @@ export class LastSeen {
     // count that is at least as useful.
     if (known === undefined && count <= 1 && !isUsedUp && this.open.isFull) return
     const seen = known ?? this.create(at, key, resetAfterMs, isUsedUp)
-    // If the total of unanswered operations exceeds the owner's count, the excess was refunded or
-    // belonged to an earlier window.
+    // The owner's count normally includes the operations that it left unanswered (`late`). If their
+    // total is higher than that count, the excess was refunded or belonged to an earlier window, so
+    // drop it.
     seen.late = Math.min(seen.late, count)
     seen.count = count
     seen.isBlocked = isBlocked
@@ -510,9 +516,10 @@ function shareOf({ cost, limit }: Take, processes: number): number {
 }
 
 /**
- * Whether an entry was created by operations that the owner left unanswered, and has a lower count
- * than `state` or misses its block. Only such an entry may be replaced by `state`. A lower count
- * that came from an owner may be correct, because the key may have been set or deleted.
+ * Whether `state`, the count that this process had as the key's owner, should replace a last seen
+ * entry. It should if the entry was created by unanswered operations, and either its count is lower
+ * or `state` is blocked. An entry that came from an owner is kept even if its count is lower,
+ * because the key may have been set or deleted since.
  */
 function isGuessBelow({ isEndGuessed, count, late }: SeenCount, state: KeyState): boolean {
   return isEndGuessed && (state.isBlocked || Math.max(count, late) < state.count)

@@ -42,8 +42,9 @@ interface Announcement {
 interface UndecidedTakes {
   announcements: number
   /**
-   * The announcements that other processes have made for the same owner meanwhile. They are kept
-   * for at most one timeout.
+   * The operations that other processes have announced for the same owner meanwhile. They are held
+   * back, so that they and our own operations can be counted in Lamport order. They are kept for at
+   * most one timeout.
    */
   held: Announcement[]
 }
@@ -53,10 +54,11 @@ interface UndecidedTakes {
  * a whole limit.
  *
  * Halfway through its wait for the owner, a process announces its waiting operations to the other
- * processes. It reads their announcements during the second half, which is longer than a round
- * trip. So if two processes count a key locally, at least one of them knows the operations of both,
- * and no caller waits longer because of this. If both know, a Lamport clock decides whose
- * operations came first. Otherwise both might refuse all their own operations.
+ * processes. During the second half, which is normally longer than a round trip, it reads their
+ * announcements. So if two connected processes count a key locally, at least one of them knows the
+ * operations of both, and no caller waits longer because of this. If each knows the other's
+ * operations, a Lamport clock decides whose came first. Without that order, each might count the
+ * other's operations first, and refuse all its own.
  */
 export class LateTakes {
   private readonly node: ClusterNode
@@ -144,8 +146,9 @@ export class LateTakes {
 
   /**
    * Tells the other processes about a batch whose owner has not answered yet.
-   * @param isOnTime if false, other processes may already have allowed or refused their own
-   * operations, so all their operations are ordered before this batch
+   * @param isOnTime false if the announcement is delayed. Other processes may then have decided
+   * their own operations without knowing of this batch, so this batch is ordered after all of
+   * theirs.
    */
   private announce(waiting: WaitingBatch, isOnTime: boolean): void {
     const { peers } = this

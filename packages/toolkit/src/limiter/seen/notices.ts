@@ -35,9 +35,10 @@ export class Notices {
   private isPaused = false
   private caller: string | undefined
   /**
-   * The instance ids of the processes that have been told which keys are used up. Absent processes
-   * stay in the set: one that returns from a network split may have reset keys that still look used
-   * up here.
+   * The instance ids of the processes that have been told which keys are used up, up to
+   * `MAX_INFORMED`. A process stays in the set while it is absent, so that it is not told again
+   * when it returns from a network split. It may have reset some keys during the split, and our
+   * outdated counts would block those keys again.
    */
   private readonly informed = new Set<string>()
 
@@ -73,10 +74,10 @@ export class Notices {
   }
 
   /**
-   * Counts a caller's operations, and makes sure that the caller gets the notices that include
-   * those operations only after its answer. If the caller read such a notice first and then timed
-   * out, it would count those operations a second time. The notice of a `set` or `delete` may
-   * arrive earlier (see `send`).
+   * Counts a caller's operations. Notices that this counting triggers are sent to the caller only
+   * after its answer, because their counts include the caller's operations. If the caller read such
+   * a notice first and then timed out, it would add the same operations to that count again. The
+   * notice of a `set` or `delete` may arrive before the answer (see `send`).
    */
   countFor<Take, Result>(
     caller: string | undefined,
@@ -136,8 +137,9 @@ export class Notices {
     const others = remembering.filter((member) => member !== caller)
     this.sendChanges(others, changes)
     if (caller !== undefined && remembering.includes(caller)) {
-      // The notice about a key that was just set or deleted can go to the caller ahead of its
-      // answer. The key's count includes no operation that the caller could add again.
+      // Notices to the caller normally wait until its answer has been sent, or a caller that times
+      // out would count its operations twice. The notice of a key that was just set or deleted need
+      // not wait, because that key's count includes no operation that the caller could add again.
       const waits = ([key]: Change): boolean =>
         key !== urgentKey && this.table.keyStateOf(key) !== undefined
       const [first, later] = [changes.filter((each) => !waits(each)), changes.filter(waits)]
@@ -155,8 +157,9 @@ export class Notices {
 
   private sendChanges(members: readonly string[], changes: readonly Change[]): void {
     const all = changes.flatMap(([key, isDeleted]): Tally[] => {
-      // Skip an entry that has been handed over in the meantime. It must not be reported as
-      // deleted.
+      // A key may have no entry because it was deleted, or because the entry was handed over to a
+      // new owner after the notice was queued. Skip the key in the second case, or the receivers
+      // would take its count for deleted.
       const state = this.table.keyStateOf(key) ?? (isDeleted ? UNUSED : undefined)
       return state === undefined ? [] : [this.tallyOf(key, state)]
     })

@@ -21,7 +21,10 @@ export class CountRecovery {
   private readonly store: (tally: Tally) => void
   private readonly seen: LastSeen
   private readonly notices: Notices
-  /** The set of owners for which every owner has been sent our counts. */
+  /**
+   * The set of owners to which our last seen counts have been sent, or are being sent by the
+   * running pass. Undefined if another pass is needed.
+   */
   private doneView: string | undefined
   private isRunning = false
   /**
@@ -71,9 +74,10 @@ export class CountRecovery {
   }
 
   /**
-   * Delays the counts that a caller reports until its operations have been counted here. A caller
-   * that gives up counts its operations locally, and may send us that count. If we adopted it
-   * first, the same operations would be added to it a second time.
+   * Delays the counts that a caller reports until the operations that it sent earlier have been
+   * counted here. A caller that times out counts its operations locally, and may send us the
+   * resulting count. If we adopted that count first and then counted the operations, they would be
+   * included twice.
    * @param fetched the operations are counted as soon as this promise resolves, and later
    * operations only after them
    */
@@ -110,8 +114,9 @@ export class CountRecovery {
    */
   async run(): Promise<void> {
     if (this.doneView === this.view) return
-    // Mark the work as not done, because the owners may change back before a running pass has
-    // noticed the change.
+    // The owners have changed, or another pass was requested. Record that now, even if a pass is
+    // running. The owners may change back before that pass notices, and it would then look complete
+    // although it sent some counts to the wrong owners.
     this.repeat()
     if (this.isRunning) return
     this.isRunning = true
@@ -125,8 +130,9 @@ export class CountRecovery {
   }
 
   /**
-   * Sends every key that has used up its limit to its owner, which then notifies all processes.
-   * Otherwise, after a deploy, only the owner would know about the key.
+   * Called when this process leaves. Sends every key that it has seen use up its limit to the key's
+   * owner, which then notifies all processes. Otherwise, once a deploy has replaced the processes
+   * that saw the key, only the owner would know that the key is used up.
    */
   handOver(): Promise<void> {
     return this.giveAll(true)
@@ -164,8 +170,9 @@ export class CountRecovery {
   private restore(tally: Tally): void {
     if (tally.count <= 0 && !tally.isBlocked && !tally.isReset) return
     this.store(tally)
-    // Send no notice if there are no owners. Every process then counts every key, so each would
-    // answer a notice with one of its own.
+    // Notify the other processes of a used-up key, unless there are no owners. Without owners,
+    // every process treats every key as its own. Each receiver would restore the count and send a
+    // notice in turn, without end.
     if (tally.isUsedUp && this.peers.owners.length > 0) this.notices.add(tally.key)
   }
 

@@ -26,8 +26,9 @@ export interface Tally extends KeyState {
   readonly key: string
   /**
    * A logical time. If the key is set or deleted after this time, this report is out of date. The
-   * value is `setAt`, or the time when the count was learned if `setAt` is 0 or unknown, because an
-   * owner that has taken over a key may not know when it was last set or deleted.
+   * value is normally `setAt`. But an owner that has taken over a key may not know when the key was
+   * last set or deleted. So if `setAt` is 0 or unknown, the value is the time when the count was
+   * learned.
    */
   readonly stamp: number
   /**
@@ -42,8 +43,9 @@ export const UNUSED: KeyState = { count: 0, resetAfterMs: 0, isBlocked: false, i
 const [BLOCKED, USED_UP, NUMBERED, NEVER_RESET, RESET] = [1, 2, 4, 8, 16]
 
 /**
- * The codec for tallies. Release 0.6 sends the stamp as its wall time and an age. Its clock may be
- * ahead of ours, so that time is capped at our logical time.
+ * The codec for tallies. Release 0.6 has no logical clock, and sends the stamp as its wall time and
+ * an age. That wall clock may be ahead of our logical clock, which would make the report look newer
+ * than a later `set` or `delete`. So the received time is capped at our logical time.
  */
 export const tallyCodec = (clock: Pick<Clock, 'now'>, logical: LogicalClock): Codec<Tally> => ({
   write(writer, { key, count, resetAfterMs, stamp, isBlocked, isUsedUp, setAt, isReset }) {
