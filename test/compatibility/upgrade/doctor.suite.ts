@@ -13,7 +13,8 @@ async function viewOf(agent) {
   return await (await agent.fetch('/v1/view')).json()
 }
 
-it.for(variants(LAST_RELEASE, '0.6', '0.3'))(
+// The command of 0.3 rejects every verdict that has a subject, as those of all later agents may.
+it.for(variants(LAST_RELEASE, '0.6', '0.4'))(
   'doctor works in a cluster with members of release %s',
   async (release) => {
     const [older, current] = [hearsayOf(await buildRelease(RELEASES[release])), hearsayOf()]
