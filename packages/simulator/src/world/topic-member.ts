@@ -148,5 +148,6 @@ function threadOf(member: StoreBase & Host): Clock & Host {
 }
 
 function ignore(): void {
-  // The simulation sends no requests, reads no warnings and waits for no publication.
+  // The simulation does not need the `requested`, `warn` and `settle` callbacks: it sends no
+  // requests, ignores warnings, and does not wait for a publish to finish.
 }

@@ -12,8 +12,8 @@ const MAX_IDLE = 10_000
  */
 const SWEEP_STEP = 8
 /**
- * How many objects a timer checks each second while the cache is large, in case `keep` is not
- * called again.
+ * How many objects the background timer checks each second while the cache is large. Without the
+ * timer, sweeping would stop when the application stops calling `keep`.
  */
 const SWEEP_PER_SECOND = 4_000
 

@@ -16,7 +16,10 @@ const LEASE_MS = 8_000
 
 let recordCount = 0
 
-/** One call to the coordinator, at the moment at which it gets a connection. */
+/**
+ * Describes one call to the coordinator. A `Disturbance` receives this description once the call
+ * has a connection from the pool.
+ */
 export interface Statement {
   readonly kind: 'claim' | 'acquire' | 'renew' | 'release' | 'discovery' | 'registry'
   /** The calling process. */

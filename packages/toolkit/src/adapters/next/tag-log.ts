@@ -190,8 +190,9 @@ export class TagLog {
   }
 
   /**
-   * Revalidates everything in all processes. That includes this process, because `fold` may delete
-   * records that have not arrived here yet.
+   * Revalidates everything in all processes, including this one. When we delete another process's
+   * records to make room (`fold`), the delete may override a newer revalidation that we have not
+   * received yet.
    */
   private async revalidateEverything(): Promise<void> {
     const writing = this.write(this.ring.everything, undefined)

@@ -18,7 +18,11 @@ const FALLBACK_PORTS = 15
  * silently drop connections to those ports.
  */
 const FALLBACK_TIMEOUT_MS = 2_000
-/** How often a member is joined again at an address that it does not advertise. */
+/**
+ * How long we remember a successful join. Discovery may list a member under an address that the
+ * member does not advertise, and we rejoin that address only this often, unless we have no peers.
+ * This is also the interval between repeated searches of a host's fallback ports.
+ */
 const REJOIN_MS = 30_000
 /**
  * If a host has no known member and refuses connections to the default port, we try the ports after
