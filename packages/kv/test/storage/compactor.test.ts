@@ -22,7 +22,9 @@ const deletions = { a: 'tombstone', b: undefined }
 
 function bytesIn(directory) {
   const path = join(directory, 'entries')
-  return readdirSync(path).reduce((sum, name) => sum + statSync(join(path, name)).size, 0)
+  // LevelDB's background thread may delete a file after it was listed.
+  const sizeOf = (name) => statSync(join(path, name), { throwIfNoEntry: false })?.size ?? 0
+  return readdirSync(path).reduce((sum, name) => sum + sizeOf(name), 0)
 }
 
 /** Opens a storage whose `write` also waits for the compaction that the write starts. */
