@@ -80,14 +80,15 @@ describe('The database files on disk', () => {
   test('are not compacted merely because of a restart, or because each value was overwritten once', async () => {
     const directory = temporaryDirectory()
     const compactRange = vi.spyOn(ClassicLevel.prototype, 'compactRange')
-    await sizesDuring(directory, [values, values])
-    await sizesDuring(directory, [{}])
+    // Opening turns the log into a table. In the background, that would briefly count both files.
+    for (const batch of [values, values, {}]) await sizesDuring(directory, [batch])
     expect(compactRange).not.toHaveBeenCalled()
   })
 
+  // Compaction is due at 44 and 27 MiB. LevelDB may be copying its log or a table meanwhile.
   test.for([
-    ['about twice the size of its records', Number.POSITIVE_INFINITY, 48],
-    ['a little more than its size limit if it is full', 20 * MIB, 34],
+    ['about twice the size of its records', Number.POSITIVE_INFINITY, 56],
+    ['a little more than its size limit if it is full', 20 * MIB, 40],
   ])(
     'stay at %s while keys are written and deleted in order',
     { tags: 'slow', timeout: 60_000 },

@@ -2,7 +2,7 @@ import { namedScenario, shareOf } from './named-scenario.ts'
 
 export const crash = namedScenario(
   'crash',
-  'A whole host dies: how soon do the others know? For a killed process, see `hearsay sim kill`.',
+  'A whole host dies (for a killed process, see `hearsay sim kill`): how soon do the others know?',
   60_000,
   () => ({ steps: [{ at: [1_000, 3_000], do: 'crash', who: { draw: 1 } }] }),
 )
