@@ -75,7 +75,15 @@ function disks() {
 async function afterPowerCut(site, disk = disks()) {
   const agents = await site.pair(disk)
   await Promise.all(agents.map((agent) => agent.kill()))
-  return await site.start('a', disk('a'))
+  const a = await site.start('a', disk('a'))
+  await untilStarted(a)
+  return a
+}
+
+/** An agent has a notice of its own during its first second. */
+function untilStarted(agent) {
+  const isStarting = async () => (await findingsOf(agent)).join().includes('not ready: joining')
+  return until('the agent has started', async () => !(await isStarting()))
 }
 
 function untilClosed(socket) {
@@ -403,9 +411,7 @@ it.concurrent.for(selected(faults))('`hearsay doctor` names the cause if %s', as
   const expected = [row.exitCode, row.exitCode === 0 ? '!' : '✗']
   expect(await eventually('the cause', isNamed, 90_000)).toEqual(expected)
   if (row.hasSymptoms) return
-  // The cause can be known within the first second, while the agent still has a notice for starting.
-  const isStarting = async () => (await findingsOf(agent)).join().includes('not ready: joining')
-  await until('the agent has started', async () => !(await isStarting()))
+  await untilStarted(agent)
   await expectFindings(agent, 1)
 })
 
