@@ -28,7 +28,7 @@ export interface Hooks {
   /**
    * Decides whether to accept an alive message (Go: `AliveDelegate`). `later` means that the
    * decision follows through `Engine.aliveJudged`, with the same source. `overload` means that too
-   * many decisions are pending. Without this hook, every message is accepted.
+   * many decisions are pending. A missing hook has the same effect as `accept`.
    */
   judgeAlive?: (
     record: NodeRecord,
@@ -43,7 +43,8 @@ export interface Hooks {
   /** Whether a member may have this IP address (Go: `Config.CIDRsAllowed`). */
   allowsAddress?: (host: string) => boolean
   /**
-   * Whether this is one of the local addresses that a member on this machine may switch between.
+   * Whether this is a current or former IP address of this machine. It is always false unless the
+   * member follows changes of the machine's address; see `roaming.ts`.
    */
   isOwnHost?: (host: string) => boolean
 }
@@ -94,7 +95,10 @@ export class Core {
   /** The gossip queue of alive, suspect and dead messages, with at most one message per member. */
   readonly membership: TransmitLimitedQueue
   readonly userMessages: TransmitLimitedQueue
-  /** The packet space saved up so far for a long user message; see `keptForUser` in `sender.ts`. */
+  /**
+   * The bytes of packet space credited so far to a user message that is longer than one packet's
+   * share for user messages. See `keptForUser` in `sender.ts`.
+   */
   savedUserBytes = 0
   /** The running suspicions, by the member's slot in the table. A member has at most one. */
   readonly suspicions = new Map<number, Suspicion>()
@@ -109,7 +113,10 @@ export class Core {
   /** Scratch space for the next message that is queued. */
   readonly writer = new Writer(512)
   private readonly messages = new Slab()
-  /** Our name, in the form that suspect and dead messages need. */
+  /**
+   * Our own name as a `Span`, which is the type in which an accuser's name is passed to the
+   * handlers of suspect and dead messages.
+   */
   readonly selfSpan = new Span()
   self = -1
   /** The other process that currently holds our name, if there is one; see `OwnName`. */
@@ -183,8 +190,8 @@ export class Core {
   }
 
   /**
-   * How many times each broadcast is sent. Recently failed members count, since they receive some
-   * of the copies.
+   * How many times each broadcast is sent. The number grows with the cluster's size. That size
+   * includes recently failed members, because some of the transmissions go to them.
    */
   get transmitLimit(): number {
     return retransmitLimit(this.settings.retransmitMultiplier, this.members.size)

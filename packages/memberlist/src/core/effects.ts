@@ -5,8 +5,9 @@ import type { State } from './table/state.ts'
 import type { Suspicion } from './verdicts/suspicion.ts'
 
 /**
- * The I/O that the engine requests. The driver records each request, and acts on it once the call
- * to the engine has returned.
+ * The I/O that the engine requests from its driver, the code that owns the sockets and timers. The
+ * engine calls these methods in the middle of its own work, and is not reentrant. So the driver
+ * must not pass it a packet or fire a timer until the current call to the engine has returned.
  */
 export interface Effects {
   /**
@@ -58,7 +59,8 @@ export type StreamRequest =
   | { readonly kind: 'rejoin'; readonly addresses: readonly string[]; readonly isAlone: boolean }
 
 /**
- * A timer as plain data. Timers are never cancelled: if the task is over, the timer does nothing.
+ * A timer as plain data. Timers are never cancelled. A timer that is no longer needed still fires,
+ * and the engine ignores it.
  */
 export type Timer =
   | { readonly kind: 'probe' }
@@ -88,7 +90,10 @@ type TaskTimer =
   | 'crash-check'
   | 'repeat-verdict'
 
-/** Whether the timer's task is over. This is the usual case, since acks arrive long before. */
+/**
+ * Whether the timer belongs to a task that has already finished, so that firing it would do
+ * nothing. That is the usual case for a ping's timeout, since the ack arrives long before.
+ */
 export function isOutdated(timer: Timer): boolean {
   return 'task' in timer && timer.task.isOver
 }
@@ -100,7 +105,7 @@ export interface KnownMember {
   readonly incarnation: number
   /** When the member's state last changed, in monotonic ms. */
   readonly since: number
-  /** The round-trip time of the last probe, or 0 if none was measured. */
+  /** The round-trip time of the last probe that got a direct ack, or 0 if there was none. */
   readonly roundTripMs: number
   readonly suspicion: Pick<Suspicion, 'from' | 'deadline'> | undefined
   readonly isSelf: boolean
@@ -130,7 +135,10 @@ export type CoreEvent =
       readonly sender?: Uint8Array | undefined
     }
   | { readonly type: 'conflict'; readonly member: KnownMember; readonly other: NodeRecord }
-  /** The result of a name check. `holder` is the other process that has our name, if any. */
+  /**
+   * The result of checking whether another process uses our name. `holder` is that process, or
+   * undefined if there is none.
+   */
   | { readonly type: 'name'; readonly holder: NodeRecord | undefined }
   | { readonly type: 'health'; readonly score: number }
   | { readonly type: 'pause'; readonly pausedMs: number }

@@ -158,12 +158,18 @@ export class Engine {
     this.core.sync.remember(addresses)
   }
 
-  /** Stops trying to reconnect to this failed member if it is a Go program. See `Sync.dismiss`. */
+  /**
+   * Stops trying to reconnect to this failed member. Does nothing if the member runs hearsay and
+   * not Go's memberlist.
+   */
   dismiss(name: string): void {
     this.core.sync.dismiss(name)
   }
 
-  /** Reports that a join attempt has ended or stalled. If we are still alone, schedules a retry. */
+  /**
+   * Reports that a join attempt has ended or, with `isStalled`, that it is taking long. If we still
+   * know no other live member, this schedules a retry.
+   */
   joinTried(now: number, isStalled = false): void {
     this.core.now = now
     this.core.sync.joinTried(isStalled)
@@ -213,7 +219,10 @@ export class Engine {
     return new StateEncoder(this.core, { join: false, userState: EMPTY, includes: () => false })
   }
 
-  /** Begins a push/pull. If `userState` is undefined, neither side sends its user state. */
+  /**
+   * Begins a push/pull. If `userState` is undefined, we send no user state. Unless this is a join,
+   * we then also ask the peer to omit its own.
+   */
   beginPushPull(join: boolean, userState: Uint8Array | undefined): PushPull {
     if (join) this.core.sync.joinSent()
     return new PushPull(this.core, this.digestOfTable, join, userState)
@@ -376,7 +385,9 @@ export class Engine {
     return { queued: length, unsent }
   }
 
-  /** Whether we are checking if another process has our name. The event `name` has the result. */
+  /**
+   * Whether we are checking if another process uses our name. The `name` event reports the result.
+   */
   get isCheckingName(): boolean {
     return this.alive.ownName.isChecking
   }

@@ -68,8 +68,8 @@ export function pushPullIntervalMs(intervalMs: number, members: number): number 
 }
 
 /**
- * Every incarnation up to this value, half of the 32-bit range, is plausible. Members start below
- * it, with the number of seconds since 2020.
+ * Every incarnation up to this value, half of the 32-bit range, is accepted as plausible. A
+ * member's first incarnation is the number of seconds since 2020, which is below this value.
  */
 const HONEST_INCARNATION = 2 ** 31
 
@@ -99,8 +99,8 @@ const EPOCH_2020_SECONDS = 1_577_836_800
 
 /**
  * The incarnation of a member that starts now, which is the number of seconds since 2020. A
- * restarted member thus has a higher incarnation than its previous instance (until 2088). Go starts
- * at 1, so a restarted Go member must first receive and refute the news of its own death.
+ * restarted member thus normally has a higher incarnation than its previous instance (until 2088).
+ * Go starts at 1, so a restarted Go member must first receive and refute the news of its own death.
  * @param wallClockMs milliseconds since the epoch
  */
 export function initialIncarnation(wallClockMs: number): number {

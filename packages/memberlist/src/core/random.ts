@@ -6,9 +6,14 @@ export type Draw =
   | 'gossip-target'
   | 'indirect-target'
   | 'push-pull-target'
-  /** Decides whether to contact a failed member, and which one. */
+  /**
+   * Decides whether this member tries to reconnect in this interval, and to which failed member.
+   */
   | 'reconnect-target'
-  /** The random delay before a periodic task first runs. */
+  /**
+   * A random delay that keeps members from acting at the same time, such as before the first run of
+   * a periodic task or before a retry.
+   */
   | 'stagger'
   /** The sequence numbers of pings, which an attacker must not be able to guess. */
   | 'sequence'

@@ -79,8 +79,9 @@ export function raiseIncarnation(
  */
 export function refute(core: Core, accused: number, source: Source): void {
   const own = core.members.incarnation(core.self)
-  // Over TCP we accept a slightly higher incarnation than other members do. An earlier instance of
-  // this member may have refuted an accusation at the limit, with an incarnation just above it.
+  // Over TCP, we accept a slightly higher incarnation about ourselves than about a new member. An
+  // earlier instance of this member may have been accused at `MAX_STREAM_INCARNATION`, and its
+  // refutation then raised the incarnation above that limit.
   const highest = MAX_STREAM_INCARNATION + core.settings.maxIncarnationJump
   const plausible = isPlausible(core, accused, own) || (isProven(source) && accused <= highest)
   if (!plausible) core.reject('incarnation-jump', source)

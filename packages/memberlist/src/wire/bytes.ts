@@ -5,14 +5,17 @@ import { EMPTY } from './span.ts'
 const SHORT_TEXT = 64
 
 /**
- * Writes bytes, length-prefixed text and numbers. After `take` has returned a piece, writing
- * continues in the same buffer, so many small pieces cost one allocation. Each piece keeps that
- * whole buffer alive.
+ * Writes bytes, length-prefixed text and numbers. `take` returns the output so far as a view, and
+ * writing then continues in the same buffer, so many small outputs cost one allocation. Each of
+ * these views keeps the whole buffer alive.
  */
 export class ByteWriter {
   private readonly capacity: number
   private buffer: Buffer
-  /** The start of the current piece. The bytes before it were already returned by `take`. */
+  /**
+   * The start of the output that `take` will return next. The bytes before it were already
+   * returned.
+   */
   private start = 0
   private end = 0
   /**
@@ -82,8 +85,8 @@ export class ByteWriter {
   }
 
   /**
-   * Discards any unfinished piece, and reserves four bytes for the length that `takeFrame` fills
-   * in.
+   * Discards any bytes written since the last `take`, and reserves four bytes for the length that
+   * `takeFrame` fills in.
    */
   beginFrame(): this {
     this.end = this.start
@@ -103,8 +106,8 @@ export class ByteWriter {
   /** Returns the bytes written since the previous call. */
   take(): Uint8Array {
     const bytes = this.buffer.subarray(this.start, this.end)
-    // Stop using a buffer that was enlarged for one large piece, so that the buffer is freed
-    // together with that piece.
+    // If the buffer was enlarged for one large output, go back to the buffer of normal size. The
+    // large buffer can then be freed as soon as the caller drops the returned bytes.
     if (this.buffer.length > this.capacity) {
       this.buffer = this.shared
       this.end = this.sharedEnd
@@ -181,8 +184,8 @@ export class ByteReader {
   }
 
   /**
-   * Reads a varint up to `most`. Only the shortest encoding is accepted, so each number has just
-   * one.
+   * Reads a varint, and fails if it exceeds `most`. Only the shortest encoding is accepted, so each
+   * number has exactly one encoding.
    */
   uint(most = Number.MAX_SAFE_INTEGER): number {
     // The fast path, since most numbers fit into one byte.

@@ -5,7 +5,8 @@ import { EMPTY } from './span.ts'
 //
 // compound = 07 count u8, count x (length u16), the messages in the same order
 //
-// We never send more than `limits.compoundParts` (127) parts: v0.1.5 and v0.2.2 misread more.
+// We never send more than `limits.compoundParts` (127) parts, because Go's memberlist v0.1.5 and
+// v0.2.2 misread a compound that has more.
 
 /** The size of a compound message's header. Each part adds another PART_OVERHEAD bytes. */
 export const COMPOUND_OVERHEAD = 2

@@ -17,7 +17,8 @@ export function beginsLikeStream(bytes: Uint8Array, start: number, end: number):
   if (end - start < SIGNATURE_LENGTH) return false
   const type = bytes[start]
   const next = bytes[start + 1]
-  // This is the top byte of the length. No member sends an encrypted stream of 32 MiB or more.
+  // In an encrypted stream, `next` is the top byte of a 32-bit length. It is at most 1, because no
+  // member sends an encrypted stream of 32 MiB or more.
   if (type === ENCRYPT) return next <= 1
   // Every message starts with a struct, which is a msgpack map of up to 15 fields.
   return streamTypes.has(type) && (next & 0xf0) === 0x80

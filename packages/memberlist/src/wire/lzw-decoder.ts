@@ -15,10 +15,13 @@ const CLEAR = 256
 const END = 257
 const FIRST_WIDTH = 9
 const LAST_CODE = 4_095
-/** A spare index in `starts`, which absorbs the writes while the table is full. */
+/**
+ * A spare index in `starts`. While the LZW code table is full, the decoding loop writes to this
+ * index, where the value is never read.
+ */
 const NOWHERE = LAST_CODE + 2
 const LONGEST_PHRASE = 3_838
-/** Above this length, one call for the whole copy is faster than a loop. */
+/** From this length on, `copyWithin` copies a byte sequence faster than a loop. */
 const LONG_PHRASE = 24
 const FIRST_CAPACITY = 4_096
 
@@ -38,7 +41,10 @@ export class LzwDecoder {
   private pendingBits = 0
   private pendingCount = 0
   private width = FIRST_WIDTH
-  /** The largest valid code. It stands for the phrase that the next output byte will complete. */
+  /**
+   * The largest valid LZW code. Its byte sequence is still being defined: the next output byte will
+   * be its last byte.
+   */
   private newest = END
   /** The index in `starts` at which we record where the next code's output begins. */
   private slot = END + 1

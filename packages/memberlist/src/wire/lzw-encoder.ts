@@ -38,11 +38,13 @@ const SPREAD = randomBytes(4).readInt32LE() | 1
 
 /**
  * Compresses input that arrives in any number of slices. The result does not depend on where they
- * are cut. It uses a 64 KiB table and a buffer of up to twice the output. Call `reset` to reuse it.
+ * are cut. It uses a 64 KiB table, and an output buffer that starts at 64 KiB and doubles as
+ * needed. Call `reset` to reuse it.
  */
 export class LzwEncoder {
   /**
-   * Each slot has a phrase's key (the code of its prefix and its last byte) and its 12-bit code.
+   * The hash table of known byte sequences (phrases). Each slot packs a key and the phrase's 12-bit
+   * code. The key consists of the code of the phrase without its last byte, and that last byte.
    */
   private readonly table = new Int32Array(MAX_SLOTS)
   private mask = MAX_SLOTS - 1

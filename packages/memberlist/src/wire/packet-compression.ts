@@ -96,7 +96,8 @@ export function smallestCompressed(bytes: Uint8Array, start = 0, end = bytes.len
   const now = ++run
   const pairsSeen = pairs
   const triplesSeen = triples
-  // Stop counting here: at nine bits per code, more codes cannot be smaller than the input.
+  // Each LZW code takes at least nine bits. With more codes than this, the output cannot be smaller
+  // than the input, so the loop stops counting there.
   const enough = ((end - start - FRAME_LENGTH - 1) * 8) / 9 - 2
   let codes = 1
   let length = 1
@@ -136,6 +137,7 @@ function lzwBits(codes: number): number {
   const narrow = Math.min(after, 255)
   const wider = Math.min(after - narrow, 512)
   const widest = Math.min(after - narrow - wider, 1024)
-  // Later codes have 12 bits, except after each further clear code, so count the minimum of 9.
+  // The remaining codes usually have 12 bits, but the width drops back to 9 whenever the encoder
+  // clears its table. This is a lower bound, so count 9 bits for each.
   return 9 + 9 * narrow + 10 * wider + 11 * widest + 9 * (after - narrow - wider - widest)
 }

@@ -10,7 +10,7 @@ import type { Writer } from './writer.ts'
 //   SeqNo       u32      the sequence number, which the ack repeats
 //   SourceAddr  bytes    \
 //   SourceNode  str       > the sender's address and name; each is omitted if empty or 0,
-//   SourcePort  u16      /  and unknown to releases before 0.2
+//   SourcePort  u16      /  and unknown to Go's memberlist before v0.2
 //
 // indirectPing = 01 map
 //   Nack        bool     whether to answer with a nack when the target stays silent

@@ -36,9 +36,9 @@ function toByte(value: number | string): number {
 }
 
 /**
- * Reads msgpack and never throws. The first error sets `failure` and `failureOffset`, and moves to
- * the end of the input. All later reads then fail as well and change nothing, so a decoder needs to
- * check only once per field. Reading allocates nothing.
+ * Reads msgpack. Invalid input never makes it throw. The first error sets `failure` and
+ * `failureOffset`, and moves to the end of the input. All later reads then fail as well and change
+ * nothing, so a decoder needs to check only once per field. Reading allocates nothing.
  *
  * The reader accepts the same input as Go's decoder: strings and byte arrays in any raw, str or bin
  * form, integers in any form whose value fits, nil as the zero value of any type, and 0 and 1 as
@@ -82,8 +82,8 @@ export class Reader {
   }
 
   /**
-   * Returns the next byte. At the end it fails with 'truncated' and returns -1, which starts no
-   * value.
+   * Returns the next byte. At the end of the input, it fails with 'truncated' and returns -1, which
+   * callers cannot mistake for the first byte of a valid value.
    */
   private next(): number {
     if (this.position < this.end) return this.bytes[this.position++]
@@ -129,7 +129,10 @@ export class Reader {
     return this.findField(encoded)
   }
 
-  /** The slow path of `readField`, for a key that is out of order or has another encoding. */
+  /**
+   * The slow path of `readField`, for a key that is unknown, is out of order, or is not encoded as
+   * a fixraw string.
+   */
   private findField(encoded: readonly Uint8Array[]): number {
     const length = this.rawLength()
     if (length <= 0) return UNKNOWN_FIELD

@@ -9,8 +9,8 @@ export const rejectionReasons = [
   /** The input is shorter than its own length fields claim. */
   'truncated',
   /**
-   * The msgpack has a wrong encoding, a wrong type, too many values or too much nesting, or a user
-   * message has a sender name that is too long.
+   * The msgpack has a wrong encoding, a wrong type, too many values or too much nesting. This also
+   * covers a user message whose sender name is too long, and an invalid frame of a TCP transport.
    */
   'malformed',
   /** A number is outside the range of its field. */
@@ -45,7 +45,9 @@ export const rejectionReasons = [
   'nested',
   /** An ack or nack matches no pending ping. */
   'unexpected-ack',
-  /** A ping is addressed to another member's name. */
+  /**
+   * A ping is addressed to another member's name, or to our name while another process holds it.
+   */
   'wrong-name',
   /** A member's protocol versions are invalid, or do not overlap with the cluster's. */
   'version',

@@ -36,7 +36,10 @@ export interface SpokenLinks {
   readonly highest: number
   /** Whether the application's thread is unresponsive, although the member still gossips. */
   readonly isStuck: boolean
-  /** @internal A code from 1 to 15 for the store that the member's toolkit relies on for leases. */
+  /**
+   * @internal A code from 1 to 15 that says which kind of store the member uses for leases. The
+   * toolkit defines the values (`StoreUse`).
+   */
   readonly storeUse?: number | undefined
   /**
    * @internal A 16-bit tag of the store in which the member coordinates leases. Members with
@@ -52,12 +55,15 @@ const HAS_STORE_TAG = 8
 const STORE_USE_SHIFT = 4
 const STORE_TAG_BYTES = 2
 const MARK = [0xf5, 0x68, 0x6c]
-/** The size of the record's fixed fields: flags, versions and port. */
+/** The size of the fixed fields in an encoded `Speaks` record: flags, versions and port. */
 const FIELDS = 4
 const TAIL = 1 + MARK.length
 const NO_TAGS = [0xff, 0x80]
 
-/** How many bytes the record adds to the application's metadata, without its optional parts. */
+/**
+ * How many bytes an encoded `Speaks` record adds to the application's metadata, without its
+ * optional parts.
+ */
 export const SPEAKS_BYTES = FIELDS + TAIL
 
 export interface SplitMeta {

@@ -191,7 +191,8 @@ export class StreamReader {
     this.decoder = decoder
     let content: Uint8Array | RejectionReason | undefined
     while (content === undefined) {
-      // Pausing first lets the caller reserve the memory before it is allocated.
+      // Yield before decoding, so that the caller can read `needs` and reserve the output's memory
+      // before the decoder allocates it.
       yield 'busy'
       content = decoder.step(this.budget)
     }

@@ -19,7 +19,10 @@ export const refusals = {
       undecryptable: 'no installed keys could decrypt the message',
     })[reason as string],
   algorithm: (algorithm: number) => `cannot decompress unknown algorithm ${algorithm}`,
-  /** Has the same form as Go's text, which ends with the codec's own description of the error. */
+  /**
+   * The error for a compress message that cannot be decoded. It starts like Go's text, but ends
+   * with our rejection reason where Go has its codec's description.
+   */
   malformedCompress: (offset: number, reason: string) =>
     `msgpack decode error [pos ${offset}]: ${reason}`,
   invalidCode: 'lzw: invalid code',
@@ -27,7 +30,10 @@ export const refusals = {
   unfinished: 'unexpected EOF',
   expandedTooLarge: `decompressed message is larger than limit (${limits.decompressedBytes})`,
   expandedEmpty: 'decompressed message is empty',
-  /** This text is our own. Go closes the connection without a reply. */
+  /**
+   * The error for too many open streams. Go has no such text, and closes the connection without a
+   * reply.
+   */
   overloaded: 'too many streams are open here; try again later',
 } as const
 
@@ -37,7 +43,7 @@ export const refusals = {
  */
 export class StreamRejection extends Error {
   readonly reason: RejectionReason
-  /** The error text to send to the peer, in Go's wording, or undefined to send none. */
+  /** The error text to send to the peer (see `refusals`), or undefined to send none. */
   readonly reply: string | undefined
   /** The peer's label, if the stream was rejected because of it. */
   readonly otherLabel: Uint8Array | undefined

@@ -33,8 +33,8 @@ const MIN_SAMPLE_BYTES = 256
 /** LZW starts afresh after some 4,000 codes, so a longer sample would show nothing new. */
 const MAX_SAMPLE_BYTES = 4_096
 /**
- * Compression is skipped only if the samples grow by more than this factor. The margin is needed
- * because short samples compress worse than the whole message.
+ * We send a message uncompressed only if compressing samples of it makes them larger by more than
+ * this factor. The margin is needed because short samples compress worse than the whole message.
  */
 const CLEAR_GROWTH = 1.05
 

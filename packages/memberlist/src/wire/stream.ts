@@ -6,7 +6,11 @@ import { ENCRYPT } from './message-type.ts'
 /** Whether a message comes from the side that opened the stream, or from the side that answers. */
 export type StreamRole = 'request' | 'reply'
 
-/** 'more' waits for bytes from the peer, and 'busy' needs another step. The other two are final. */
+/**
+ * The result of one step of reading a stream. 'more' means that the reader needs more bytes from
+ * the peer, and 'busy' that it needs another step for the bytes that it has. 'done' and 'rejected'
+ * are final.
+ */
 export type StreamProgress = 'more' | 'busy' | 'done' | 'rejected'
 
 /**

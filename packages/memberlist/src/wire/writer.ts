@@ -3,7 +3,7 @@ import { COPY_BY_LOOP, copyInto } from './span.ts'
 
 /**
  * A buffer that grows and is reused from message to message. It doubles when it is full and never
- * shrinks, so it is at most twice as long as the largest message.
+ * shrinks, so it grows to at most twice the length of the largest message.
  *
  * It writes the msgpack of Go's codec: the format from before 2013, in which strings and byte
  * arrays are both "raw" (never str8 or bin).

@@ -1,9 +1,12 @@
 /**
- * The initial budget: how many new members are admitted before the first liveness check. The budget
- * returns to this number after `LASTS_MS` without a check.
+ * The initial budget: how many new members are admitted without a liveness check (a ping) before we
+ * check any. The budget is reset to this number `LASTS_MS` after the last check or reset.
  */
 const FIRST = 16
-/** The factor by which each successful liveness check multiplies the budget. */
+/**
+ * Each successful liveness check (a ping) grants a new budget of members that we admit unchecked.
+ * The new budget is this many times the previous grant.
+ */
 const GROWTH = 8
 const LASTS_MS = 30_000
 

@@ -24,8 +24,9 @@ class CandidateQueue {
 }
 
 /**
- * How many recently started members are pinged at a time, as a sample of all that are waiting.
- * While the budget is suspended after a failed check, `limits.candidatesPinged` applies instead.
+ * How many recently started members we ping at a time to check that they exist. They serve as a
+ * sample of all that wait for admission. For a while after such a check has failed, we ping up to
+ * `limits.candidatesPinged` at a time instead.
  */
 const SAMPLES = 2
 const HOSTS_LAST_MS = 30_000
@@ -36,7 +37,8 @@ const HOSTS_LAST_MS = 30_000
  * new member at once. We apply these rules:
  *
  * - A member listed in the reply to our own push/pull is admitted, since that cannot be a replay.
- * - A recently started member that joins us over TCP is admitted if it is the first from its host.
+ * - A recently started member that joins us over TCP is admitted if it is the first from its host
+ *   in the current period of `HOSTS_LAST_MS`.
  * - Any other recently started member is admitted while the `AdmissionBudget` lasts.
  * - Any other member is admitted once it has answered a ping, even if the ack comes late.
  *
@@ -50,14 +52,18 @@ const HOSTS_LAST_MS = 30_000
 export class Admission {
   private readonly core: Core
   private readonly byName = new Map<Name, Candidate>()
-  /** Candidates that announced themselves to us over TCP. No other member may know them yet. */
+  /**
+   * The new members that announced themselves to us over TCP and wait for admission. We may be the
+   * only member that knows of them.
+   */
   private readonly joiners = new CandidateQueue()
   private readonly recent = new CandidateQueue()
   private readonly old = new CandidateQueue()
   private readonly budget = new AdmissionBudget()
   private readonly late: LateAnswers
   /**
-   * Whether we dropped recently started candidates unchecked, because another one failed its check.
+   * Whether we have dropped recently started members from the admission queue without pinging them,
+   * because another recently started member did not answer its pings.
    */
   private hasDropped = false
   /** The members most recently admitted without a check, at most `limits.candidatesPinged`. */
@@ -77,7 +83,10 @@ export class Admission {
     return this.byName.size
   }
 
-  /** Relates incarnations to our clock. `incarnation` is that of a member that starts now. */
+  /**
+   * Records which incarnation a member would have if it started now. An incarnation begins as a
+   * start time in seconds, so we can then tell from it how long ago a member started.
+   */
   start(incarnation: number): void {
     this.epoch = incarnation - this.core.now / 1_000
   }
@@ -127,8 +136,9 @@ export class Admission {
   }
 
   /**
-   * Records the host, and returns whether it is new. The first member that joins from a host needs
-   * no liveness check: it has opened a TCP connection, so it could also answer a ping.
+   * Records the host, and returns whether it is the first time since the list of hosts was last
+   * cleared. Returns false if the list is full. The first member that joins from a host needs no
+   * liveness check, because its TCP connection has shown that the host exists.
    */
   private isNewHost(host: string): boolean {
     const { hosts, core } = this
@@ -205,8 +215,8 @@ export class Admission {
   private answeredLate(candidate: Candidate): void {
     const { members, sync } = this.core
     const { record, incarnation, isRecent } = candidate
-    // The candidate was only slow, so the candidates that we dropped because of its failed check
-    // probably exist too. A push/pull fetches them.
+    // This new member was only slow, not invented. When it missed its pings, we dropped other new
+    // members as probably invented, so those probably exist too. A push/pull fetches them.
     if (isRecent && this.hasDropped) {
       this.hasDropped = false
       sync.pushPullWithRandomMember(true)
@@ -229,8 +239,10 @@ export class Admission {
   }
 
   /**
-   * Reacts to the failed check of a recently started member, which may be invented. Checks some of
-   * the waiting candidates, drops the rest, and pings the members that were admitted unchecked.
+   * Handles a recently started member that did not answer its pings, which suggests that someone is
+   * inventing members. Pings some of the other recently started members that wait for admission,
+   * and drops the rest. Also pings the members that were last admitted without a ping, and suspects
+   * those that do not answer.
    */
   private distrustRecent(): void {
     const { core, recent, unchecked } = this

@@ -5,8 +5,8 @@ import { sendPing } from '../probe/ping.ts'
 import type { Name, NodeRecord } from '../table/registry.ts'
 
 /**
- * The waits before each extra ping, followed by the wait after the last ping. The unit is the probe
- * timeout, so they add up to 32 s on a LAN.
+ * The delays before each extra ping to a new member that has not answered, and finally the delay
+ * before we give up. The unit is the probe timeout, so they add up to 32 s with the LAN settings.
  */
 const PAUSES = [4, 4, 4, 8, 44]
 

@@ -6,8 +6,9 @@ import { reportConflict, sameAddress } from '../verdicts/apply-alive.ts'
 import { LivenessCheck } from './liveness-check.ts'
 
 /**
- * An alive message with our name and another address triggers a push/pull that looks for the other
- * process, at most once in this time. After a pause of our process, we wait this long and look too.
+ * An alive message with our name and another address suggests that another process uses our name.
+ * We then make a push/pull to look for that process, at most once in this interval. After this
+ * process was paused, we make the same check with this delay.
  */
 const LOOKUP_EVERY_MS = 5_000
 /**
@@ -30,8 +31,9 @@ const MOVE_TIMEOUTS = 10
 export class OwnName {
   /**
    * Whether we may change our advertised address when the other members list us at another of our
-   * own addresses. If false, we treat that address as belonging to another process, because the
-   * members drop an address only once it stops answering.
+   * own addresses. If false, we treat that address as belonging to another process, and so stop
+   * answering pings for our name. The other members would otherwise keep that address for as long
+   * as we answer there.
    */
   mayMove = true
   private readonly core: Core
@@ -39,8 +41,8 @@ export class OwnName {
   private nextLookupAt = Number.NEGATIVE_INFINITY
   private incarnation = 0
   /**
-   * Another of our own addresses at which the other members list us. `until` is their deadline for
-   * replacing it with the address that we advertise.
+   * An address of this machine, other than the advertised one, at which the other members list us.
+   * If they still list us there at the time `until`, we advertise that address instead.
    */
   private alias: { readonly record: NodeRecord; readonly until: number } | undefined
 
@@ -48,7 +50,10 @@ export class OwnName {
     this.core = core
   }
 
-  /** Whether we are pinging another holder of our name. The event `name` reports the result. */
+  /**
+   * Whether we are pinging an address at which another process may be using our name. The `name`
+   * event reports the result.
+   */
   get isChecking(): boolean {
     return this.check !== undefined
   }
@@ -90,9 +95,11 @@ export class OwnName {
   }
 
   /**
-   * Handles the case that we pinged the address listed for our name and received that ping
-   * ourselves, so the address is another of our own. The other members keep an address for as long
-   * as we answer there. So if they still list it after a while, it replaces our advertised address.
+   * Called when we pinged the address that the other members list for our name, and received that
+   * ping ourselves. The address is therefore one of our own, although we do not advertise it. The
+   * other members may never switch to the advertised address, since they keep an address for as
+   * long as it answers. So if they still list the other address after a while, we advertise that
+   * one.
    */
   private foundSelf(record: NodeRecord): void {
     const { core, alias } = this

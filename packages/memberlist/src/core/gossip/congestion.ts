@@ -45,16 +45,18 @@ export function spreadsByPushPull(core: Core): boolean {
 }
 
 /**
- * How many of our transmissions we skip, under congestion, for each duplicate of a queued message.
- * A duplicate in a push/pull counts for more, because it comes from a random peer.
+ * While the gossip queue is congested, we send a queued message fewer times if another member sends
+ * us the same message. Returns how many transmissions each such duplicate saves. A duplicate in a
+ * push/pull saves more: it comes from a random peer, which suggests that the message has already
+ * spread widely.
  */
 export function transmitsSavedByDuplicate(core: Core, source: Source): number {
   return isProven(source) ? core.transmitLimit >> 2 : 1
 }
 
 /**
- * How many transmissions we skip, under congestion, for an update that arrived over TCP. The peer
- * that sent it gossips it too.
+ * While the gossip queue is congested, we send an update fewer times if it arrived over TCP,
+ * because the peer that sent it gossips it too. Returns how many transmissions that saves.
  */
 export function transmitsSavedByStream(core: Core): number {
   return core.transmitLimit >> 1

@@ -30,7 +30,8 @@ export class Gossip {
   }
 
   /**
-   * Starts the gossip timer if a message is queued. The engine calls this at the end of its calls.
+   * Starts the gossip timer if a message is queued. The engine calls this after work that may have
+   * queued one.
    */
   arm(): void {
     const { hasNews, settings, effects, now } = this.core
@@ -38,7 +39,8 @@ export class Gossip {
     if (settings.gossipIntervalMs === 0 || settings.gossipNodes === 0) return
     this.armed = true
     const interval = settings.gossipIntervalMs
-    // If the timer fired a little early, do not schedule the same round again.
+    // The previous timer may have fired slightly before its time. Count from the time that it was
+    // set for, or we would gossip twice in one interval.
     const earlyMs = Math.max(0, this.roundAt - now)
     const into = (now + earlyMs - this.phase) % interval
     const delayMs = earlyMs + (into < 0 ? -into : interval - into)
@@ -59,7 +61,10 @@ export class Gossip {
     }
   }
 
-  /** Sends extra rounds of user broadcasts, until `maxPackets` or `maxMessages` is reached. */
+  /**
+   * Sends queued user broadcasts at once, without waiting for the gossip timer. Stops when the
+   * queue is empty, or when `maxPackets` or `maxMessages` is reached.
+   */
   sendBroadcasts(maxPackets: number, maxMessages: number): void {
     const { core, targets } = this
     const gossipNodes = Math.max(1, core.settings.gossipNodes)

@@ -118,7 +118,9 @@ export class TransmitLimitedQueue {
     moved.length = 0
   }
 
-  /** Empties the queue and reports everything as `shed`, the oldest first. */
+  /**
+   * Empties the queue. Each broadcast's callback gets the outcome `shed` (dropped), oldest first.
+   */
   clear(): void {
     const all = [...this.all.values()]
     this.all.clear()
@@ -136,7 +138,8 @@ export class TransmitLimitedQueue {
   }
 
   /**
-   * Counts transmissions of a broadcast that was taken out of its tier, and requeues or ends it.
+   * Adds `transmits` to a broadcast's transmission count. The broadcast is finished if the count
+   * reaches `limit`, and is queued again otherwise. The caller must have removed it from `tiers`.
    */
   private moveOn(broadcast: Broadcast, transmits: number, limit: number): void {
     broadcast.transmits += transmits
@@ -165,7 +168,10 @@ export class TransmitLimitedQueue {
   }
 }
 
-/** The index of a broadcast in its tier, which is sorted by length and then from old to new. */
+/**
+ * The index of a broadcast in its tier, the list of broadcasts that were sent equally often. A tier
+ * is sorted by length, and then from old to new.
+ */
 function placeOf(tier: readonly Broadcast[], broadcast: Broadcast): number {
   let low = 0
   let high = tier.length
@@ -195,8 +201,8 @@ function lastThatFits(tier: readonly Broadcast[], room: number): number {
   return low - 1
 }
 
-// These two functions avoid `splice`, which allocates an array. Most changes are near the end of a
-// tier, so few elements move.
+// `insertAt` and `removeAt` avoid `splice`, which allocates an array. Most changes are near the end
+// of the array, so few elements move.
 
 function insertAt(tier: Broadcast[], place: number, broadcast: Broadcast): void {
   tier.push(broadcast)

@@ -22,8 +22,8 @@ export function beginPacket(core: Core): Writer {
 /** Sends the written message with piggybacked gossip. Returns false if the packet cannot arrive. */
 export function send(core: Core, to: Address, withGossip = true): boolean {
   if (!core.builder.addWritten()) {
-    // The message does not fit into a packet, because a member name in it is too long. Members with
-    // such names are never admitted.
+    // The message does not fit into a packet. That takes an overlong member name, and members with
+    // such names are never admitted to our table.
     core.counters.sendFailures++
     return false
   }
@@ -67,9 +67,9 @@ function addGossip(core: Core, aboutMembers: boolean): void {
 
 /**
  * Returns how many bytes of the packet to reserve for user messages. While any are queued, they get
- * `userMessageShare` percent, so that a flood of membership changes cannot hold them up. A message
- * longer than that share gets its space whenever the shares of several packets add up to its
- * length.
+ * `userMessageShare` percent, so that a flood of membership changes cannot hold them up. If the
+ * longest user message exceeds that share, we add up the shares of successive packets. Once the sum
+ * reaches the message's length, one packet reserves room for the whole message.
  */
 function keptForUser(core: Core): number {
   const { builder, settings, userMessages } = core

@@ -62,7 +62,8 @@ export class CrashCheck implements Task {
     this.answer = new AwaitedAck(core, () => this.finish(false))
     this.helpersAnswer = new AwaitedAck(core, () => {
       this.isWitnessed = true
-      // The helper may only just have pinged the member for us, so wait for that ack too.
+      // This helper (a member that we asked to ping the target) has only now answered us. It may
+      // also have pinged the target only just now, so allow time for the target's ack.
       this.waitForAcks()
     })
     this.timedOut()
@@ -88,7 +89,8 @@ export class CrashCheck implements Task {
 
   private runRound(): void {
     const { core, record, answer, helpersAnswer } = this
-    // Connect before pinging: a stopped container's address refuses connections only for a moment.
+    // Connect before sending the pings. After a container stops, its address refuses connections
+    // only for a moment, and we need that refusal as evidence of the crash.
     const dial = { record, reported: this.dialled }
     this.dials.push(dial)
     this.streams.open(dial)

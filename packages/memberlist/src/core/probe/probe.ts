@@ -33,7 +33,10 @@ class Probe extends AckHandler {
   private readonly byStreamAlone: WeakSet<NodeRecord>
   private readonly finished: () => void
   private readonly sentAt: number
-  /** When the probe fails: after one probe interval, or later if our own health is bad. */
+  /**
+   * The time at which the probe fails if no ack has arrived. That is one probe interval after its
+   * start, or later if our own health score is bad.
+   */
   private readonly deadline: number
   private isIndirect = false
   private sendFailed = false

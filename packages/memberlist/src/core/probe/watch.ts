@@ -14,10 +14,11 @@ import type { WatchReport, WatchStream, WatchStreams } from './watch-streams.ts'
  * Detects a member's crash early, through an idle TCP connection to it. The member's kernel closes
  * the connection when the process dies, and a `CrashCheck` then confirms the crash.
  *
- *   ping ── ack ──▶ dial ── held ──▶ silence ── ended ──▶ `CrashCheck` ── crashed ──▶ dead
+ *   ping ── ack ──▶ connect ── accepted ──▶ idle ── closed ──▶ `CrashCheck` ── crashed ──▶ dead
  *
  * The first ping proves that the member answers over UDP, so that a missing ack is meaningful later.
- * The connection stays idle because a firewall can only reset a connection in reply to a segment.
+ * We send nothing on the open connection. A firewall rule resets a connection only in reply to a
+ * segment, so it cannot close an idle one and make the member look crashed.
  */
 export class Watch implements Task, WatchStream {
   readonly record: NodeRecord
@@ -91,7 +92,8 @@ export class Watch implements Task, WatchStream {
     // Read the incarnation before the check. A process that takes over the name during the check
     // has a higher incarnation, so it is not declared dead.
     const incarnation = members.incarnation(slot)
-    // Use the shorter round trip, since our first ping may have reached a process busy starting up.
+    // Use the shorter of two round-trip times: that of our ping before connecting, and that of the
+    // last probe. The former can be too long, because the member may still have been starting up.
     const roundTripMs = Math.min(this.roundTripMs, members.roundTripMs(slot) || this.roundTripMs)
     this.check = new CrashCheck(core, streams, slot, roundTripMs, (hasCrashed) => {
       if (hasCrashed && members.holds(slot, record.name) && this.isAllowed && !hasOldVoter(core)) {
@@ -108,9 +110,10 @@ export class Watch implements Task, WatchStream {
 }
 
 /**
- * Whether any member may run a toolkit release before 0.5. When such a member votes on a lease, it
- * treats a failure report as proof that the process has ended, so a false report is unsafe. Failed
- * members count too, since they may be running behind a partition.
+ * Whether any member may be running a toolkit release before 0.5. When such a member collects votes
+ * for a lease, it treats a failure report as proof that the reported process has exited, so a false
+ * report is unsafe. This includes members listed as failed, since they may still be running behind
+ * a partition.
  */
 function hasOldVoter({ members }: Core): boolean {
   let found = false

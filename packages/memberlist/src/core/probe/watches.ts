@@ -54,7 +54,8 @@ export class Watches implements Task {
   /** The open watches: at most five, plus any whose crash check is still running. */
   private readonly watches = new Map<Name, Watch>()
   /**
-   * The members that we do not watch for a while, because earlier watches failed or were declined.
+   * The members to which we open no crash-detection connection for a while, because earlier
+   * connections failed or were declined.
    */
   private readonly pauses = new WeakMap<Name, Pause>()
   private isArmed = false
@@ -67,8 +68,8 @@ export class Watches implements Task {
   }
 
   /**
-   * Schedules a new choice of members to watch, if one is due. The engine calls this at least once
-   * per probe interval.
+   * Schedules a new choice of the members to watch for a crash, if the table has changed or a
+   * connection must be opened or renewed. The engine calls this at least once per probe interval.
    */
   arm(): void {
     const { members, effects, now } = this.core
@@ -136,7 +137,9 @@ export class Watches implements Task {
   }
 
   /**
-   * The slots of the members to watch: our successors by name and by hash. A slot may occur twice.
+   * Returns the slots of the members to watch for a crash: the member that follows us in name
+   * order, and the members that follow us in the order of the names' hashes. A slot may occur
+   * twice.
    */
   private choose(): number[] {
     const { members, self, selfRecord } = this.core

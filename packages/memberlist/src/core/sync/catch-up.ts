@@ -12,13 +12,14 @@ interface Cluster {
 }
 
 /**
- * This many new members trigger a catch-up, which is an extra push/pull. The alive messages of
- * fewer members fit into one packet, so gossip delivers them fast enough.
+ * If this many members are added to our table within a short time, we make an extra push/pull to
+ * learn of further new members. With fewer, their alive messages fit into one packet, so gossip
+ * delivers them fast enough.
  */
 const MANY_MEMBERS = 16
 /**
- * The time window in which new members are counted, as a multiple of the shortest pause before an
- * extra push/pull.
+ * We make an extra push/pull if `MANY_MEMBERS` are added within one time window. This is the
+ * window's length, as a multiple of `shortestPauseMs`.
  */
 const WINDOW_PAUSES = 4
 /**
@@ -58,7 +59,10 @@ export class CatchUp {
   private added = 0
   private windowEndsAt = LONG_AGO
   private hasGrownSinceRepeat = false
-  /** The running extra push/pull counts as pending until its reply arrives, or until this time. */
+  /**
+   * The time at which we stop waiting for the reply to the running extra push/pull. No further one
+   * is scheduled before the reply or this time.
+   */
   private answerDueAt = LONG_AGO
   private repeatedWith: string | undefined
   private restsUntil = LONG_AGO

@@ -27,7 +27,10 @@ import type { StateMerge } from './state-merge.ts'
 export class PushPull {
   readonly request: StateEncoder
   private readonly core: Core
-  /** The digest that we sent. It is undefined if no second push/pull can follow the next reply. */
+  /**
+   * The digest of our table that we sent, from which `followUp` finds the entries that the peer
+   * lacks. It is undefined if we sent the whole table, or once `followUp` has been called.
+   */
   private sentDigest: Uint8Array | undefined
   /** Whether our entry is newer than the peer's, for each member that the peer sent, by slot. */
   private readonly isOursNewer = new Map<number, boolean>()
@@ -89,9 +92,10 @@ export class PushPull {
   }
 
   /**
-   * Records whether our entry is newer than the one that the peer sent. If the entries have the
-   * same incarnation but different contents, ours counts as newer too. One of the two is then
-   * forged, and the member that they describe must learn of the forgery.
+   * Records whether our entry for a member is newer than the one that the peer sent. At the same
+   * incarnation, ours is treated as newer if its state is worse or its contents differ. Different
+   * contents mean that one entry is forged or comes from an earlier process, and the member that
+   * they describe must learn of that entry to refute it.
    */
   private readonly compareEntry = (node: AliveView): void => {
     const { members } = this.core

@@ -43,8 +43,9 @@ export class RestartCheck {
   }
 
   /**
-   * Records the reply to one of our push/pulls. If we still know no other member, the reply came
-   * from this process itself, so the restart check continues.
+   * Records that one of our push/pulls was answered. If we now know another live member, we have
+   * found the cluster, and later probes are no sign of a restart. Otherwise, as when we have joined
+   * only our own address, we keep watching for such probes.
    */
   answered(): void {
     this.answerDueAt = LONG_AGO

@@ -18,8 +18,7 @@ export interface StateContents {
   /** Asks the peer to leave out its user state. */
   readonly isMembersOnly?: boolean
   /**
-   * Selects the members to include. By default, members that are dead or have left are included
-   * too.
+   * Selects the members to include. Default: all members, even those that are dead or have left.
    */
   readonly includes?: (slot: number, record: NodeRecord) => boolean
 }

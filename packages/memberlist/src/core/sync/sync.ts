@@ -55,7 +55,8 @@ const NEVER = Number.POSITIVE_INFINITY
  * what gossip has missed, and finds members that gossip does not reach. One timer serves three
  * schedules:
  *
- * 1. A push/pull with a random live member, every `pushPullIntervalMs`.
+ * 1. A push/pull with a random live member, every `pushPullIntervalMs`, or less often in a cluster
+ *    of more than 32 members.
  * 2. Extra push/pulls without user state, while gossip is congested or many members are joining
  *    (see `CatchUp`).
  * 3. An attempt to reach a failed member, a member that needs verification, or a join address,
@@ -101,9 +102,15 @@ export class Sync {
   private reconnectAt = NEVER
   /** When the current timer fires. A timer that was set for any other time is ignored. */
   private dueAt = NEVER
-  /** The number of join retries scheduled so far. It is 0 unless we are alone. */
+  /**
+   * The number of join retries scheduled so far. It is reset once we find that we know another live
+   * member.
+   */
   private joinAttempts = 0
-  /** Until this time, a ping does not make us join its sender. */
+  /**
+   * A ping from a member that lists us can make us join that member (see `pingedBy`). Pings before
+   * this time do not.
+   */
   private followPingAt = Number.NEGATIVE_INFINITY
 
   constructor(core: Cluster) {
@@ -164,8 +171,9 @@ export class Sync {
   joinTried(isStalled: boolean): void {
     if (!this.isAlone()) return
     const { now, random, settings } = this.core
-    // A slow seed may gossip our join before its reply reaches us. Other members then ping us, and
-    // we must not take those pings as a sign that we have restarted.
+    // A slow seed may gossip our join before its reply reaches us. Other members then ping us,
+    // which would make us join them as well (see `pingedBy`). So ignore pings while that reply may
+    // still arrive.
     if (isStalled && this.joinAttempts === 0) this.followPingAt = now + settings.tcpTimeoutMs
     const pauseMs = joinPauseMs(this.joinAttempts++)
     const drawnMs = Math.floor(pauseMs / 2) + random('stagger', pauseMs)
@@ -200,14 +208,17 @@ export class Sync {
   }
 
   /**
-   * Whether the member with this name has failed and not returned, even if it has since been
-   * removed from the member table.
+   * Whether the member with this name has failed and is still on our list of members to reconnect
+   * to. It may already have been removed from the member table.
    */
   misses(name: string): boolean {
     return this.failed.has(name)
   }
 
-  /** Stops trying to reach this failed member if it is a Go program. */
+  /**
+   * Stops trying to reconnect to this failed member. Does nothing if its incarnation shows that it
+   * runs hearsay and not Go's memberlist.
+   */
   dismiss(name: string): void {
     const member = this.failed.get(name)
     if (member !== undefined && !isHearsayIncarnation(member.incarnation)) this.failed.delete(name)
@@ -326,8 +337,8 @@ export class Sync {
   }
 
   /**
-   * Whether we know no other member and are not leaving. If the answer is no, this also resets the
-   * join backoff.
+   * Whether we know no other live or suspected member, and are not leaving. If the result is false,
+   * this also resets the join backoff.
    */
   private isAlone(): boolean {
     const isAlone = !this.core.leaving && !this.core.hasCompany

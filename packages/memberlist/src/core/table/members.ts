@@ -340,8 +340,9 @@ const INITIAL = 16
 const MAX_CHANGED = 1_024
 
 /**
- * Grows the capacity by a quarter. A join sizes the table's arrays exactly, so doubling them for
- * the next member would leave half of each unused.
+ * Returns a new capacity for the table's arrays, about a quarter above `index`. A join allocates
+ * the arrays for exactly the cluster's size, so doubling them for one more member would leave half
+ * of each unused.
  */
 function capacityAbove(index: number): number {
   return index + (index >> 2) + INITIAL

@@ -46,8 +46,8 @@ export class VersionOverlap {
   private readonly delegate = new Versions()
 
   /**
-   * Adds one of the peer's entries. Fewer than six bytes count as version 0, which no member
-   * accepts.
+   * Adds the versions of one member in the peer's table. A version list of fewer than six bytes is
+   * treated as version 0, which no member accepts.
    */
   add(state: number, { bytes, start, length }: Span): void {
     if (length >= 6) this.addKnown(state, bytes, start)

@@ -86,8 +86,8 @@ export class AliveMessages {
   private receiveDuplicate(slot: number, claim: AliveView, source: Source): void {
     const { members, membership, sync } = this.core
     const record = members.record(slot)
-    // Any message in the gossip queue about a live member is an alive message, so the received
-    // message duplicates the queued one.
+    // We list the member as alive, so any message about it in our gossip queue is an alive message.
+    // The received message is then a duplicate of the queued one.
     if (members.state(slot) === ALIVE && membership.length > 0) {
       membership.noteDuplicate(record.name, transmitsSavedByDuplicate(this.core, source))
     }
@@ -216,7 +216,10 @@ function isSelfReported(record: NodeRecord, source: Source): boolean {
   return isProven(source) && source.host === record.host
 }
 
-/** Whether to believe a known member's new incarnation. If not, we ask the member itself later. */
+/**
+ * Whether to believe the new incarnation in an alive message about a known member. If it is
+ * implausibly high, the message is rejected, and we schedule a direct check with that member.
+ */
 function isCredible(
   core: Core,
   slot: number,

@@ -45,7 +45,9 @@ export function applyAlive(
 }
 
 /**
- * Whether this alive message refutes a suspect or dead message, even one that we never received.
+ * Whether this newer alive message is probably the member's refutation of a suspect or dead
+ * message. We may never have received that accusation: if a live member raises its incarnation and
+ * changes nothing else, we assume that there was one.
  */
 function isBack({ members, sync }: Core, slot: number, record: NodeRecord): boolean {
   if (members.incarnation(slot) === 0) return sync.failedCount > 0 && sync.misses(record.name.text)

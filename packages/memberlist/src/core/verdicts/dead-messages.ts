@@ -33,11 +33,12 @@ export function receiveDead(
   const accuser = new Span()
   accuser.set(from.copy(), 0, from.length)
   const sender = { ...source }
-  // Compute the time at which the failure becomes final before we ping the member. A push/pull may
-  // start a suspicion while we wait for the ack, and that suspicion would make the result too
-  // early.
+  // A failure stays provisional until the member has had the usual time to refute. Compute the end
+  // of that time before we ping the member. While we wait for the ack, a push/pull may start a
+  // suspicion, and `provisionalMs` would then return a shorter time.
   const finalAt = core.now + provisionalMs(core, slot)
-  // Send the accusation to the member, because only its refutation can correct the accuser.
+  // Tell the member that it is accused. If it is alive, it gossips a refutation, which is the only
+  // message that makes the accuser list it as alive again.
   accuse(core, { record, incarnation })
   new LivenessCheck(core, record, (isAlive) => {
     checkedVerdicts.delete(slot)

@@ -69,7 +69,10 @@ export function declareDead(
   }
 }
 
-/** Whether a suspect or dead message is up to date, and has a plausible incarnation. */
+/**
+ * Whether a suspect or dead message should be applied: its incarnation is neither outdated nor
+ * implausibly high, and the member is not already listed as dead or left.
+ */
 export function isCurrent(core: Core, slot: number, incarnation: number, source: Source): boolean {
   const { members, self } = core
   const known = members.incarnation(slot)

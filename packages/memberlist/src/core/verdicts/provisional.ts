@@ -12,7 +12,8 @@ import { ALIVE, DEAD } from '../table/state.ts'
 
 /**
  * The interval at which we resend a dead message to the accused member, if we declared that member
- * dead ourselves. All other members resend the message once per probe interval.
+ * dead ourselves. If another member did, we resend it once per probe interval, but never faster
+ * than this.
  */
 const REPEAT_MS = 250
 
@@ -27,7 +28,8 @@ export function provisionalMs(core: Core, slot: number): number {
   const suspicion = suspicions.get(slot)
   if (suspicion !== undefined) return Math.max(0, suspicion.startedAt + suspicion.minMs - now)
   const { suspicionMultiplier, probeIntervalMs } = settings
-  // One interval until a probe begins, and one until it has failed.
+  // Normal probing would take one interval to begin a probe and one for the probe to fail. The
+  // suspicion would follow.
   return 2 * probeIntervalMs + suspicionTimeoutMs(suspicionMultiplier, clusterSize, probeIntervalMs)
 }
 

@@ -15,7 +15,7 @@ interface Cluster {
  */
 export class RecentReturns {
   private readonly core: Cluster
-  /** When each member returned, by name, oldest first. */
+  /** When each member last refuted a suspect or dead message, by name, oldest first. */
   private readonly returnedAt = new Map<string, number>()
 
   constructor(core: Cluster) {

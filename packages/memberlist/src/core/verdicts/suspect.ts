@@ -103,9 +103,10 @@ export function accuse(
 /**
  * Resends the suspect message to the members that we were the first to suspect, at most
  * `limits.accusationsAgain` of them, so that they can refute in time even if gossip missed them.
- * This continues after a confirmation, which is no proof of failure because a push/pull turns one
- * member's suspicion into another's. The engine calls this in every probe interval. Go has no
- * equivalent.
+ * The engine calls this in every probe interval. Go has no equivalent.
+ *
+ * We keep resending even after another member has confirmed the suspicion. That member may only
+ * have copied our suspicion in a push/pull, so its confirmation does not prove a failure.
  */
 export function accuseAgain(core: Core): void {
   if (!core.rules.beyondGo || core.suspicions.size === 0) return
@@ -125,8 +126,8 @@ function announceSuspect(core: Core, suspicion: Suspicion, from: Span): void {
 }
 
 /**
- * Sets the suspicion's timer, unless an earlier one is pending. That timer checks the deadline
- * again when it fires, so timers never pile up.
+ * Sets a timer for the suspicion's deadline, unless a timer for this member already fires by then.
+ * That timer checks the deadline when it fires, and sets a new timer if necessary.
  */
 function armSuspicion(core: Core, { slot, deadline }: Suspicion): void {
   const pending = core.suspicionTimers.get(slot)

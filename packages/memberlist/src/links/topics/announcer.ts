@@ -11,25 +11,29 @@ export interface AnnouncerHooks {
 
 /**
  * Announces our subscriptions to one peer, oldest first. After every `subscriptionsAtOnce` of them,
- * it sends a probe and waits for the reply, so that a million subscriptions block neither an event
- * loop nor the requests on the link. Each announcement includes the subscription's age, so that the
- * publisher can replay messages from its log.
+ * it sends a probe (a frame that the peer answers when it reads it) and waits for the reply. A
+ * million subscriptions therefore block neither an event loop nor the requests on the link. Each
+ * announcement includes the subscription's age, so that the publisher can replay messages from its
+ * log.
  */
 export class Announcer {
   private readonly link: Link
   private readonly subscriptions: Subscriptions
   private readonly limits: LinkLimits
   private readonly hooks: AnnouncerHooks
-  /** All subscriptions up to this id have been announced. */
+  /** We have sent the peer all our subscriptions up to this subscription id. */
   private sentId = 0
-  /** The value of `sentId` before the latest batch of announcements was sent. */
+  /** The value of `sentId` before the latest batch of subscriptions was sent to the peer. */
   private readId = 0
   private sentCount = 0
   private sinceProbe = 0
   private awaitedProbe = 0
-  /** The peer has read the announcements up to this id. */
+  /** The peer has confirmed that it has read our subscriptions up to this subscription id. */
   private confirmedId = 0
-  /** The pending probe, whose reply confirms the announcements up to `id`. */
+  /**
+   * The latest probe frame that `confirm` has sent. The peer reads frames in order, so its reply
+   * confirms our subscriptions up to `id`.
+   */
   private confirming = { probe: 0, id: 0 }
   /**
    * Whether we are in the middle of sending a list of subscriptions, such as the initial list on a
@@ -46,8 +50,8 @@ export class Announcer {
   }
 
   /**
-   * The subscriptions that the peer may not know yet: those that we have not sent, and the last
-   * batch if the peer has not answered the probe that followed it.
+   * The subscriptions that the peer may not know yet. These are the ones that we have not sent,
+   * plus the last batch that we sent if we are still waiting for the peer to acknowledge it.
    */
   get unannounced(): Subscription[] {
     const id = this.link.probesAnswered < this.awaitedProbe ? this.readId : this.sentId
@@ -71,8 +75,9 @@ export class Announcer {
     this.sentId = next.at(-1)?.id ?? this.sentId
     this.sentCount += next.length
     const hasMore = this.sentCount < this.subscriptions.size
-    // A peer of version 1 takes a round-trip sample from each `subscriptions` frame, so we send it
-    // only one such frame.
+    // A peer with version 1 of the link protocol measures the round-trip time from each
+    // `subscriptions` frame. So we send it only the first list in such a frame, and later
+    // subscriptions one by one.
     if (this.isListing || (!isFirstVersion && (announcements.length > 1 || hasMore))) {
       // Write straight to the connection. `link.send` would split a large frame into parts, and an
       // `unsubscribe` could then overtake it.
@@ -91,8 +96,9 @@ export class Announcer {
   }
 
   /**
-   * Returns the id up to which the peer knows our subscriptions. If that id is below `wantedId`,
-   * this sends a probe, whose reply confirms the announcements sent before it.
+   * Returns the subscription id up to which the peer has confirmed our subscriptions. If that is
+   * below `wantedId`, this sends a probe frame, unless one is pending or nothing new was announced.
+   * The peer reads frames in order, so its reply confirms the subscriptions sent before the probe.
    */
   confirm(now: number, wantedId: number): number {
     const { link, confirming } = this

@@ -1,4 +1,5 @@
-// Encodes and decodes the `runs` frame, which carries published messages from version 3 on.
+// Encodes and decodes the `runs` frame, which carries published messages from version 3 of the link
+// protocol on.
 //
 // A run is a batch of consecutive messages of one topic. In the frame, each run has a head, which
 // describes it, and a payload, which only the application can read. All heads come first:
@@ -18,7 +19,10 @@ import { linkLimits } from '../limits.ts'
 
 export const RUNS_TYPE = 16
 const LENGTH_BYTES = 4
-/** The position of the byte "is JSON", after the length and the type. */
+/**
+ * The offset in a frame of the byte that says whether all payloads are JSON. It follows the frame's
+ * length and type.
+ */
 const IS_JSON_OFFSET = LENGTH_BYTES + 1
 /**
  * The minimum size of a run (a batch of one topic's messages) in a frame: one byte for each of its
@@ -34,7 +38,10 @@ export interface Messages {
   readonly form: number
   /** The payload. A string must be JSON text. */
   readonly data: Uint8Array | string
-  /** Opaque text for the subscriber. Peers before version 3 get the messages without it. */
+  /**
+   * Opaque text for the subscriber. It is not sent to peers whose link protocol is older than
+   * version 3.
+   */
   readonly headers?: string | undefined
   /** The parsed value of `data`, if it arrived in a frame whose payloads are all JSON. */
   readonly parsed?: unknown
@@ -42,7 +49,10 @@ export interface Messages {
   readonly length?: number
 }
 
-/** A received run of messages. It is valid only during the call that delivers it. */
+/**
+ * A received batch of consecutive messages of one topic. It is valid only during the call that
+ * delivers it.
+ */
 export interface Run extends Messages {
   readonly topicId: number
   /** The sequence number of the first message. */
@@ -63,8 +73,9 @@ interface NumberedRun {
 export interface EncodedRuns {
   readonly frame: Buffer
   /**
-   * The offset of each piece of the frame: first the header of each run, then the payloads, each
-   * with the "[" or "," before it, and finally the "]". Each piece ends where the next one starts.
+   * The offsets of the frame's pieces, in order: the header of each batch, then each batch's
+   * payload with the "[" or "," before it, and finally the "]". Each piece ends where the next one
+   * starts.
    */
   readonly offsets: readonly number[]
 }
@@ -81,7 +92,8 @@ export function encodeRuns(
   allocate: (bytes: number) => Buffer,
 ): EncodedRuns {
   const json = joinJson(messages)
-  // If the whole body is ASCII, no payload has to be measured in UTF-8.
+  // If the whole body is ASCII, each payload's size in bytes equals its string length, which saves
+  // a call of `Buffer.byteLength` per payload.
   const isAscii = json !== undefined && Buffer.byteLength(json) === json.length
   const offsets = new Array<number>(2 * runs.length + 1)
   let bodyBytes = 0
@@ -135,8 +147,9 @@ export function selectRuns({ frame, offsets }: EncodedRuns, indexes: readonly nu
 }
 
 /**
- * Decodes a frame without its length prefix. Returns undefined if a head is malformed, or if the
- * lengths in the heads do not add up to the size of the body.
+ * Decodes a `runs` frame, given without its length prefix, into its batches of messages. Returns
+ * undefined if the header of a batch is malformed, or if the payload lengths in the headers do not
+ * add up to the size of the frame's body.
  */
 export function decodeRuns(frame: Uint8Array): Run[] | undefined {
   const reader = new ByteReader(frame, 1)
@@ -156,12 +169,14 @@ export function decodeRuns(frame: Uint8Array): Run[] | undefined {
 }
 
 /**
- * The payloads of a received frame. Their JSON is parsed only when a run's value is first read,
- * because a busy application puts the bytes into its backlog instead.
+ * The payloads of a received frame. Their JSON is parsed only when the first value is read, because
+ * an application that is behind queues the raw bytes and does not need the values yet.
  */
 class Body {
   readonly frame: Uint8Array
-  /** Where the body starts in the frame. It is known once all heads have been read. */
+  /**
+   * The offset of the payloads in the frame. It is set once the headers before them have been read.
+   */
   start = 0
   private values: readonly unknown[] | undefined
   /** The number of values in the JSON array, or 0 if the body is not JSON. */
@@ -194,7 +209,10 @@ class ReceivedRun implements Run {
   private readonly index: number
   private readonly offset: number
 
-  /** Reads the next head from `reader`. `offset` is the position of its payload in the body. */
+  /**
+   * Reads the header of the next batch from `reader`. `offset` is the position of the batch's
+   * payload in the frame's body.
+   */
   constructor(reader: ByteReader, body: Body, index: number, offset: number) {
     this.topicId = reader.uint()
     this.first = reader.uint()
@@ -217,7 +235,10 @@ class ReceivedRun implements Run {
   }
 }
 
-/** Starts a frame in `writer`, up to its first head. */
+/**
+ * Starts a frame in `writer`: room for the length, the type, the JSON flag and the number of
+ * batches.
+ */
 function beginFrame(isJson: number, runCount: number): void {
   writer.beginFrame().byte(RUNS_TYPE).byte(isJson).uint(runCount)
 }

@@ -15,9 +15,10 @@ interface PendingConfirmation {
 }
 
 /**
- * Waits until every linked peer knows of a subscription. A peer reads frames in order, so its reply
- * to a probe confirms all earlier announcements. We need not wait for a peer without a link: a new
- * link starts with all our subscriptions, and the publisher waits for them.
+ * Waits until every peer with an open link knows of a subscription. A peer reads frames in order,
+ * so its reply to a probe frame confirms all subscriptions that we sent before. We need not wait
+ * for a peer without a link: we start each new link by sending all our subscriptions, and the
+ * publisher waits for them.
  */
 export class Confirmations {
   private readonly waiting: PendingConfirmation[] = []
@@ -42,8 +43,9 @@ export class Confirmations {
       done()
       return
     }
-    // Suppress reports of missed messages only for a new subscription. An older subscription is
-    // already in use, and must learn of missed messages.
+    // While `isAwaited` is set, messages from before the confirmation are not reported as missed.
+    // Set it only for a new subscription. An older one already has listeners, which must learn of
+    // missed messages.
     subscription.isAwaited = now - subscription.since < confirmMs
     this.waiting.push({ subscription, id: subscriptions.lastId, deadline: now + confirmMs, done })
     this.settle(now)

@@ -59,8 +59,9 @@ function prepare(now: number, link: Link, run: LoggedRun): PeerSubscription | un
 }
 
 /**
- * Sends an entry to a peer before version 3, which needs one frame per run. For version 1, some
- * runs must also be split into single messages.
+ * Sends a log entry to a peer whose link protocol is older than version 3. Such a peer needs a
+ * separate frame for each batch of messages. For version 1, some batches must also be split into
+ * single messages.
  */
 function sendRunByRun(now: number, link: Link, { runs, frame }: LogEntry): void {
   let decoded: ReturnType<typeof decodeRuns>

@@ -99,7 +99,10 @@ export class Log {
     }
   }
 
-  /** The offset of the oldest entry that a linked peer has not been sent. */
+  /**
+   * The offset of the oldest entry that has yet to be sent on some open link, or `end` if there is
+   * none.
+   */
   private firstUnread(): number {
     let offset = this.end
     for (const { link } of this.peers.values()) offset = Math.min(offset, link?.cursor ?? offset)

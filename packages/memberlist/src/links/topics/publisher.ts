@@ -14,7 +14,10 @@ interface PeerSubscriptions {
   readonly overrun: Set<PeerSubscription>
 }
 
-/** How many topics we check for idleness whenever a topic is created, and in each `trim`. */
+/**
+ * How many topics we check for idleness whenever a topic is created, and in each `trim`. No topics
+ * are checked while we have fewer than `limits.topics`.
+ */
 const SWEEP_PER_TOPIC = 2
 const SWEEP_PER_TRIM = 5_000
 
@@ -30,7 +33,8 @@ const SWEEP_PER_TRIM = 5_000
  *
  * A peer receives messages in the order of publishing, across topics. The replay for a new
  * subscription therefore goes back no further than the peer's latest message on any topic. Neither
- * applies to independent topics, or to peers before version 5.
+ * applies to topics marked `isIndependent`, or to peers whose link protocol is older than
+ * version 5.
  *
  * When the memory budget is exhausted, we keep a peer's subscription only if we have published on
  * its topic. If we then publish on a new topic, we reopen the link, and the peer announces all its
@@ -44,7 +48,7 @@ export class Publisher {
   private readonly subscriptions = new WeakMap<Link, PeerSubscriptions>()
   private readonly loops: SlicedLoops
   private readonly budget: Budget
-  /** The links on which we dropped subscriptions for lack of memory. */
+  /** The links on which we discarded some of the peer's subscriptions for lack of memory. */
   private readonly incomplete = new Set<Link>()
   private subscriptionTotal = 0
   private lastTopicId = 0
@@ -108,10 +112,11 @@ export class Publisher {
     const beginning = topic.begin((run) =>
       have === undefined ? run.publishedAt >= since && run.serial > lastSerial : run.last > have,
     )
-    // Messages that the peer received on an earlier link also count for the order across topics.
+    // `have` is the last message that the peer received on an earlier link. Record it as sent, so
+    // that the replay for a later subscription sends no messages that were published before it.
     if (isOrdered && have !== undefined) link.lastSerial = Math.max(lastSerial, beginning.serial)
-    // A peer of version 1 gets its messages one by one, so it may have received only a part of a
-    // batch.
+    // `have` may lie in the middle of a batch, because a peer with version 1 of the link protocol
+    // gets the messages one by one.
     const after = Math.max(beginning.after, Math.min(have ?? 0, topic.number))
     const { byId, overrun } = this.subscriptionsOf(link)
     const missed = after === have ? 0 : after
@@ -144,7 +149,8 @@ export class Publisher {
    * @param besideBytes how many of the bytes queued in the socket do not count against the limit
    */
   pump(now: number, link: Link, besideBytes: number): void {
-    // Wait for the peer's remaining subscriptions, which may need earlier messages.
+    // The peer is still sending its subscriptions. Wait for the rest, since they may need older
+    // messages, which must be sent first.
     if (link.isAnnouncing && link.keepsOrder) return
     const { log } = this
     const { pipe } = link.connection
@@ -167,7 +173,7 @@ export class Publisher {
     this.log.ring.forget(link)
   }
 
-  /** Drops old messages and idle topics. */
+  /** Drops old messages, and also idle topics if we have too many topics. */
   trim(now: number): void {
     this.log.trim(now)
     this.log.ring.shrink()
@@ -203,8 +209,9 @@ export class Publisher {
   }
 
   /**
-   * Sends a new position for each topic whose messages left the log before this peer received them.
-   * Returns false if the socket filled up before all were sent.
+   * Sends the peer a `position` frame for each topic whose messages were dropped from the log
+   * before we could send them. The frame tells the peer at which message number the topic
+   * continues. Returns false if the socket filled up before all these frames were sent.
    */
   private reportOverrun(now: number, link: Link, waitingBytes: number): boolean {
     const { overrun } = this.subscriptionsOf(link)
@@ -229,8 +236,9 @@ export class Publisher {
   }
 
   /**
-   * Checks the next `count` topics and forgets the idle ones, so that no single call scans them
-   * all.
+   * Checks the next `count` topics and forgets the idle ones, for as long as we have at least
+   * `limits.topics`. The scan continues from call to call, so that no single call has to visit all
+   * topics.
    */
   private forgetIdle(count: number): void {
     for (let left = count; left > 0 && this.topics.size >= this.limits.topics; left--) {

@@ -2,16 +2,20 @@ import type { LinkLimits } from '../limits.ts'
 import type { Peer } from '../link.ts'
 import type { LoggedRun, Publication } from './topic.ts'
 
-/** The publications of one log entry, and the log's index record (`LoggedRun`) for each of them. */
+/**
+ * The batches of messages that were published in one log entry. `runs[i]` is the log's record for
+ * `publications[i]`.
+ */
 interface Receipt {
   readonly runs: readonly LoggedRun[]
   readonly publications: readonly Publication[]
 }
 
 /**
- * Settles each publication once it has been written to every peer's connection. A slow or
- * unreachable peer may delay that by up to `holdUpMs`. We then stop waiting for that peer until it
- * has kept up for `keptUpMs`, so it costs the publisher one second in total, not one per message.
+ * Tells the application when its published messages have been written to every peer's connection,
+ * by calling `Publication.settle`. A slow or unreachable peer may delay that call by up to
+ * `holdUpMs`. We then stop waiting for that peer until it has kept up for `keptUpMs`. So a slow
+ * peer delays the publisher once, and not once per message.
  */
 export class Receipts {
   private readonly waiting: Receipt[] = []
@@ -28,8 +32,8 @@ export class Receipts {
   }
 
   /**
-   * Settles the publications that are done. Returns the delay until the next call, if any still
-   * wait.
+   * Calls `settle` on the publications that no peer is holding up any longer. If others still wait,
+   * returns the delay after which to call this method again.
    */
   settle(now: number): number | undefined {
     const { waiting } = this

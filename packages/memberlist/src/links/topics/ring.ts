@@ -5,13 +5,13 @@ const LEAST_SEGMENT_BYTES = 512
 const SEGMENTS = 16
 
 /**
- * A link, as the log's allocator sees it. The link is given views of the log's buffers (segments),
- * and sends them in order.
+ * The byte counters of a link to a peer. A link sends frames straight from the log's buffers, in
+ * order, so these counters show when a buffer can be reused.
  */
 export interface Sender {
-  /** The total number of bytes that the sender has been given. */
+  /** The total number of bytes that were passed to the link for sending in order. */
   readonly givenBytes: number
-  /** At least this many of the given bytes have been sent, so their memory can be reused. */
+  /** At least this many of the `givenBytes` have been sent, so their memory can be reused. */
   readonly releasedBytes: number
 }
 
@@ -20,7 +20,10 @@ export class Segment {
   readonly buffer: Buffer
   usedBytes = 0
   frames = 0
-  /** Each sender's `givenBytes` just after it was last given a view of this segment. */
+  /**
+   * For each link that sends frames from this buffer, its `givenBytes` just after the last such
+   * frame. The link needs the buffer until its `releasedBytes` reaches that number.
+   */
   private readonly marks = new Map<Sender, number>()
   private isPinned = false
 
@@ -28,14 +31,14 @@ export class Segment {
     this.buffer = Buffer.allocUnsafeSlow(bytes)
   }
 
-  /** Records that the sender has just been given a view of this segment. */
+  /** Records that a frame in this buffer has just been passed to the link for sending. */
   markInUseBy(sender: Sender): void {
     this.marks.set(sender, sender.givenBytes)
   }
 
   /**
-   * Stops tracking a sender. If it still has unsent bytes here, the segment is never reused, since
-   * even a closed socket may still send them.
+   * Stops tracking a link. If the link has not yet sent all its frames from this buffer, the buffer
+   * is never reused, since even a closed socket may still send them.
    */
   forget(sender: Sender): void {
     this.isPinned ||= sender.releasedBytes < (this.marks.get(sender) ?? 0)
@@ -110,8 +113,8 @@ export class Ring {
     const wanted = Math.max(frameBytes, target)
     const isRightSize = spareBytes >= Math.max(frameBytes, wanted / 2) && spareBytes <= 2 * wanted
     if (isRightSize && spare?.reset() === true) return spare
-    // Size the segment for a whole number of such frames. The extra 0.1% allows for their sequence
-    // numbers growing by a byte.
+    // Make the buffer a multiple of this frame's size, so that no space is left over if the next
+    // frames are like it. The extra 0.1% allows for their sequence numbers growing by a byte.
     const frames = Math.max(1, Math.floor(target / frameBytes))
     return new Segment(frames * Math.ceil(frameBytes * 1.001))
   }

@@ -12,7 +12,10 @@ import { type Subscription, Subscriptions } from './subscriptions.ts'
 
 /** Why a subscriber may have missed messages of a publisher. */
 export type GapReason =
-  /** The messages have left the publisher's log, or were published before we were linked. */
+  /**
+   * The publisher has dropped the messages from its log, or published them before we had a link to
+   * it.
+   */
   | 'missed'
   /** The publisher failed, and its last messages may not have arrived. */
   | 'failed'
@@ -24,7 +27,9 @@ export type GapReason =
 export interface SubscriberEffects {
   deliver(topic: string, from: string, run: Run): void
   gap(topic: string, from: string, reason: GapReason): void
-  /** Reports a peer whose earlier release accepts fewer subscriptions than we have. */
+  /**
+   * Reports a peer that runs an earlier release, and so accepts fewer subscriptions than we have.
+   */
   outgrown?(peer: string): void
 }
 
@@ -53,7 +58,10 @@ export class Subscriber {
    * (`peer.publisher`). These records survive reconnects.
    */
   private readonly progress = new Map<Peer, SegmentedMap<Subscription, Progress>>()
-  /** The same progress records for each open link, indexed by the peer's topic id. */
+  /**
+   * The records of `progress`, indexed by open link and then by the id that the peer gave the
+   * topic.
+   */
   private readonly incoming = new Map<Link, SegmentedMap<number, Progress>>()
   /**
    * The `Announcer` that sends our subscriptions on each open link. If a peer could not accept all
@@ -64,9 +72,9 @@ export class Subscriber {
   /** The peers that cannot accept all our subscriptions. */
   private readonly outgrown = new WeakSet<Peer>()
   /**
-   * The publishing processes whose message numbers we have forgotten, by instance id, with the time
-   * at which each reconnected. We do not ask such a process for messages from before that time,
-   * because we may already have received them.
+   * The publishing processes whose message numbers we forgot during a long absence, by instance id.
+   * The value is the time at which the process reconnected, or undefined until it does. We do not
+   * ask it for messages from before that time, because we may already have received them.
    */
   private readonly forgotten = new Map<string, number | undefined>()
 
@@ -96,8 +104,8 @@ export class Subscriber {
   }
 
   /**
-   * Returns the id up to which all linked peers know our subscriptions. It probes the peers that
-   * have not confirmed `wantedId` yet.
+   * Returns the subscription id up to which all peers with an open link have confirmed our
+   * subscriptions. Asks for a confirmation from the peers that have not reached `wantedId` yet.
    */
   confirm(now: number, wantedId: number): number {
     let id = wantedId
@@ -186,7 +194,11 @@ export class Subscriber {
     return true
   }
 
-  /** Reports a gap (possibly missed messages) on every topic that the peer has published on. */
+  /**
+   * Reports a gap (possibly missed messages) on each of our subscribed topics that the peer has
+   * published on. If the peer has no link, this also covers the subscriptions that it could not
+   * accept.
+   */
   lost(now: number, peer: Peer, reason: GapReason): void {
     this.reportGaps(now, peer, this.progress.get(peer)?.keys(), reason)
     if (peer.link === undefined) this.reportUnannounced(now, peer)
@@ -261,7 +273,10 @@ export class Subscriber {
   }
 }
 
-/** An upper bound for the time that a publisher's clock has measured since we subscribed. */
+/**
+ * Returns the time since we subscribed, increased slightly in case the publisher's clock runs
+ * faster than ours.
+ */
 function elapsedMs(now: number, { since }: Pick<Subscription, 'since'>): number {
   return (now - since) * FASTEST_CLOCK
 }

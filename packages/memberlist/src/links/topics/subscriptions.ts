@@ -1,6 +1,8 @@
 import { SegmentedMap } from '../../segmented-map.ts'
 
-/** This process has one subscription to a topic, however many listeners it has. */
+/**
+ * This process's subscription to one topic. All its listeners on that topic share the subscription.
+ */
 export interface Subscription {
   readonly topic: string
   /** Later subscriptions have greater ids. */

@@ -2,16 +2,23 @@ import type { Bytes } from '../content.ts'
 import type { Link } from '../link.ts'
 import type { Messages, Run } from './codec.ts'
 
-/** Splits a run of messages into single messages, in the encodings that version 1 can read. */
+/**
+ * Splits a batch into single messages, encoded so that a peer with version 1 of the link protocol
+ * can read them.
+ */
 export type Unbatch = (run: Run) => readonly Bytes[]
 
 /** A batch of messages that the application publishes on one topic. */
 export interface Publication extends Messages {
   readonly topic: string
-  /** Splits the batch for peers of version 1. It is required if they cannot read its encoding. */
+  /**
+   * Splits the batch into single messages for peers with version 1 of the link protocol. It is
+   * required if such peers cannot read the batch's encoding.
+   */
   readonly unbatch?: Unbatch | undefined
   /**
-   * Whether the topic needs no ordering relative to other topics. It must not vary within a topic.
+   * Whether the topic's messages need no ordering relative to other topics. All publications on one
+   * topic must have the same value.
    */
   readonly isIndependent?: boolean
   /**
@@ -24,15 +31,15 @@ export interface Publication extends Messages {
 /** The log's index record for one run, which is a batch of consecutive messages of one topic. */
 export interface LoggedRun {
   readonly topic: LinkTopic
-  /** The number of the run's last message. */
+  /** The sequence number of the batch's last message. */
   readonly last: number
-  /** A number that increases with each run, and so orders runs across topics. */
+  /** A number that increases with each published batch, and so orders the batches of all topics. */
   readonly serial: number
-  /** The offset of the log entry that contains the run. */
+  /** The offset of the log entry that contains the batch. */
   readonly offset: number
   readonly publishedAt: number
   readonly unbatch: Unbatch | undefined
-  /** The next run of the same topic. */
+  /** The next batch of the same topic in the log. */
   next: LoggedRun | undefined
 }
 
@@ -46,11 +53,17 @@ export interface PeerSubscription {
    */
   readonly overrun: Set<PeerSubscription>
   readonly id: number
-  /** The peer has been sent every message up to this number, or knows that it missed some. */
+  /**
+   * The peer's next message is the one after this sequence number. Earlier messages were either
+   * sent to the peer or skipped.
+   */
   after: number
   /** The number of the last message that the peer missed, by subscribing late or reading slowly. */
   missed: number
-  /** Whether the peer has been sent a `position`, which must precede the first message. */
+  /**
+   * Whether we have sent the peer a `position` frame, which gives the sequence number at which the
+   * topic continues. It must precede the first message.
+   */
   hasPosition: boolean
 }
 
@@ -58,18 +71,24 @@ export interface PeerSubscription {
 export interface Beginning {
   /** The subscriber needs the messages whose numbers are greater than this. */
   readonly after: number
-  /** When the message numbered `after` was published, or undefined if there is no such message. */
+  /**
+   * When the message numbered `after` was published, or undefined if there is no such message. If
+   * the topic may have been removed for being idle in between, this is an upper bound.
+   */
   readonly publishedAt: number | undefined
-  /** The `serial` of the run that ends with the message `after`, or 0 if that has left the log. */
+  /**
+   * The `serial` (order across topics) of the batch that ends with the message numbered `after`, or
+   * 0 if that batch is not in the log.
+   */
   readonly serial: number
   /** The offset of the first log entry that the subscriber needs, or Infinity if it needs none. */
   readonly offset: number
 }
 
 /**
- * A publisher's state for one topic. The topic's message numbers start at the total count of
- * messages that this process has published, so a topic that is forgotten and then used again never
- * repeats a number.
+ * A publisher's state for one topic. The topic's sequence numbers do not start at 0, but at the
+ * total number of messages that this process has published on all topics. So an idle topic that is
+ * removed and later used again never repeats a number.
  */
 export class LinkTopic {
   readonly name: string
@@ -83,13 +102,13 @@ export class LinkTopic {
   /** Whether we have published on the topic since this object was created. */
   isUsed = false
   isIndependent = false
-  /** The two ends of the linked list of this topic's runs in the log. */
+  /** The two ends of the linked list of this topic's batches in the log. */
   private oldest: LoggedRun | undefined
   private newest: LoggedRun | undefined
 
   /**
-   * @param lastDroppedAt an upper bound for the time of the last message on an earlier topic of
-   * this name, which we may have removed for being idle
+   * @param lastDroppedAt we may have removed an earlier topic of this name for being idle. This is
+   * the latest time at which that topic can have had a message.
    */
   constructor(name: string, id: number, number: number, lastDroppedAt: number | undefined) {
     this.name = name

@@ -16,7 +16,7 @@ type TopicFrame = FrameOf<
   'subscriptions' | 'subscribe' | 'unsubscribe' | 'position' | 'run' | 'runs' | 'backlog'
 >
 
-/** The approximate size of a run's header in a frame. */
+/** The approximate size of the header that each batch of messages has in a frame. */
 const RUN_HEAD_BYTES = 12
 const REPLAY_DELAY_MS = 1
 
@@ -130,7 +130,10 @@ export class LinkTopics {
     this.confirmations.settle(now)
   }
 
-  /** Sends the peer its pending messages. If we are leaving, `bye` follows the last one. */
+  /**
+   * Sends the peer its pending messages. If this member is leaving, a `bye` frame follows the last
+   * message.
+   */
   pump(now: number, link: Link, besideBytes = 0): void {
     this.publisher.pump(now, link, besideBytes)
     if (!this.connector.isLeaving || link.sentBye) return
