@@ -39,7 +39,7 @@ export const settingsInChinese: Readonly<Record<keyof typeof settingDefinitions,
   udpBufferSize:
     '发送的数据包的最大字节数。必须放得下最长的 alive 消息：852 字节，使用标签或密钥时更多。',
   deadNodeReclaimMs:
-    '成员故障超过这个时间后，同名进程可以直接从另一个地址加入。0 表示总是先联系新旧两个地址，确认没有重名冲突。',
+    '成员故障超过这个时间后，incarnation 更高的同名进程可以直接从另一个地址加入；否则会先联系新旧两个地址，确认没有重名冲突。0 表示只要故障成员还在成员列表中，就先做这项检查。此设置不影响已主动离开的成员：不会联系它的旧地址。',
   requireNodeNames: '开启后，加入集群所用的每个地址都必须带上成员名称，否则拒绝向它发送数据。',
   skipInboundLabelCheck:
     '本成员设有标签时，是否仍接受不带标签的消息。如果代理会去掉入站消息的标签，请开启此项。',
