@@ -106,7 +106,7 @@ export class TransmitLimitedQueue {
         const broadcast = tier[place]
         if (countDuplicates && broadcast.savedTransmits > 0) {
           removeAt(tier, place)
-          this.moveOn(broadcast, broadcast.savedTransmits, limit)
+          this.countTransmits(broadcast, broadcast.savedTransmits, limit)
           continue
         }
         if (!builder.add(broadcast.message)) break
@@ -114,7 +114,7 @@ export class TransmitLimitedQueue {
         removeAt(tier, place)
       }
     }
-    for (const broadcast of moved) this.moveOn(broadcast, 1, limit)
+    for (const broadcast of moved) this.countTransmits(broadcast, 1, limit)
     moved.length = 0
   }
 
@@ -141,7 +141,7 @@ export class TransmitLimitedQueue {
    * Adds `transmits` to a broadcast's transmission count. The broadcast is finished if the count
    * reaches `limit`, and is queued again otherwise. The caller must have removed it from `tiers`.
    */
-  private moveOn(broadcast: Broadcast, transmits: number, limit: number): void {
+  private countTransmits(broadcast: Broadcast, transmits: number, limit: number): void {
     broadcast.transmits += transmits
     broadcast.savedTransmits = 0
     if (broadcast.transmits >= limit) this.finish(broadcast, 'sent')

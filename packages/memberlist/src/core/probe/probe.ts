@@ -88,7 +88,7 @@ class Probe extends AckHandler {
       return
     }
     if (this.answeredByStream) {
-      this.missedByPacket()
+      this.noteTcpOnlyAnswer()
       this.finish(this.sendFailed ? 0 : -1)
       return
     }
@@ -103,7 +103,7 @@ class Probe extends AckHandler {
    * Records that the target answered only over TCP. A single such probe suggests overload. After
    * two in a row, we report that UDP is blocked.
    */
-  private missedByPacket(): void {
+  private noteTcpOnlyAnswer(): void {
     const { byStreamAlone, core, record } = this
     if (byStreamAlone.has(record)) core.effects.emit({ type: 'udp-blocked', record })
     byStreamAlone.add(record)

@@ -211,7 +211,7 @@ export class Sync {
    * Whether the member with this name has failed and is still on our list of members to reconnect
    * to. It may already have been removed from the member table.
    */
-  misses(name: string): boolean {
+  hasFailed(name: string): boolean {
     return this.failed.has(name)
   }
 

@@ -22,7 +22,7 @@ export function applyAlive(
   const before = members.state(slot)
   const previous = members.record(slot)
   const isNew = members.incarnation(slot) === 0
-  if (isBack(core, slot, record)) core.recentReturns.add(record.name.text)
+  if (isRefutation(core, slot, record)) core.recentReturns.add(record.name.text)
   members.setRecord(slot, record)
   members.setIncarnation(slot, incarnation)
   if (before !== ALIVE) members.setState(slot, ALIVE, core.now)
@@ -49,8 +49,10 @@ export function applyAlive(
  * message. We may never have received that accusation: if a live member raises its incarnation and
  * changes nothing else, we assume that there was one.
  */
-function isBack({ members, sync }: Core, slot: number, record: NodeRecord): boolean {
-  if (members.incarnation(slot) === 0) return sync.failedCount > 0 && sync.misses(record.name.text)
+function isRefutation({ members, sync }: Core, slot: number, record: NodeRecord): boolean {
+  if (members.incarnation(slot) === 0) {
+    return sync.failedCount > 0 && sync.hasFailed(record.name.text)
+  }
   const state = members.state(slot)
   return state === ALIVE ? isSameRecord(members.record(slot), record) : state !== LEFT
 }

@@ -54,7 +54,7 @@ function needsCheck(core: Core, slot: number, from: Span): boolean {
   if (!rules.beyondGo || slot === self || members.isGone(slot)) return false
   const accuser = members.find(from.bytes, from.start, from.end)
   if (accuser === slot || accuser === self) return false
-  if (accuser < 0) return sync.misses(spanText(from))
+  if (accuser < 0) return sync.hasFailed(spanText(from))
   const state = members.state(accuser)
   return state === ALIVE ? recentReturns.has(spanText(from)) : state !== LEFT
 }
