@@ -41,7 +41,8 @@ function clockOf(source: Timers, now: () => number): Clock {
 }
 
 /**
- * Returns the real timer function, which the fake timers of Vitest and Jest keep on their `clock`.
+ * Returns the real timer function, even if fake timers are installed. The fakes of Vitest and Jest
+ * keep the real function in their `clock` property.
  */
 function original<Owner, Name extends keyof Owner & string>(owner: Owner, name: Name): Owner[Name] {
   const { clock } = owner[name] as { clock?: Record<string, Owner[Name] | undefined> }
@@ -76,8 +77,8 @@ export const globalClock: Clock = clockOf(globalThis, () => globalThis.performan
 
 /** Like `AbortSignal.timeout`, on the given clock. */
 export function timeoutSignal(clock: Clock, timeoutMs: number): AbortSignal {
-  // Fake timers do not replace `AbortSignal.timeout`, and tests on a MemoryNetwork may rely on
-  // that.
+  // With the global clock, use the built-in signal, which fake timers do not replace. Tests on a
+  // MemoryNetwork may rely on this timeout running in real time.
   if (clock === globalClock) return AbortSignal.timeout(timeoutMs)
   const controller = new AbortController()
   clock.after(timeoutMs, () => {

@@ -6,10 +6,10 @@ import { AsyncResource } from 'node:async_hooks'
 const STORES = ['kResourceStore', 'kAsyncLocalStorageContext', 'context_frame']
 
 /**
- * An async context without `AsyncLocalStorage` stores. Frameworks load a route's modules during its
- * first request, and Node has no call that exits every `AsyncLocalStorage`, so we remove the stores
- * that this resource inherits. Bun and Deno hide the stores, so there the resource keeps the
- * context in which this module was loaded.
+ * An async context without `AsyncLocalStorage` stores. A framework may load this module during a
+ * route's first request, and the resource then inherits that request's stores. Node has no call
+ * that exits every `AsyncLocalStorage`, so we remove the stores from the resource. Bun and Deno
+ * hide the stores, so there the resource keeps the context in which this module was loaded.
  */
 const empty = new AsyncResource('hearsay')
 const symbols = Object.getOwnPropertySymbols(empty)
@@ -25,9 +25,9 @@ for (const key of symbols) {
 const canBeShared = symbols.length === 0
 
 /**
- * Calls `task` outside every `AsyncLocalStorage` context, and returns its result. Timers, sockets and
- * promises that it creates are outside too. Use it to call a listener on behalf of the cluster, so
- * that it does not run as whichever request happened to wake the member.
+ * Calls `task` outside every `AsyncLocalStorage` context, and returns its result. Timers, sockets
+ * and promises that the task creates are outside too. Use it to call a listener for a cluster
+ * event, so that the listener does not inherit the context of an unrelated request.
  */
 export function detached<Result>(task: () => Result): Result {
   if (canBeShared) return empty.runInAsyncScope(task)

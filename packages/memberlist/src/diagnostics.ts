@@ -24,7 +24,9 @@ export const channels = {
   exchange: channel('hearsay:memberlist:exchange'),
 } as const
 
-/** The purpose of a packet, judged by its first message. Piggybacked gossip does not count. */
+/**
+ * The purpose of a packet, according to its first message. Piggybacked gossip does not change it.
+ */
 export type PacketKind = 'ping' | 'indirect-ping' | 'ack' | 'nack' | 'gossip'
 
 /** @param type the type byte of the first message */

@@ -40,7 +40,7 @@ export const errorCodes = [
   'ERR_OVERLOAD',
   /** No member of that name is known. */
   'ERR_UNKNOWN_MEMBER',
-  /** The member has left or was shut down. */
+  /** The member has left or was shut down, or its transport is closed. */
   'ERR_CLOSED',
   /** One of the application's delegate hooks threw an error or refused the operation. */
   'ERR_DELEGATE',

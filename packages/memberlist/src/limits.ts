@@ -19,8 +19,8 @@ export const limits = {
   /** The maximum number of members in one push/pull. A longer list is rejected as `too-large`. */
   pushPullNodes: 1_048_576,
   /**
-   * The maximum number of parts in a push/pull's digest. A larger digest is ignored, and the whole
-   * member list is sent.
+   * The maximum number of parts in a push/pull's digest, which summarizes the member list so that
+   * only differing parts need to be sent. A larger digest is ignored, and the whole list is sent.
    */
   digestParts: 4_096,
   /**
@@ -49,8 +49,8 @@ export const limits = {
    */
   streamsPerPlace: 16,
   /**
-   * How many streams beyond `maxStreams` may be open while they are being closed. Further streams
-   * are refused.
+   * How many incoming streams the transport accepts on top of those that `maxStreams` allows. This
+   * leaves room for evicted streams that are still closing. Further streams are refused.
    */
   closingStreams: 1_024,
   /** The maximum number of concurrent incoming push/pulls. Further peers get an error reply. */
@@ -65,8 +65,9 @@ export const limits = {
   /** How many pings relayed for other members may wait for an ack. Further requests are ignored. */
   relayedPings: 4_096,
   /**
-   * New members wait in queues for a ping that shows that they exist. This is the maximum length of
-   * each queue. When a queue is full, its oldest entry is dropped.
+   * Some newly reported members are pinged before they are added, to check that they exist. They
+   * wait for that ping in queues, and this is the maximum length of each queue. A full queue drops
+   * its oldest entry.
    */
   candidates: 1_024,
   /**
@@ -90,20 +91,23 @@ export const limits = {
    * the oldest connection is released.
    */
   watchers: 16,
-  /** How many members we notify directly when we detect a crash. The rest learn of it by gossip. */
+  /**
+   * How many members we notify directly when we declare a member dead early, as after detecting its
+   * crash. The rest learn of it by gossip.
+   */
   toldDirectly: 100,
   /**
-   * A member that was declared dead early is sent the dead message repeatedly, so that it can
-   * refute. This is the maximum number of such members at a time. Further dead messages are only
-   * gossiped.
+   * If a member is declared dead before it had the usual time to refute, we send it the dead
+   * message repeatedly. This is the maximum number of such members at a time. Further dead messages
+   * are only gossiped.
    */
   provisionalVerdicts: 64,
   /** How many `ping` calls may wait for an answer. Further calls fail with ERR_OVERLOAD. */
   pingsUnderWay: 4_096,
   /**
    * The maximum number of user messages to one member that are queued or in progress on streams.
-   * The limit for all members together is twice as high, and a member gets no more than remains
-   * free of it. Further messages fail with ERR_OVERLOAD.
+   * All members together share twice this many slots. A message fails with ERR_OVERLOAD if its
+   * recipient already holds as many slots as are still free.
    */
   userStreams: 1_024,
   /**
@@ -122,7 +126,8 @@ export const limits = {
   /** The maximum number of addresses that `join` tries at a time when they do not answer. */
   joinAttempts: 512,
   /**
-   * How many unread events an iterator keeps. Older events are dropped, and a warning counts them.
+   * How many unread events an iterator keeps. Older events are dropped, and a warning reports how
+   * many.
    */
   bufferedEvents: 4_096,
   /**

@@ -31,14 +31,14 @@ export const consequences = new Map([
 
 const simple = (text: string): string => text.toLowerCase().replace(/[-_]/g, '')
 
-/** Whether the name differs from the known one only in its case, its separators or the unit. */
+/** Whether `name` differs from `known` only in case, in separators, or by a missing `Ms` suffix. */
 export function isRespelling(name: string, known: string): boolean {
   return [simple(name), `${simple(name)}ms`].includes(simple(known))
 }
 
 /**
- * Whether `name` is certainly a typo of the known hook name, and not a helper method of the
- * application. A short word that differs by one letter is often a real word, such as `merged`. In a
+ * Whether `name` is clearly a typo of `known`, and not a helper method of the application. A short
+ * word that differs by one letter is often a real word, such as `merged` next to `merge`. In a
  * class, only transposed letters count as a typo.
  */
 export function isSureTypo(name: string, known: string, isInClass: boolean): boolean {

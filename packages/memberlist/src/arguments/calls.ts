@@ -15,7 +15,8 @@ type Method = (this: unknown, ...given: unknown[]) => unknown
 const MAX_WARNINGS = 100
 const MAX_SENTENCES = 20
 /**
- * A call that fails with one of these codes has explained the bad argument, so it gets no warning.
+ * These error codes mean that the call has rejected an argument. The error explains the mistake, so
+ * we do not warn about it as well.
  */
 const REFUSALS = /^ERR_(KV_)?(CONFIG|OPTION|KEY|NAME)$/
 
@@ -125,8 +126,9 @@ export class Calls {
       if (!(result instanceof Promise)) warn()
     }
     if (!(result instanceof Promise)) return result
-    // The promise may never settle, so warn after the pending microtasks. A call that rejects its
-    // arguments has done so by then.
+    // The promise may never settle, so do not wait for it: warn once the pending microtasks have
+    // run. If the call refuses its arguments, its promise has rejected by then, which cancels the
+    // warning.
     realTimers.queueMicrotask(() => realTimers.nextTick(warn))
     return result.catch(failed).finally(warn) as Result
   }
@@ -158,8 +160,8 @@ function guarded(
   const shapes = Object.values(signature)
   const all = [0, 1, 2, 3].map((at) => shapes[at] ?? 'undefined')
   const [first, second, third, fourth] = all.map(testOf)
-  // Calling a test function would cost as much as a fast method itself, so common arguments are
-  // accepted by a bit mask instead.
+  // Calling a validation function would cost as much as a fast method itself. So common arguments,
+  // such as strings and `undefined`, are accepted by a bit mask instead.
   const [bits1, bits2, bits3, bits4] = all.map(bitsOf)
   /**
    * Counts bad calls per object. Building a warning is slow, so after many bad calls only an

@@ -19,7 +19,8 @@ export type Signature = Readonly<Record<string, Shape>>
  */
 export function mistakesIn(signature: Signature, given: ArrayLike<unknown>): string[] {
   const parameters = Object.entries(signature)
-  // `forEach` and `map` add the index and the array, which the caller never meant to pass.
+  // When a method is passed to `forEach` or `map`, it also receives the index and the array. Those
+  // two arguments are not mistakes.
   const isCallback = Array.isArray(given[2]) && given[2][given[1] as number] === given[0]
   const mistakes = parameters
     .slice(0, isCallback ? 1 : undefined)
@@ -47,7 +48,8 @@ function mistakesOf(shape: Structure, given: unknown, name: string, prefix: stri
   if (testOf(is)(given)) return []
   const takes = is.replace('|undefined', '').replace('instance', 'object').replaceAll('|', ' or ')
   if (typeof given === 'string' && is.startsWith('"')) {
-    // Node's `once` and `on` add an `error` listener to every emitter, so that name is no mistake.
+    // Accept the event name `error`, because `once` and `on` from `node:events` add a listener for
+    // it to every emitter.
     if (given === 'error') return []
     const meant = closest(given.slice(0, 50), is.replaceAll('"', '').split('|'))
     const advice = meant === undefined ? `Use ${takes}.` : `Did you mean "${meant}"?`
@@ -102,13 +104,15 @@ const GO_HOOK = /^(getBroadcasts|notify(Msg|Join|Leave|Update|Conflict|Merge|Ali
 const RESERVED_HOOK = /^(localState|mergeRemoteState|ackPayload|pingComplete|nodeMeta)$/
 
 /**
- * Whether an unknown property is a misspelt option or hook, and not the object's state or helper.
+ * Whether an unknown property was probably meant as an option or hook. Otherwise it is the object's
+ * own state or helper method.
  */
 function isMeantForUs(shape: Structure, given: object, name: string, meant = ''): boolean {
   const isMisspelt = isRespelling(name, meant) || isSureTypo(name, meant, !isPlain(given))
   if (isMisspelt && !name.startsWith('_')) return true
   if (GO_HOOK.test(name) || RESERVED_HOOK.test(name)) return true
-  // A misnamed key or storage option does so much harm that it is reported on any object.
+  // A class instance or delegate may have properties of its own. Report only a misnamed `secretKey`
+  // or `storage` there, because ignoring those does serious harm.
   if (hasOtherUses(shape, given)) return meant === 'secretKey' || meant === 'storage'
   return shape.hasMethods !== true || (isPlain(given) && meant !== '')
 }

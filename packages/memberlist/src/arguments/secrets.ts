@@ -7,11 +7,12 @@ const MAX_SEARCHED = 8_192
 const MAX_ITEMS = 10
 
 const secrets = [
-  // A PEM block, and a JSON Web Token.
+  // A PEM block or a JSON Web Token.
   /-----BEGIN.*?(?:-----END[^-]*-----|$)|\beyJ[\w-]+\.[\w.-]+/gs,
-  // The password of a URL, except in our own examples and after a drive letter.
+  // The password in a URL. It does not match the placeholder `password@host` of our own examples,
+  // or a Windows path after its drive letter.
   /(?<=:)(?!(?<=(?:^|[\s"'])[A-Z]:)\/|\/\/|\\|password@host)\S{1,4096}(?=@)/g,
-  // A parameter of a URL or a connection string, or a field in JSON.
+  // A password, secret or token in a URL parameter, a connection string or a JSON field.
   /(?<=(?:password|pwd|secret|token)(?:=|": ?"))[^\s"]+/gi,
   // A key in base64 with its padding.
   /(?<![\w+/-])(?:[\w+/-]{22,}==|[\w+/-]{43,}=)/g,

@@ -9,7 +9,10 @@ export interface Structure {
   readonly is: string
   readonly each?: Shape
   readonly fields?: Readonly<Record<string, Shape>>
-  /** The object has methods, so it may also have state of its own. */
+  /**
+   * Whether the argument is an object with methods, such as a delegate, which may also have
+   * properties of its own.
+   */
   readonly hasMethods?: boolean
 }
 

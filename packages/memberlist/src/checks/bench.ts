@@ -4,7 +4,10 @@ import { Recorder } from './recorder.ts'
 export interface OpenOptions {
   /** The port to listen on. Default: any free port. */
   readonly port?: number
-  /** How many streams peers may have open at once. Default: any limit that allows a few streams. */
+  /**
+   * The maximum number of incoming streams that may be open at once. Default: the transport's own
+   * limit, which must allow a few streams.
+   */
   readonly maxStreams?: number
   /** The timeout that each stream starts with. Default: 10 s. */
   readonly streamTimeoutMs?: number

@@ -19,18 +19,20 @@ export class Alarm {
     this.wakeAfter(delayMs)
   }
 
-  /** Makes sure that the check of all peers runs within `delayMs`. */
+  /** Makes sure that the periodic check of all peers runs within `delayMs`. */
   watchAfter(now: number, delayMs: number): void {
     this.watchAt = Math.min(this.watchAt, now + delayMs)
     this.fireAfter(now, delayMs)
   }
 
-  /** How long the check of all peers is overdue, or 0 if it is not. */
+  /** How late the periodic check of all peers is, or 0 if its deadline has not passed. */
   lateMs(now: number): number {
     return Math.max(0, now - this.watchAt)
   }
 
-  /** Call this when the timer fires. Returns whether the check of all peers is due. */
+  /**
+   * Call this when the timer fires. Returns whether it is time for the periodic check of all peers.
+   */
   fired(now: number): boolean {
     this.fireAt = Number.POSITIVE_INFINITY
     const isDue = now >= this.watchAt

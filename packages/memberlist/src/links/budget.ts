@@ -1,8 +1,10 @@
 import type { LinkLimits } from './limits.ts'
 
-/** A share of the memory that the application's process has set aside for the links. */
+/**
+ * A memory budget: an amount of memory that the process has set aside for one purpose of the links.
+ */
 export interface Budget {
-  /** The maximum size of this share. */
+  /** The total size of the budget. */
   readonly maxBytes: number
   /** How many more bytes can be used right now. */
   readonly room: number

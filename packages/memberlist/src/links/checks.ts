@@ -45,7 +45,7 @@ export function checkName(what: string, name: string): void {
 }
 
 export function fits(data: Uint8Array | string, limitBytes: number): boolean {
-  // No UTF-16 code unit takes more than three bytes, so most text needs no counting.
+  // A UTF-16 code unit needs at most three bytes in UTF-8, so most strings need not be measured.
   return 3 * data.length <= limitBytes || Buffer.byteLength(data) <= limitBytes
 }
 

@@ -9,18 +9,22 @@ import { Connection, type DialAttempt, Link, Peer } from './link.ts'
  */
 const VERSION = 5
 /**
- * If both sides dial at once, the member with the smaller name has priority for this long after its
- * first attempt. `isOurTurn` has the cases in which it keeps priority for longer.
+ * If two members dial each other at once, the dial of the member with the smaller name has priority
+ * for this long after its first attempt. See `isOurTurn` for the cases in which it keeps priority
+ * longer.
  */
 const OUR_TURN_MS = 1_000
 /** If the periodic check runs this late, we assume that our thread was blocked. */
 const BLOCKED_MS = 100
 /**
- * A busy process needs fewer event loop turns than this to connect, set up TLS and complete the
- * link's handshake.
+ * Connecting, TLS and the link's handshake together need fewer event loop turns than this. It
+ * limits how often a dial's timeout is restarted after our thread was blocked.
  */
 const DIAL_STEPS = 7
-/** We warn after this many stalled links in a row, each within `apartMs` of the previous one. */
+/**
+ * We warn after replacing `count` stalled links to one peer, each within `apartMs` of the previous
+ * one.
+ */
 const STALLS = { count: 3, apartMs: 300_000 }
 
 export interface ConnectorOptions {
@@ -51,12 +55,13 @@ export interface ConnectorHooks {
   /** Reports a peer that has no link, and that gossip lists as failed or left. */
   lost(now: number, peer: Peer): void
   /**
-   * Reports, once, that there are more peers than `limits.links`. Each new link then closes the
-   * least recently used one.
+   * Reports, once, that the number of open links has exceeded `limits.links`. Each further link
+   * closes the least recently used one.
    */
   crowded(): void
   /**
-   * Reports that links to this peer keep stalling although new ones open. Called once per episode.
+   * Reports that links to this peer keep stalling although new ones open. Called once per series of
+   * stalls.
    */
   stalling(peer: Peer): void
 }
@@ -99,8 +104,8 @@ export class Connector {
   private readonly hooks: ConnectorHooks
   /**
    * The incoming connections that have not finished the link's handshake. Their number has no
-   * limit, but each has passed the listener's check of the key and label, and is closed after
-   * `slowGreetingMs`.
+   * limit: the listener's limits apply only until a connection has passed the check of the key and
+   * label. `tick` closes the connections that are older than `slowGreetingMs`.
    */
   private readonly greeting = new Set<Connection>()
 
@@ -245,7 +250,7 @@ export class Connector {
     if (isOverLimit) peer.retries = Number.POSITIVE_INFINITY
     if (peer.attempt === undefined) this.retryLater(now, peer)
     if (isOverLimit) {
-      // Closing a link to make room for other peers does not count as a failure.
+      // A link that was closed because of a limit does not count as a failure of the peer.
       peer.failingSince = undefined
       peer.answered()
     }
@@ -264,7 +269,10 @@ export class Connector {
     }
   }
 
-  /** Ends the handshakes and dials that have timed out, and starts the dials that are due. */
+  /**
+   * Closes the connections and dials that have timed out, and dials the peers whose retry delay has
+   * passed.
+   */
   tick(now: number): void {
     const { greetingMs, slowGreetingMs } = this.options.limits
     for (const connection of this.greeting) {
@@ -295,8 +303,8 @@ export class Connector {
 
   private welcome(now: number, connection: Connection, hello: FrameOf<'hello'>): boolean {
     const { name, instanceId, version = VERSION } = this.options
-    // Refuse a `hello` that is meant for another member or comes from ourselves, or if we are
-    // leaving.
+    // Refuse the `hello` if it is addressed to another member, if it comes from ourselves, or if we
+    // are leaving.
     if (hello.to !== name || hello.from === name || this.isLeaving) return false
     const peer = this.peer(hello.from)
     peer.notedAt = now
@@ -326,8 +334,9 @@ export class Connector {
   }
 
   private open(now: number, connection: Connection, peer: Peer): void {
-    // The peer's process has already sent `bye`. If a replacement connection was still in its
-    // handshake at that time, opening it would make the peer deliver its whole message log again.
+    // Do not open a link to a process that has already sent `bye`, as can happen if this connection
+    // was in its handshake at that time. The `bye` made us forget which of the peer's messages we
+    // have, so the peer would send its whole message log again.
     if (connection.instanceId === peer.departedInstanceId) {
       this.close(now, connection)
       return
@@ -338,15 +347,15 @@ export class Connector {
     this.endAttempt(now, peer)
     if (ours !== connection) ours?.pipe.close()
     const former = peer.link
-    // Prevent the callbacks for the old link's end from starting another dial.
+    // Closing the old link runs callbacks, which must not start another dial.
     peer.retryAt = Number.POSITIVE_INFINITY
     if (former !== undefined) this.end(now, former)
     peer.answered()
     peer.retryAt = now
     peer.link = new Link(connection, peer, now, this.options.limits)
     if (former?.instanceId === connection.instanceId) {
-      // Keep the old round-trip time, since the handshake of a replacement link includes a
-      // deliberate wait.
+      // Keep the old round-trip time. The new measurement is too high, because a replacement
+      // connection first waits for the old link to answer.
       peer.link.roundTripMs = former.roundTripMs
       this.countStall(now, peer)
     }

@@ -31,8 +31,8 @@ export interface Announcement {
   /** The subscription's id. A later subscription to the same topic has a different id. */
   readonly id: number
   /**
-   * The number of the last message received from the publisher's current process, or undefined if
-   * none was received.
+   * The sequence number of the last message that the subscriber has on this topic from the
+   * publisher's current process, or undefined if it has none.
    */
   readonly have: number | undefined
   /** The age of the subscription. */
@@ -53,10 +53,11 @@ interface Bodies {
   position: {
     topicId: number
     subscriptionId: number
-    /** The topic's messages continue after this sequence number. */
+    /** The sequence number after which the subscription's messages continue. */
     number: number
     /**
-     * The age of the message with this sequence number, or undefined if there is no such message.
+     * The age of the message whose sequence number is `number`, or undefined if there is no such
+     * message.
      */
     ageMs: number | undefined
   }
@@ -67,7 +68,10 @@ interface Bodies {
   run: Run
   request: Request
   response: ReceivedResponse
-  /** From version 3 on, a frame carries many items. These three frames have their own encoders. */
+  /**
+   * From version 3 on, one frame carries many message batches (`runs`), requests or responses.
+   * `encodeFrame` does not handle these three types, which have their own encoders.
+   */
   runs: { runs: readonly Run[] }
   requests: { requests: readonly Request[] }
   responses: { responses: readonly ReceivedResponse[] }
@@ -114,7 +118,10 @@ export type FrameOf<Type extends keyof Bodies> = {
 export type Frame = FrameOf<keyof Bodies>
 export type OutgoingFrame = FrameOf<Exclude<keyof Bodies, 'runs' | 'requests' | 'responses'>>
 
-/** An unknown frame of this type or above is skipped. One with a lower type closes the link. */
+/**
+ * A frame of an unknown type is skipped if its type is at least this value. Otherwise it closes the
+ * link.
+ */
 export const FIRST_OPTIONAL_TYPE = 128
 
 const writer = new ByteWriter(8_192)

@@ -48,7 +48,10 @@ class Lane {
     return large
   }
 
-  /** Handles an acknowledgement. Returns false if it covers more bytes than we have sent. */
+  /**
+   * Handles the peer's acknowledgement of `bytes` bytes. Returns false if fewer bytes were
+   * unacknowledged.
+   */
   taken(bytes: number): boolean {
     if (bytes > this.unacknowledged) return false
     this.unacknowledged -= bytes
@@ -128,7 +131,10 @@ export class Lanes {
     for (const lane of this.others) lane.cancel(large)
   }
 
-  /** Handles an acknowledgement. Returns false if the lane is invalid or it covers unsent bytes. */
+  /**
+   * Handles the peer's acknowledgement of `bytes` bytes. Returns false if the lane does not exist,
+   * or has fewer unacknowledged bytes than that.
+   */
   taken(lane: number, bytes: number): boolean {
     return [this.topics, ...this.others].at(lane)?.taken(bytes) === true
   }

@@ -8,8 +8,8 @@ export const linkLimits = {
   logBytes: 16 * 1024 * 1024,
   logMs: 30_000,
   /**
-   * The maximum heap size of the log's index. With very small messages, this limit is reached
-   * first.
+   * The maximum heap size of the index of a publisher's message log. With very small messages, this
+   * limit is reached before `logBytes`.
    */
   logHeapBytes: 32 * 1024 * 1024,
   /**
@@ -30,8 +30,8 @@ export const linkLimits = {
   /** The maximum size of a message's or request's headers. More is refused with ERR_TOO_LARGE. */
   headersBytes: 8 * 1024,
   /**
-   * The size of a part. A frame of more than twice this size is sent in parts, between other
-   * frames.
+   * A frame of more than twice this size is split into parts of this size, so that other frames can
+   * be sent between the parts.
    */
   partBytes: 64 * 1024,
   /**
@@ -53,7 +53,7 @@ export const linkLimits = {
    * requests and all responses may exceed it a little, as long as they fit into a frame.
    */
   requestBytes: 16 * 1024 * 1024,
-  /** The maximum size of the name of a topic or handler. */
+  /** The maximum size of a topic's name, a handler's name or a request's key. */
   nameBytes: 255,
   /** How many topics a publisher tracks before it forgets idle ones. A small heap lowers this. */
   topics: 65_536,
@@ -71,12 +71,15 @@ export const linkLimits = {
   links: 1_024,
   /** How long a departed peer is remembered, so that a false failure report loses no messages. */
   absentMs: 30_000,
-  /** How many instance ids of forgotten peers we keep, in case those processes come back. */
+  /**
+   * How many process ids of forgotten publishers we keep, so that we recognize those processes if
+   * they come back.
+   */
   forgottenPeers: 1_024,
   /**
-   * We may drop some of a peer's subscriptions for lack of memory. If we then publish on a new
-   * topic, we reopen the peer's link after this delay, so that the peer announces its subscriptions
-   * again.
+   * When memory is short, we drop a peer's subscriptions to topics on which we have never
+   * published. If we later publish on a new topic, the peer may have subscribed to it. So after
+   * this delay we reopen the link, which makes the peer announce its subscriptions again.
    */
   announceAgainMs: 10_000,
   /**
@@ -118,9 +121,9 @@ export const linkLimits = {
    */
   greetingMs: 5_000,
   /**
-   * How long an incoming connection may take for TLS after its first bytes (the preamble), and
-   * again for the link's own handshake. It is generous because a busy dialling process needs one
-   * slow event loop turn for each reply.
+   * The timeout for the TLS handshake of an incoming connection, and again for the link's own
+   * handshake. It is long because the dialling process may be busy, and then needs one slow event
+   * loop turn for each of our replies.
    */
   slowGreetingMs: 60_000,
   /** The timeout for the preamble, the first bytes of a connection, which prove the gossip key. */
@@ -138,7 +141,8 @@ export const linkLimits = {
    */
   handshakes: 64,
   /**
-   * The first delay before redialling a lost link. It doubles each time, up to `longestRetryMs`.
+   * The first delay before redialling a lost link. It doubles each time, up to `longestRetryMs`,
+   * and jitter is added.
    */
   retryMs: 100,
   longestRetryMs: 5_000,
@@ -148,8 +152,8 @@ export const linkLimits = {
    */
   lostMs: 1_000,
   /**
-   * Requests to a failed peer end after this delay, so that responses which have already arrived
-   * are read first.
+   * After a peer has failed, we wait this long before failing our pending requests to it, so that
+   * responses which have already arrived are read first.
    */
   lastResponsesMs: 100,
   /** A one-way message waits this long for a link, and is then dropped. */
@@ -165,9 +169,15 @@ export const linkLimits = {
    * responses unread, its link is closed.
    */
   inFlightBytes: 64 * 1024 * 1024,
-  /** A slow peer may delay the result of a publish by this long. */
+  /**
+   * A publish completes once its messages are written to every peer's connection. It waits at most
+   * this long for a slow or unreachable peer.
+   */
   holdUpMs: 1_000,
-  /** How long a slow peer must keep up before it may delay the result of a publish again. */
+  /**
+   * Once a peer has delayed a publish by `holdUpMs`, later publishes do not wait for it until it
+   * has kept up for this long.
+   */
   keptUpMs: 60_000,
 } as const
 

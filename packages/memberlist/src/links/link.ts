@@ -33,7 +33,7 @@ export class Peer {
   awaitedSince: number | undefined
   /** Whether the peer has left a dial or a probe unanswered for `overdueMs`. */
   isOverdue = false
-  /** Whether the last link was closed from the peer's side. */
+  /** Whether the last link was closed from the peer's side, and the peer has not answered since. */
   hasHungUp = false
   /** How many stalled links to the peer were replaced recently, and when the last one was. */
   stalls = { count: 0, at: 0 }
@@ -128,14 +128,18 @@ export class Link {
    */
   roundTripMs: number
   readonly openedAt: number
-  /** The offset of the next entry in our log to send to this peer. */
+  /** The offset, in our log of published messages, of the next entry to send to this peer. */
   cursor = Number.POSITIVE_INFINITY
   /**
-   * The `serial` of the latest batch of messages that we have sent to this peer, not counting
-   * independent topics. Serials order the batches across topics.
+   * The `serial` of the latest batch of messages that we have sent to this peer. Serials order the
+   * batches across topics. Topics that need no such order (`isIndependent`) do not update this
+   * field.
    */
   lastSerial = 0
-  /** When we close the link, so that the peer reannounces the subscriptions we had no room for. */
+  /**
+   * The time at which we close this link on purpose. On the next link, the peer announces all its
+   * subscriptions again, including those that we dropped for lack of memory.
+   */
   reopensAt = Number.POSITIVE_INFINITY
   lastReceivedAt: number
   lastSentAt: number
@@ -202,8 +206,8 @@ export class Link {
   }
 
   /**
-   * Sends a topic frame, which is either a `position` or a batch of messages. These frames must not
-   * overtake each other.
+   * Sends a batch of published messages, or a `position` frame, which says where a subscription's
+   * messages continue. These frames must not overtake each other.
    */
   sendInOrder(now: number, frame: Uint8Array): void {
     this.lastSentAt = now
@@ -231,8 +235,9 @@ export class Link {
   receivedSubscriptions(now: number, hasMore: boolean): void {
     this.hasSubscribed ||= !hasMore
     this.isAnnouncing = hasMore
-    // The peer's first `subscriptions` frame gives another round-trip sample, since it answers
-    // ours. If that frame opened the link, the sample is zero and has no effect.
+    // On the dialling side, the peer's first `subscriptions` frame is a reply to ours, so it gives
+    // another round-trip sample. On the accepting side, that frame has just opened the link, so the
+    // sample is zero and has no effect.
     if (!this.isTimed) this.roundTripMs = Math.max(this.roundTripMs, now - this.openedAt)
     this.isTimed = true
   }
@@ -250,8 +255,9 @@ export class Link {
   }
 
   /**
-   * Whether the link keeps messages in order across topics. A peer before version 5 expects to get
-   * an older message out of order, instead of a notice that it missed the message.
+   * Whether the link keeps messages in order across topics. A new subscription then skips messages
+   * that are older than one the peer has already received on another topic. A peer before version 5
+   * expects to get those messages, even out of order.
    */
   get keepsOrder(): boolean {
     return this.version >= 5
@@ -279,7 +285,7 @@ export class Link {
 
   /**
    * Inserts liveness probes into our outgoing data if the peer uses version 1. Such a peer sends no
-   * pings to show that it is still reading.
+   * pings while it reads, so only its replies to these probes show that it is alive.
    */
   private count(now: number, frame: Uint8Array): void {
     if (this.version >= 2) return
@@ -288,8 +294,8 @@ export class Link {
   }
 
   /**
-   * Whether nothing has arrived for too long. If gossip also reports the peer as failed or left,
-   * one missed ping is enough.
+   * Whether nothing has arrived on the link for too long. If gossip also reports the peer as failed
+   * or left, one missed ping is enough.
    */
   isSilent(now: number): boolean {
     const { silenceMs, pingAfterMs } = this.limits

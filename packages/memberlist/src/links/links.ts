@@ -28,8 +28,8 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
    */
   unreachable(peer: string): void
   /**
-   * Reports, once, that there are more peers than `limits.links`. Each new link then closes the
-   * least recently used one.
+   * Reports, once, that the number of open links has exceeded `limits.links`. Each further link
+   * closes the least recently used one.
    */
   crowded(): void
   /** Reports that links to the peer keep stalling, although new ones open. */
@@ -40,7 +40,9 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
    * Reports that a process which announced its exit has ended: its kernel closed the connection.
    */
   exited?(peer: string, instanceId: string): void
-  /** Reports that the link to a peer has closed. A new link may replace it within the same call. */
+  /**
+   * Reports that the link to a peer has closed. A replacement link may open immediately afterwards.
+   */
   unlinked?(peer: string): void
   /** Requests a call of `tick` after this delay, which replaces any earlier request. */
   wakeAfter(delayMs: number): void
@@ -68,7 +70,7 @@ export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
  * and publishing process, the links guarantee:
  *
  * - Order: messages arrive in the order in which they were published. That also holds across
- *   topics, except for independent topics and for peers before version 5.
+ *   topics, except for topics marked `isIndependent` and for peers before version 5.
  * - Cover: a message published after the subscription either arrives or is followed by a gap,
  *   unless the publisher died before it ever reached the subscriber.
  * - Time: a gap is reported by the first check of all peers that comes 15 s or more after the last
@@ -129,7 +131,8 @@ export class Links {
     // Flush first, so that messages do not overtake earlier requests and responses.
     this.requests.flush(now)
     this.topics.publish(now, publications)
-    // The periodic check trims the log. It is already running if we have any peers.
+    // Old messages are removed from the log by the periodic check. Without peers, that check may
+    // not be scheduled yet.
     if (this.connector.peers.size === 0) this.alarm.watchAfter(now, WATCH_MS)
   }
 
@@ -157,7 +160,7 @@ export class Links {
     this.connector.isLeaving = true
     for (const peer of this.connector.peers.values()) {
       if (peer.link !== undefined) this.topics.pump(now, peer.link)
-      // No link will open any more, so end the requests that are waiting for one.
+      // No link will open any more, so fail the requests that are waiting for one.
       else this.requests.lost(peer)
     }
   }
@@ -214,8 +217,9 @@ export class Links {
   // The following methods receive the events of connections.
 
   /**
-   * Resumes sending when the socket has room again. Published messages get their share of the
-   * socket, even if many requests are already queued in it.
+   * Resumes sending published messages after the socket has drained. Bytes that are still queued in
+   * the socket do not count against the limit here, so that many requests cannot starve the
+   * messages.
    */
   drained(now: number, connection: Connection): void {
     const link = openLink(connection)
@@ -343,8 +347,8 @@ export class Links {
   private opened(now: number, link: Link): void {
     this.topics.opened(now, link)
     this.requests.opened(now, link)
-    // Report the peer's restart last, because the application's listener for missed messages may
-    // send on this link.
+    // If the peer has restarted, notify the application that it may have missed messages. This
+    // comes last, because the application's listener may send on this link.
     const { peer, instanceId } = link
     if (peer.publisher !== undefined && peer.publisher.instanceId !== instanceId) {
       this.topics.subscriber.lost(now, peer, 'restarted')

@@ -2,8 +2,8 @@ import type { LinkLimits } from './limits.ts'
 import type { Link, Peer } from './link.ts'
 
 /**
- * The probe interval of an idle link grows by this much for each peer, so that a member of a large
- * cluster sends about 50 probes a second in total.
+ * An idle link is probed at most once per this time multiplied by the number of peers. A member of
+ * a large cluster therefore sends about 50 such probes a second in total.
  */
 const IDLE_MS_PER_PEER = 20
 
@@ -38,7 +38,8 @@ export class LinkLiveness {
   }
 
   /**
-   * Whether the peer has a link, however slow, or is a live member with at most one failed dial.
+   * Whether a message to the peer may still get through: either a link is open, however slow, or
+   * the peer is a live member and connecting to it has failed at most once.
    */
   mayDeliver(name: string): boolean {
     const peer = this.peers.get(name)
@@ -58,7 +59,8 @@ export class LinkLiveness {
   }
 
   /**
-   * Probes or reports the peer if necessary. Returns the delay in ms until it needs the next check.
+   * Probes the peer if its link is quiet, and warns if the peer stays unreachable. Returns the
+   * delay in ms until the peer needs the next check.
    */
   watch(now: number, peer: Peer): number {
     const { link } = peer
@@ -71,7 +73,8 @@ export class LinkLiveness {
       }
       return Number.POSITIVE_INFINITY
     }
-    // This check is late, so our own thread was blocked. That time does not count against the peer.
+    // If the peer should have been marked overdue long ago, this check ran late because our own
+    // thread was blocked. Restart the wait, so that the peer is not blamed for that time.
     if (!peer.isOverdue && now - (peer.awaitedSince ?? now) > 2 * this.limits.overdueMs) {
       peer.awaitedSince = now
     }
@@ -89,11 +92,12 @@ export class LinkLiveness {
   }
 
   /**
-   * Warns once about a peer that has been unreachable for long. Returns the ms until that is due.
+   * Warns once about a peer that has been unreachable for a long time. Returns the ms left until
+   * the warning, or Infinity once it was given.
    */
   private report(peer: Peer, troubledMs: number): number {
-    // Wait longer if the peer hung up. It has probably crashed, and gossip needs time to report
-    // that.
+    // Wait longer if the peer closed the link. It has probably crashed, and gossip needs time to
+    // report the crash.
     const leftMs = (peer.hasHungUp ? this.limits.silenceMs : this.limits.reportMs) - troubledMs
     if (leftMs > 0) return leftMs
     if (!peer.isReported) this.unreachable(peer.name)

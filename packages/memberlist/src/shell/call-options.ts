@@ -1,4 +1,4 @@
-/** The options of a call that can only be cancelled. */
+/** The options of a call whose only option is an abort signal. */
 export interface AbortOptions {
   /** Cancels the call when it fires. Default: none. */
   readonly signal?: AbortSignal | undefined

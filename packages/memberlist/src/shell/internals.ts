@@ -17,8 +17,8 @@ import type { MemberlistNode } from './node.ts'
  */
 export interface MemberlistInternals {
   /**
-   * Sends the application's messages. The code that opens this member's links registers the links
-   * with this object.
+   * Sends the application's messages. Code that opens links for this member attaches them to this
+   * object, so that reliable messages can use them.
    */
   readonly messages: Messages
   /** The sink for warnings about bad arguments. */
@@ -70,7 +70,10 @@ export interface MemberlistInternals {
   dismiss(name: string): void
   /** Looks for proof that a join has failed because of the key or the label. Never rejects. */
   findMismatch(outcome: JoinOutcome): Promise<Mismatch | undefined>
-  /** Follows changes of this machine's IP address, for as long as all members are on this machine. */
+  /**
+   * Makes the advertised address follow changes of this machine's IP address, for as long as all
+   * members are on this machine.
+   */
   roam(): void
   /** Whether a member answers a ping over TCP, even if it has left. Never rejects. */
   answersByStream(name: string, timeoutMs: number): Promise<boolean>

@@ -53,10 +53,10 @@ export class Leaving {
     node.checkOpen()
     let spentMs = tasks.size > 0 ? await runTasks(node, tasks, timeoutMs * TASKS_SHARE) : 0
     this.hasLeft = true
-    // A peer that we are joining may know us before we know it, and would miss our leave message.
-    // So wait for the join, but only for a probe timeout, within which a live peer answers. If we
-    // already know other members, they spread the message, and a dead address in DNS need not delay
-    // us.
+    // A peer that we are still joining may already list us although we do not list it, so it would
+    // miss our leave message. Wait for that join, but at most a probe timeout, within which a live
+    // peer answers. Do not wait if we already know other members: they will spread the message, and
+    // the join may be stuck on a dead address.
     const { probeTimeoutMs } = node.prepared.settings
     const graceMs = Math.min(timeoutMs, probeTimeoutMs, JOIN_GRACE_MS)
     if (joiner.isUnderWay && !node.engine.hasCompany) await joiner.finish(graceMs)

@@ -445,9 +445,10 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Registers a task that `leave` runs before it tells the others, while every call still works.
-   * Tasks run in parallel, and `leave` waits for them for three fifths of its timeout at most. Each
-   * gets that time as its argument. A task that fails causes the warning `callback-failed`.
+   * Registers a task that `leave` runs before it notifies the other members, while every call still
+   * works. Tasks run in parallel, and `leave` waits for them for at most three fifths of its
+   * timeout. Each task gets that time as its argument. A task that fails causes the warning
+   * `callback-failed`.
    * @example
    * ```ts
    * list.beforeLeave(() => list.sendReliable('web-2', 'take over'))

@@ -40,7 +40,10 @@ export interface NodeOptions {
   readonly prepared: Prepared
   readonly transport: Transport
   readonly advertise: Endpoint
-  /** Whether the member may advertise another address of this machine instead. */
+  /**
+   * Whether the advertised address was chosen automatically, so that the member may switch to
+   * another address of this machine.
+   */
   readonly isAddressAutomatic: boolean
   readonly isAddressGiven: boolean
   readonly meta: Uint8Array
@@ -330,8 +333,8 @@ export class MemberlistNode implements Effects, Parts {
   }
 
   private udpBlocked({ name, host, port }: NodeRecord, advice: string): void {
-    // The cause may be our own address: acks go to the advertised one, which this machine may have
-    // lost.
+    // UDP may only seem blocked because our own advertised address is wrong, since acks are sent to
+    // it. Do not warn if we could switch to a better address, or have already warned about ours.
     if (this.ownAddress.refresh() || this.ownAddress.problem !== undefined) return
     const text = `${name.text} (${endpointText(host, port)}) answers over TCP but not over UDP. ${advice}`
     this.warnings.warn('udp-blocked', text, host, port)
@@ -381,7 +384,8 @@ export class MemberlistNode implements Effects, Parts {
   }
 
   /**
-   * Whether the member answers a UDP ping. A crashed member needs no warning, as `fail` reports it.
+   * Whether the member answers a UDP ping. If it does not, a failed push/pull needs no warning,
+   * because the member has probably crashed and the `fail` event will report that.
    */
   private async answers(record: NodeRecord): Promise<boolean> {
     if (this.isClosed) return false

@@ -3,7 +3,7 @@ import { judgeLateness, type Timer } from '../core/index.ts'
 
 export interface TimersOptions {
   readonly clock: Clock
-  /** A timer that is later than this shows that the process was paused or blocked. */
+  /** If a timer fires later than this, we conclude that the process was paused or blocked. */
   readonly latenessThresholdMs: number
   readonly drain: () => Promise<void>
   readonly fire: (timer: Timer) => void
@@ -21,9 +21,9 @@ interface Pending {
  *
  * A Go process answers probes even while one of its goroutines is busy. A Node process that was
  * blocked runs its expired timers first, and only then reads the acks that wait in its sockets. So
- * a late timer is held back until the sockets have been read, as are all timers that become due
- * meanwhile. If the timer is later than the threshold, the engine is told that this process
- * stalled.
+ * a late timer is held back until the sockets have been read, as are all timers that expire
+ * meanwhile. If the timer is later than `latenessThresholdMs`, the engine is notified that this
+ * process stalled.
  *
  * The number of timers is bounded: the engine has a few for itself, and some for each suspicion and
  * each pending ping.
@@ -57,7 +57,10 @@ export class Timers {
     pending.cancel = this.options.clock.after(delayMs, () => this.passed(pending), true)
   }
 
-  /** Node's timers may fire a little early, and cannot wait for longer than `LONGEST_TIMEOUT_MS`. */
+  /**
+   * Handles a Node timer that has fired. If the deadline has not been reached, it waits again:
+   * Node's timers may fire a little early, and cannot wait longer than `LONGEST_TIMEOUT_MS`.
+   */
   private readonly passed = (pending: Pending): void => {
     const latenessMs = this.options.clock.now() - pending.dueAt
     if (latenessMs <= -1) {

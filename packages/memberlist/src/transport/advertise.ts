@@ -61,9 +61,9 @@ export function localHosts(): (host: string) => boolean {
 const MAX_ROUTES = 16
 
 /**
- * Returns the local address that the peers can reach. If the list of peers contains an address of
- * this machine, but not `current`, that address is the result. Otherwise it is the source address
- * of the route to the other peers. Returns undefined if neither is found.
+ * Returns the local address that the peers can reach. If `peers` contains an address of this
+ * machine but not `current`, that address is the result. Otherwise the result is the source address
+ * of a route to one of the other peers, or undefined if none is found.
  *
  * @param current the address advertised so far, which is kept unless another is better
  */

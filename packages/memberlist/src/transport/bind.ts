@@ -33,7 +33,10 @@ export async function bindSamePort<First extends Bound, Second extends Bound>(
   }
 }
 
-/** Whether another port may work. Windows answers EACCES for ports that Hyper-V has reserved. */
+/**
+ * Whether a bind failed because of its port, so that another port may work. Windows reports EACCES
+ * for ports that Hyper-V has reserved.
+ */
 export function isPortUnavailable(error: unknown): boolean {
   if (!(error instanceof MemberlistError)) return false
   return error.code === 'ERR_ADDRESS_IN_USE' || error.data['reason'] === 'EACCES'
@@ -62,11 +65,11 @@ export function checkBindAddress(host: string, port: number): Endpoint {
   return { host: canonical, port }
 }
 
-/** How many connections wait in the kernel while we are busy. The system may allow fewer. */
+/** How many connections the kernel may queue until we accept them. The system may allow fewer. */
 const LISTEN_BACKLOG = 4_096
 
 /**
- * Listens on TCP; port 0 takes any free one. Resolves with the port.
+ * Listens on TCP, and resolves with the bound port. Port 0 means any free port.
  * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_ADDRESS
  */
 export function listen(

@@ -14,7 +14,7 @@ export interface DatagramSocket {
   on(event: 'error', listener: ErrorListener): unknown
 }
 
-/** The error codes of ICMP replies to a packet for a crashed process or machine. */
+/** The error codes that ICMP reports after a packet was sent to a crashed process or machine. */
 const icmpErrors = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'EHOSTDOWN'])
 
 /**

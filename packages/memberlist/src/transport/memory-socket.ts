@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream'
 /** The maximum size of a delivered chunk, which imitates reads from the kernel. */
 const PIECE_BYTES = 64 * 1024
 
-/** The services of the network that both ends of an in-memory connection use. */
+/** The functions of the in-memory network that both ends of a connection use. */
 export interface Connection {
   /** Runs a task after everything that was scheduled before. */
   later(task: () => void): void

@@ -11,7 +11,7 @@ export class Networks {
   private readonly ipv4 = new BlockList()
   private readonly ipv6 = new BlockList()
 
-  /** @throws MemberlistError ERR_CONFIG for the first text that is not a network */
+  /** @throws MemberlistError ERR_CONFIG for the first string that is not a valid network */
   constructor(networks: readonly string[]) {
     for (const network of networks) this.add(network)
   }

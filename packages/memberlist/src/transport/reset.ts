@@ -9,7 +9,7 @@ export function reset(socket: Duplex & Partial<Pick<Socket, 'resetAndDestroy'>>)
   try {
     socket.resetAndDestroy?.()
   } catch {
-    // Only a plain TCP socket can be reset.
+    // Only a plain TCP socket can be reset. Any other socket is just destroyed.
   }
   socket.destroy()
 }

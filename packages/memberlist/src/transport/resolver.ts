@@ -29,11 +29,11 @@ export interface SystemResolverOptions {
   readonly search?: readonly string[]
   /** The timeout of one query to a name server, in milliseconds. Default 2,000. */
   readonly timeoutMs?: number
-  /** How often each name server is tried. Default 2. */
+  /** How many times each name server is tried. Default 2. */
   readonly tries?: number
   /** How long to wait for the name servers before also asking the system, in ms. Default 500. */
   readonly patienceMs?: number
-  /** Asks the system for a name. Default: `dns.lookup` with all addresses. */
+  /** Resolves a name through the operating system. Default: `dns.lookup` with all addresses. */
   readonly lookup?: (name: string) => Promise<readonly string[]>
 }
 
@@ -100,8 +100,7 @@ async function searchServices(
 }
 
 /**
- * Reads the system's search domains. As in resolv.conf(5), the last `search` or `domain` line
- * counts.
+ * Reads the system's search domains. As in resolv.conf(5), the last `search` or `domain` line wins.
  */
 async function searchDomains(): Promise<string[]> {
   const text = await readFile('/etc/resolv.conf', 'utf8').catch(() => '')
@@ -133,7 +132,10 @@ async function askNameServers(
   return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
 }
 
-/** Each query has its own channel, so that cancelling one does not affect the others. */
+/**
+ * Runs `ask` with a DNS client of its own, so that cancelling its queries does not affect other
+ * lookups.
+ */
 async function withNameServers<Answer>(
   { servers, timeoutMs = 2_000, tries = 2 }: SystemResolverOptions,
   signal: AbortSignal | undefined,

@@ -92,7 +92,10 @@ export class SocketStream implements StreamConnection {
     this.fail(this.abandoned())
   }
 
-  /** Breaks the stream. All pending and later operations fail with this error. */
+  /**
+   * Breaks the stream. Pending and later reads and writes fail with this error, although a read
+   * first returns the bytes that have already arrived.
+   */
   fail(error: MemberlistError): void {
     if (this.failure !== undefined) return
     this.failure = error
@@ -124,8 +127,8 @@ export class SocketStream implements StreamConnection {
   }
 
   /**
-   * Throws the stream's failure, unless all bytes were flushed. A stream can finish and close,
-   * which counts as a failure, before its last writer wakes up.
+   * Throws the stream's failure, unless all bytes were flushed. The stream can fail after the last
+   * flush but before the writer resumes, and the write has then succeeded.
    */
   private checkSent(): void {
     if (this.failure !== undefined && !this.socket.writableFinished) throw this.failure

@@ -18,7 +18,7 @@ import { MAX_UDP_PACKET_BYTES, openPacketSocket, type PacketSocket } from './udp
 export interface UdpTcpOptions {
   /** An IP address of this machine, `0.0.0.0`, or `::` for IPv6 and IPv4. */
   readonly host: string
-  /** The port to bind. With 0, the transport takes any port that is free for both UDP and TCP. */
+  /** The port to bind. With 0, the transport picks a port that is free for both UDP and TCP. */
   readonly port: number
   /**
    * How many streams peers may have open. Further ones are closed at once. Default 5,120.

@@ -72,8 +72,8 @@ export class PacketSocket {
   private readonly isDual: boolean
   private readonly isIPv6: boolean | undefined
   /**
-   * The hosts that had no route at the last send. Errors arrive late, so the next `send` reports
-   * them.
+   * The hosts that had no route at the last send. The socket reports that error only after `send`
+   * has returned, so the next `send` to the host returns false instead.
    */
   private readonly unreachable = new Set<string>()
   private handler: Pick<TransportHandler, 'packet'> | undefined
@@ -129,8 +129,9 @@ export class PacketSocket {
   }
 
   /**
-   * Sends a packet while any host is marked as unreachable. Returns false if this packet's host is
-   * marked. A successful send removes the mark.
+   * The slow path of `send`, used while at least one host is marked as unreachable. It sends the
+   * packet in any case, but returns false if the packet's host is marked. A successful send removes
+   * the mark.
    */
   private sendWatched(bytes: Uint8Array, address: string, host: string, port: number): boolean {
     if (!this.unreachable.has(host)) {
@@ -204,7 +205,7 @@ export class PacketSocket {
 }
 
 /**
- * Binds a UDP socket; port 0 takes any free one.
+ * Binds a UDP socket. Port 0 means any free port.
  * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_ADDRESS
  */
 export function openPacketSocket(
@@ -251,6 +252,7 @@ function growSendBuffer(socket: Socket): void {
   try {
     socket.setSendBufferSize(Math.max(socket.getSendBufferSize(), SEND_BUFFER_BYTES))
   } catch {
-    // Gossip fits into the default buffer. A larger packet is counted as a failure when it is sent.
+    // Keep the default buffer, which is large enough for gossip. A packet that exceeds it is
+    // counted as a send failure.
   }
 }

@@ -27,8 +27,8 @@ export class Batch<Item extends Numbered<OutgoingContent>> {
     if (this.bytes + bytes > this.limitBytes) this.flush(now)
     this.items.push(item)
     this.bytes += bytes
-    // Only JSON text can wait. Bytes are written now, since the caller may change them after the
-    // call.
+    // Only JSON text may stay in the batch. A binary payload is written now, since the caller may
+    // reuse its buffer after the call.
     if (typeof data === 'string' && this.bytes <= this.limitBytes) return true
     this.flush(now)
     return false

@@ -19,7 +19,8 @@ import {
 //    response    id | outcome u8 | flags u8 | content
 //    content     form u8 | bytes, if flag 1. Otherwise the payload is the next value of the array.
 //
-// A request without flag 2 has the same handler as the previous request.
+// "If 2" means that the field is present only if that bit is set in `flags`. A request without flag
+// 2 has the same handler as the previous request.
 
 export const REQUESTS_TYPE = 17
 export const RESPONSES_TYPE = 18
@@ -107,7 +108,10 @@ export function decodeResponses(frame: Uint8Array): ReceivedResponse[] | undefin
   return readValues(frame, reader, responses) ? responses : undefined
 }
 
-/** Reads a response's outcome. Any unknown one counts as `overload`: the handler did not run. */
+/**
+ * Reads a response's outcome. An unknown value is treated as `overload`, which means that the
+ * handler did not run.
+ */
 export function readOutcome(reader: ByteReader): Response['outcome'] {
   return responseOutcomes.at(reader.byte()) ?? 'overload'
 }

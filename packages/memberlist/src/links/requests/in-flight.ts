@@ -36,7 +36,7 @@ export class InFlight<Item extends Entry> {
     return this.slots[item.id % this.slots.length] === item
   }
 
-  /** Removes and returns a request. Returns undefined if it has already ended. */
+  /** Removes and returns a request. Returns undefined if no request with this id is in flight. */
   remove(id: number): Item | undefined {
     const index = id % this.slots.length
     const item = this.slots[index]

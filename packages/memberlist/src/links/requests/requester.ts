@@ -12,7 +12,7 @@ interface PendingRequest {
   readonly id: number
   readonly body: OutgoingRequest
   readonly deadline: number
-  /** Whether this is a one-way message, which ends as soon as it is written. */
+  /** Whether this is a one-way message, which is complete as soon as it is written. */
   readonly isOneWay: boolean
   /** The link to which the request was written, or undefined if it was not written yet. */
   link: Link | undefined
@@ -21,12 +21,15 @@ interface PendingRequest {
 }
 
 /**
- * Our requests to one peer. Each request ends exactly once. A request that was completely written
- * is never resent, since its handler may have run, so it ends as `lost` if its link breaks. A
- * request that was not written yet, or only in part, goes out on the next link.
+ * Tracks our requests to one peer. Each request is settled at most once. A request that was
+ * completely written is never resent, since its handler may have run, so its outcome is `lost` if
+ * its link breaks. A request that was not written yet, or only in part, goes out on the next link.
  */
 export class Requester {
-  /** When all pending requests end because the peer has failed. Infinity while it has not. */
+  /**
+   * The time at which we give up on all pending requests because the peer has failed. Infinity if
+   * no such time is set.
+   */
   endsAt = Number.POSITIVE_INFINITY
   private readonly inFlight = new InFlight<PendingRequest>()
   private readonly batch: Batch<PendingRequest>
@@ -74,7 +77,10 @@ export class Requester {
     pending.body.settle(form === PARSED ? response : { outcome, form, data: Buffer.from(data) })
   }
 
-  /** Ends the requests that have timed out. Returns the time of the next deadline. */
+  /**
+   * Fails the requests that have timed out, or all requests once `endsAt` has passed. Returns the
+   * time of the next deadline.
+   */
   tick(now: number): number {
     const isGone = this.endsAt <= now
     if (isGone) this.endsAt = Number.POSITIVE_INFINITY
@@ -95,8 +101,8 @@ export class Requester {
   }
 
   opened(now: number): void {
-    // Empty the batch, or a request that a callback added since the link opened would be sent
-    // twice.
+    // A callback may have added a request to the batch since the link opened. Empty the batch, or
+    // the loop below would add that request a second time.
     this.batch.take()
     for (const pending of this.inFlight.select(({ link }) => link === undefined)) {
       this.enqueue(now, pending)
@@ -111,7 +117,9 @@ export class Requester {
     }
   }
 
-  /** Ends the remaining requests as `unsent`, because the peer is gone and has no link. */
+  /**
+   * Fails the remaining requests as `unsent`, because the peer has no link and will not get one.
+   */
   lost(): void {
     for (const pending of this.inFlight.select()) this.end(pending, { outcome: 'unsent' })
   }

@@ -26,7 +26,10 @@ export type CancelRequest = (now: number) => boolean
 
 type RequestFrame = FrameOf<'request' | 'requests' | 'response' | 'responses' | 'cancel' | 'direct'>
 
-/** Connects the sending and the receiving side of requests to the links of a member. */
+/**
+ * Routes outgoing and incoming requests over a member's links, with one `Requester` per peer and
+ * one `Responder` per link.
+ */
 export class LinkRequests {
   private readonly requesters = new Map<Peer, Requester>()
   private readonly responders = new Map<Link, Responder>()
@@ -149,13 +152,13 @@ export class LinkRequests {
     return this.requesters.get(peer)?.needsLink === true
   }
 
-  /** Sets the time at which all requests in flight to the peer end, even if its link stays open. */
+  /** Sets the time at which all pending requests to the peer fail, even if its link stays open. */
   endAt(peer: Peer, at: number): void {
     const requester = this.requesters.get(peer)
     if (requester !== undefined) requester.endsAt = at
   }
 
-  /** Ends the requests that have timed out. */
+  /** Fails the requests that have timed out. */
   tick(now: number): void {
     let next = Number.POSITIVE_INFINITY
     for (const requester of this.requesters.values()) next = Math.min(next, requester.tick(now))
@@ -173,7 +176,7 @@ export class LinkRequests {
     this.responders.delete(link)
   }
 
-  /** Ends the requests to a peer that will get no further link. */
+  /** Fails the pending requests to a peer that will get no further link. */
   lost(peer: Peer): void {
     const requester = this.requesters.get(peer)
     this.requesters.delete(peer)

@@ -18,7 +18,9 @@ export const MOST_HEADROOM = 4
 
 export interface RequestHead {
   readonly handler: string
-  /** The key whose owner should handle the request, or undefined if the peer was chosen by name. */
+  /**
+   * The routing key by which the caller chose the peer, or undefined if it chose the peer by name.
+   */
   readonly key: string | undefined
   readonly timeoutMs: number
   /** Opaque text for the handler. Peers before version 3 get the request without it. */
@@ -57,7 +59,7 @@ export interface Response extends Content {
   readonly outcome: ResponseOutcome
 }
 
-/** How a request ended. */
+/** The result of a request: the peer's response, or the reason why there is none. */
 export type RequestResult =
   | Response
   /** The member left, failed or restarted, or the connection broke. The handler may have run. */

@@ -45,8 +45,8 @@ export interface LinkSockets {
 /** One connection. Each `write` passes one whole frame, including its four-byte length prefix. */
 export interface LinkPipe extends Pipe {
   /**
-   * The hex id of the key that opened the connection. A connection without this id is never closed
-   * because of a key change.
+   * The hex id of the gossip key with which the connection was opened. If it is undefined, removing
+   * a key never closes this connection.
    */
   readonly keyId?: string
   start(handler: PipeHandler): void
@@ -55,8 +55,8 @@ export interface LinkPipe extends Pipe {
    */
   finish?(): Tail | undefined
   /**
-   * Delivers the unsent bytes that `finish` returned at the exiting peer, if they belong to this
-   * connection. They have reached us on a separate connection.
+   * Appends the last bytes of an exiting peer, which it had to send on a separate connection (see
+   * `finish`). They are ignored if they belong to another connection.
    */
   append?(tail: Tail): void
   /** Sends the queued frames immediately. */
@@ -72,10 +72,13 @@ export interface PipeHandler {
   closed(): void
 }
 
-/** The last bytes written to a connection, which have to reach the peer by another route. */
+/**
+ * The last bytes that an exiting process could not send on a connection. They are sent on a new
+ * connection instead.
+ */
 export interface Tail {
   readonly connection: string
-  /** The position of these bytes in the connection's byte stream. */
+  /** The position of `bytes` in the original connection's byte stream. */
   readonly offset: number
   readonly bytes: Uint8Array
 }

@@ -55,7 +55,8 @@ export class FrameSplitter {
 
   private join(): Buffer {
     const chunks = this.chunks.splice(0)
-    // A length prefix alone is kept until its frame arrives, so it must not use the shared buffer.
+    // A joined length prefix is kept until the rest of its frame arrives. It must not be in the
+    // shared buffer, which another connection may overwrite meanwhile.
     if (this.needed === LENGTH_BYTES || this.needed > scratch.length) return Buffer.concat(chunks)
     let end = 0
     for (const chunk of chunks) end += chunk.copy(scratch, end)

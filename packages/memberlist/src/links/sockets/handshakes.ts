@@ -1,16 +1,20 @@
 /**
- * The two ways in which a link proves the gossip key in TLS. The preamble says which one is used.
+ * The two kinds of TLS handshake with which a link proves that both ends have the gossip key. The
+ * first bytes of a connection (the preamble) say which kind is used.
  */
 export const PRE_SHARED_KEY = 1
 export const CERTIFICATE = 2
 
-/** The range of handshakes that a member supports. It announces the range in its metadata. */
+/**
+ * The kinds of TLS handshake that a member supports, as a range of their numbers. The member
+ * announces the range in its metadata.
+ */
 export interface Handshakes {
   readonly lowest: number
   readonly highest: number
 }
 
-/** The handshakes that releases up to 0.3 support. */
+/** The kinds of TLS handshake that releases up to 0.3 support. */
 export const FIRST_HANDSHAKES: Handshakes = { lowest: PRE_SHARED_KEY, highest: PRE_SHARED_KEY }
 
 /** Bun and Deno have no TLS with pre-shared keys. */
@@ -21,7 +25,10 @@ export const OWN_HANDSHAKES: Handshakes = {
   highest: CERTIFICATE,
 }
 
-/** The lowest handshake that both sides support, or undefined if there is none. */
+/**
+ * The lowest-numbered kind of TLS handshake that both members support, or undefined if there is
+ * none.
+ */
 export function commonHandshake(ours: Handshakes, theirs: Handshakes): number | undefined {
   const lowest = Math.max(ours.lowest, theirs.lowest)
   return lowest <= Math.min(ours.highest, theirs.highest) ? lowest : undefined

@@ -64,8 +64,8 @@ export type LinkWarning =
   /** A member is in the cluster, but links to it cannot be opened, or keep stalling. */
   | 'links-blocked'
   /**
-   * There are more members than the link limit allows, or we have more subscriptions than a peer
-   * with an earlier release accepts.
+   * This member needs more links than the limit allows, or has more subscriptions than a peer with
+   * an earlier release accepts.
    */
   | 'links-crowded'
 
@@ -211,26 +211,26 @@ export class LinkNode {
   }
 
   /**
-   * Reports to a publisher whether our application is behind with its messages, so it can slow
-   * down.
+   * Notifies a publisher whether our application is behind in handling received messages, so that
+   * the publisher can slow down.
    */
   setBacklog(name: string, hasBacklog: boolean): void {
     this.links.topics.setBacklog(this.clock.now(), name, hasBacklog)
   }
 
-  /** Whether a link to this member is open, however slow or silent it is. */
+  /** Whether a link to the named member is open, however slow or silent it is. */
   hasLink(name: string): boolean {
     return this.links.liveness.hasLink(name)
   }
 
-  /** Whether this member has sent its initial subscriptions on the open link. */
+  /** Whether the named member has sent its initial subscriptions on the open link. */
   hasSubscribed(name: string): boolean {
     return this.links.liveness.hasSubscribed(name)
   }
 
   /**
-   * Whether this member should answer a request promptly. That requires that it neither refuses our
-   * connections nor has left a probe or dial unanswered for too long.
+   * Whether the named member is likely to answer a request promptly. It is not if our connections
+   * to it keep failing, or if it has left a probe or dial unanswered for too long.
    */
   canReach(name: string): boolean {
     return this.links.liveness.canReach(name)
@@ -253,8 +253,8 @@ export class LinkNode {
   }
 
   /**
-   * Whether our connections to this member have been failing for one second, or it has not answered
-   * for three.
+   * Whether our connections to the named member have been failing for one second, or it has left a
+   * probe or dial unanswered for three seconds.
    */
   isLost(name: string): boolean {
     return this.links.liveness.isLost(this.clock.now(), name)

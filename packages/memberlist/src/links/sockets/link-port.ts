@@ -14,7 +14,7 @@ import { encryptIncoming, encryptOutgoing } from './tls.ts'
 
 const BUSY_SHARE = 0.9
 
-/** Why connections were closed before they could become links. */
+/** Counts the incoming connections that were closed before they could become links, by reason. */
 export interface LinkPortCounters {
   /**
    * Connections whose first bytes (the preamble) did not prove this cluster's gossip key and label,
@@ -124,7 +124,8 @@ export class LinkPort implements LinkSockets {
     })
     socket.on('error', fail)
     socket.once('close', fail)
-    // The handshake follows the preamble immediately, so the preamble costs no round trip.
+    // The TLS handshake follows our first bytes (the preamble) immediately, so the preamble costs
+    // no extra round trip.
     socket.write(writePreamble(secret, handshake))
     if (secret.credentials === undefined) {
       socket.once('connect', () => finish(socket))
@@ -137,7 +138,8 @@ export class LinkPort implements LinkSockets {
       encrypted.on('error', fail)
       encrypted.once('close', fail)
     } catch {
-      // The machine's policy may forbid an algorithm. The link is then reported as unreachable.
+      // Starting TLS throws if the machine's security policy forbids an algorithm. Treat that as a
+      // failed dial.
       socket.destroy()
     }
   }
@@ -181,7 +183,10 @@ export class LinkPort implements LinkSockets {
     this.wait(unproven, limits.unproven, socket)
   }
 
-  /** Starts TLS if there is a key. Returns false if we do not support the requested handshake. */
+  /**
+   * Starts TLS if there is a key. Returns false if we do not support the requested kind of
+   * handshake, or cannot start it.
+   */
   private encrypt(socket: Socket, { keyId, credentials }: LinkSecret, handshake: number): boolean {
     const { handshakes, limits } = this
     const open = (link: Socket, name?: string): void => {
@@ -229,9 +234,9 @@ export class LinkPort implements LinkSockets {
 const PATH_LENGTH = 108
 
 /**
- * Returns the name of the abstract Unix socket that reaches the same listener as this TCP address,
- * but takes half the time of TCP. Such names exist only on Linux, and are not files. They are
- * invisible in other network namespaces, just like our loopback address.
+ * Returns the name of the abstract Unix socket on which the member at this TCP address also
+ * listens. Such a socket is twice as fast as TCP. Abstract names exist only on Linux, and are
+ * not files. Like the loopback address, they are invisible in other network namespaces.
  */
 export function nearPath(host: string, port: number): string | undefined {
   if (process.platform !== 'linux') return undefined

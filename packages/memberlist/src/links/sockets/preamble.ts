@@ -7,7 +7,7 @@ import { PRE_SHARED_KEY } from './handshakes.ts'
 //
 // The preamble is the first 40 bytes of every link connection. With one HMAC, it proves that the
 // dialling side has the gossip key, before we spend time on a TLS handshake. Replaying a recorded
-// preamble gains an attacker only a failed handshake, since that needs the key itself.
+// preamble gains an attacker nothing, because the TLS handshake that follows needs the key itself.
 
 export const PREAMBLE_BYTES = 40
 const MAGIC = Buffer.from('hsl')
@@ -32,7 +32,10 @@ export interface LinkSecret {
 export interface Credentials {
   readonly psk: Buffer
   readonly identity: string
-  /** Creates the certificate on the first call. A cluster of Node processes never needs it. */
+  /**
+   * Returns the TLS certificate, and creates it on the first call. Links between Node processes use
+   * the pre-shared key instead, so they never need it.
+   */
   certificate(): Certificate
 }
 

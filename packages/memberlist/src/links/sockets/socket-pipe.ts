@@ -31,8 +31,8 @@ export class SocketPipe implements LinkPipe {
   private wasFull = false
   private handler: PipeHandler | undefined
   /**
-   * Whether the pipe is closing. The socket's own state does not show that just after a failed
-   * write.
+   * Whether the pipe is closing. This needs its own flag, because the socket's state is not
+   * reliable just after a failed write.
    */
   private isClosing = false
 
@@ -239,9 +239,10 @@ function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
 }
 
 /**
- * Whether every turn of the event loop is long. Writes normally wait for a short turn, which would
- * then only delay them. The flag applies to all connections at once, because a peer replaces a link
- * that stays silent while a new connection answers.
+ * Whether every recent turn of the event loop was long. After a long turn, a write normally waits
+ * for a short turn, but in a process that is always busy the wait would only add delay. The flag is
+ * shared by all connections. Otherwise a new connection could answer sooner than an existing link,
+ * and the peer would replace that link.
  */
 let isAlwaysBusy = false
 
@@ -249,9 +250,9 @@ let isAlwaysBusy = false
 let longTurns: { count: number } | undefined
 
 /**
- * Starts counting long event loop turns during a connection's handshake. If the process is always
- * busy, the connection then knows that by its first write, which saves three more long turns of
- * waiting. Older connections still read their socket before they write.
+ * Starts counting long event loop turns while a new connection does its handshake. If the process
+ * is always busy, that is then known by the connection's first write, which need not wait three
+ * more long turns to find out. Older connections still read their socket before they write.
  */
 export function watchTurns(): void {
   if (longTurns === undefined) countLongTurn({ count: 0 })

@@ -8,7 +8,7 @@ import { LinkSecrets, type LinkSecurity } from './secrets.ts'
 // 128 tail  connection text | offset uint | bytes
 //
 // Node's TLS accepts one write per turn of the event loop, and after `process.exit` there is no next
-// turn. A link's last messages and its goodbye, which we call the tail, would therefore be lost.
+// turn. A link's last messages and its `bye`, which we call the tail, would therefore be lost.
 // Another thread sends the tail on a new connection, and the peer reads it as if it had arrived on
 // the original one.
 

@@ -95,8 +95,8 @@ function byPreSharedKey({ psk, identity }: Credentials): Handshake {
     dialler: {
       ...both,
       pskCallback: () => ({ psk, identity }),
-      // A server may present a certificate instead of using the key. Even a valid one proves
-      // nothing.
+      // Refuse a server that presents a certificate instead of using the pre-shared key. Even a
+      // valid certificate does not prove that the server has the gossip key.
       checkServerIdentity: () => new Error('a certificate is no proof of the gossip key'),
     },
     acceptor: { ...both, pskCallback: () => psk },

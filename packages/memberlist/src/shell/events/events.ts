@@ -48,7 +48,10 @@ export type MemberlistEvent =
       readonly host: string
       readonly port: number
     }
-  /** A background attempt to join had a different outcome than the previous attempt. */
+  /**
+   * While this member was alone, a background attempt to join had a different outcome than the
+   * previous attempt.
+   */
   | { readonly type: 'joined'; readonly result: JoinResult }
   /** Another process uses the name of a member, at another address. */
   | { readonly type: 'conflict'; readonly existing: Member; readonly other: Member }
@@ -83,8 +86,8 @@ export type WarningCode =
    */
   | 'links-blocked'
   /**
-   * There are more members than the link limit allows, so each new link closes the least recently
-   * used one. Or this process has more subscriptions than a peer with an earlier release accepts.
+   * This member needs more links than the limit allows, so each new link closes the least recently
+   * used one. Or it has more subscriptions than a peer with an earlier release accepts.
    */
   | 'links-crowded'
   /** A delegate or listener of the application threw an error. The member continues. */

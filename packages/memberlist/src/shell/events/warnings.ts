@@ -32,8 +32,9 @@ export const refusalSentences: Partial<Record<RejectionReason, string>> = {
 
 /**
  * Counts rejected network input, and warns the application about problems with peers and with its
- * own callbacks. A warning is issued once per peer and interval, not once per packet. Beyond
- * `limits.warnedPeers` peers, further peers share one interval.
+ * own callbacks. Most warnings are rate-limited per pair of warning code and peer, so that they are
+ * not repeated for every packet. Beyond `limits.warnedPeers` such pairs, further pairs share one
+ * rate limit.
  */
 export class Warnings {
   /** The number of rejected packets, streams and single messages, by reason. */
@@ -156,7 +157,7 @@ export class Warnings {
       detached(() => this.logger?.warn(err === undefined ? data : { ...data, err }, text))
       return Boolean(this.logger)
     } catch {
-      // A failing logger cannot log its own failure.
+      // The logger threw. Ignore its error, since we cannot log that either.
       return false
     }
   }

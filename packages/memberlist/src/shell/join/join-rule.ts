@@ -49,8 +49,8 @@ export class JoinRule {
   }
 
   /**
-   * Whether the target can be joined without calling `allows`, which would first fetch the target's
-   * member list. `allows` would refuse such a target only if its member is leaving.
+   * Whether the target can be joined without calling `allows`, which may first fetch the target's
+   * member list. For a trusted target, that check could only reveal that its member is leaving.
    */
   trusts(target: Target): boolean {
     if (this.seeds.isOnlySaved(target) || this.seeds.isDismissed(target.resolved)) return false
@@ -84,7 +84,7 @@ export class JoinRule {
     seeds.answered(to)
     if (isSaved && !isShared) await this.lookForOriginal(present, signal)
     if (this.ignores(target)) return false
-    // The former member has left, but its process has not shut down yet.
+    // Do not join the former member if it has left and its process has merely not shut down yet.
     if (formerState === LEFT) return false
     if (isShared || formerState !== undefined) return true
     if (isSaved) {
@@ -95,8 +95,9 @@ export class JoinRule {
       const mayHaveChanged = isRenamed || saved.includes('other address')
       if (!mayHaveChanged || seeds.hasListedMember) throw this.refuse(to, former ?? target.name)
     }
-    // If the members at the join addresses (the seeds) were re-created under new names, they know
-    // only each other. We may join such a group.
+    // The members at our join addresses (the seeds) may have been re-created under new names, so
+    // that we know none of them. Allow the join if the peer is alone, or if all its members are at
+    // seed addresses.
     const areSeeds = present.length <= 1 || present.every(({ record }) => seeds.at(record))
     if (former === undefined || this.trustsJoinAddresses || areSeeds) return true
     throw this.refuse(to, former)
@@ -132,7 +133,9 @@ export class JoinRule {
     const self = engine.self.record
     const { name, onCopy } = this.seeds.savedBy
     const original = present.find(({ record }) => record.name.text === name)?.record
-    // Default names contain the port, so the members of one machine may swap them at a restart.
+    // If our own name is that of a saved peer, the members of this machine have swapped names, so
+    // this process is no copy. That can happen at a restart, because default names contain the
+    // port.
     if (original === undefined || this.seeds.savedAt(self.name.text, self) !== undefined) return
     const isThere = ({ host, port }: Endpoint): boolean =>
       host === original.host && port === original.port
@@ -140,8 +143,8 @@ export class JoinRule {
     if (!(await exchanges.ping(original, engine.streamPingFor(original), ORIGINAL_ANSWER_MS)))
       return
     if (name === self.name.text) {
-      // We may have answered our own ping, if the address that we used to advertise still leads
-      // here.
+      // The member with our name may be ourselves, if the address that we used to advertise still
+      // leads here. It is another process only if its own member list has it at that address.
       const table = await exchanges.membersAt(original, signal)
       if (!table.some(({ record }) => record.name.text === name && isThere(record))) return
     }
@@ -167,7 +170,9 @@ export class JoinRule {
       entries,
       formerState: entries.find(isFormer)?.state,
       present: entries.filter(({ state }) => !isGone(state)),
-      // Failed entries count too, because after a partition each side lists the other as failed.
+      // Whether the peer's list has one of our current members, other than the former member at
+      // this address. Entries marked as failed are included, because after a partition each half
+      // lists the other as failed.
       isShared: entries.some(
         (each) => each.state !== LEFT && !isFormer(each) && this.isPresent(each),
       ),

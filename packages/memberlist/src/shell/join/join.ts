@@ -39,7 +39,7 @@ export interface JoinOutcome {
    * without an error, as a retry in the background may do.
    */
   readonly local: boolean
-  /** Why the attempt failed, or undefined if the address was reached. */
+  /** Why the attempt failed, or undefined if it did not fail. */
   readonly error: MemberlistError | undefined
 }
 
@@ -81,7 +81,7 @@ interface Joining {
    * Adds a listener for members reached at these addresses, by this join or by a concurrent retry.
    */
   readonly listen: (listener: (outcome: JoinOutcome) => void) => void
-  /** Called when all attempts have ended. */
+  /** Called when all attempts have finished. */
   readonly ended: () => void
 }
 

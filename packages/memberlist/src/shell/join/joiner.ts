@@ -27,7 +27,7 @@ import { mapWidening, STALL_MS, widening } from './widening.ts'
 const PATIENCE_MS = 2_000
 /** How long to wait for an address to answer. A closed port usually refuses at once. */
 const ANSWER_MS = 1_000
-/** How long `search` waits for the push/pull that follows an answer. */
+/** How long `search` waits for its push/pulls with the members that have answered. */
 const MERGE_MS = 2_000
 
 const FOR_GOOD = Number.POSITIVE_INFINITY
@@ -127,7 +127,8 @@ export class Joiner {
       throw new MemberlistError('ERR_CLOSED', 'The member left or was shut down while it joined.')
     }
     if (signal?.aborted) throw abortedError(signal, 'Joining')
-    // If one of the addresses is our own, we may be the first member.
+    // No other member was reached. That is no error if one of the addresses is our own, since we
+    // may be the first member to start.
     if (result.outcomes.some(({ local }) => local)) return result
     throw joinFailed(result)
   }
@@ -142,7 +143,8 @@ export class Joiner {
   }
 
   /**
-   * Makes the endpoints seeds for `durationMs`. A seed is retried if its member fails or leaves.
+   * Registers the endpoints as seeds (resolved join addresses) for `durationMs`. We try to rejoin a
+   * seed if its member fails or leaves.
    */
   addSeeds(found: readonly JoinOutcome[], durationMs: number): void {
     if (!this.node.isClosed) this.seeds.add(found, this.node.clock.now() + durationMs)
@@ -234,7 +236,7 @@ export class Joiner {
       clock,
       signal,
       patienceMs: Math.max(PATIENCE_MS, prepared.settings.tcpTimeoutMs / 5),
-      // Lists of seeds often contain the member itself.
+      // Skip our own address, which a list of join addresses often contains.
       reach: async (target) =>
         keyOf(target.resolved) !== keyOf(engine.self.record) && (await reach(target, signal)),
       reached: (outcome) => {
@@ -299,7 +301,8 @@ export class Joiner {
   }
 
   /**
-   * Tells the engine when the latest attempt ends or stalls, which starts the delay before a retry.
+   * Notifies the engine once the latest attempt has finished, or has run for `STALL_MS`. If this
+   * member is still alone, the engine then schedules a retry.
    */
   private planRetry(attempt: Promise<JoinResult>): void {
     const { clock, engine } = this.node

@@ -47,7 +47,8 @@ export async function findMismatch(
   const address = endpointText(to.host, to.port)
   const own = node.prepared.security.label
   const hasOtherKey = async (): Promise<boolean> => (await ping(node, to, own)) === 'other key'
-  // An empty reply rules out a wrong key, because a member with our label would have sent an error.
+  // Skip the key check if the join got no reply at all. A member with our label but another key
+  // would have replied with an error.
   if (error?.data['reason'] !== 'empty' && (await hasOtherKey())) {
     return { kind: 'key', address, persists: hasOtherKey }
   }
@@ -73,8 +74,9 @@ async function ping(
 ): Promise<'ack' | 'other key' | undefined> {
   const timeoutMs = prepared.settings.tcpTimeoutMs
   const security = { ...prepared.security, label }
-  // Use a dummy key if we have none. Without a key, the reader would judge a reply to be encrypted
-  // from its first byte alone.
+  // Use a dummy key if we have none. Without a key, `readMessage` rejects a reply as encrypted from
+  // its first byte alone, which another protocol could also send. With a key, it requires a
+  // complete encrypted message.
   const keyring = security.keyring?.size ? security.keyring : new Keyring([new Uint8Array(16)])
   const lenient = { ...security, keyring, verifyIncoming: false }
   // Every member answers a ping that has no target name.

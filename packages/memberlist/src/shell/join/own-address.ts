@@ -38,9 +38,9 @@ export class OwnAddress {
   }
 
   /**
-   * Advertises the local address that routes to these peers. Call it before the first exchange. It
-   * chooses only once, because a member that answers at two known addresses looks like a name
-   * conflict.
+   * Advertises the local address that routes to these peers. Call it before the first exchange. The
+   * choice is made only once: if peers knew this member under two addresses that both answer, they
+   * would report a name conflict.
    */
   async choose(peers: readonly string[]): Promise<void> {
     if (!this.mayChoose()) return

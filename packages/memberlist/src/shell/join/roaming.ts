@@ -52,8 +52,9 @@ export class Roaming {
     const local = present.filter(({ host }) => host === self.host || this.hosts.has(host))
     const preferred = this.lost ?? self.host
     const host = advertiseHost(transport.local.host, preferred, interfaces) ?? LOOPBACK
-    // Finish a move back to the network even if a member on another machine is known. Otherwise we
-    // could keep a temporary address, such as Docker's.
+    // If this machine has lost its address and a better one is available, move even if a member on
+    // another machine has joined. Otherwise we could be left with a temporary address, such as
+    // Docker's.
     const isReturning = this.lost !== undefined && host !== self.host && host !== LOOPBACK
     if (local.length < present.length && self.host !== LOOPBACK && !isReturning) {
       this.hosts.clear()
@@ -76,7 +77,7 @@ export class Roaming {
       for (const each of Object.values(interfaces).flat()) if (each) this.hosts.add(each.address)
       return interfaces
     } catch {
-      // The process is out of file descriptors.
+      // Listing the interfaces can fail, for example if the process is out of file descriptors.
       return undefined
     }
   }

@@ -27,8 +27,8 @@ const SOON_INTERVAL_MS = 500
  */
 export const WATCHERS = 3
 /**
- * The delay before the next join attempt, after a Go program has answered at a departed seed's
- * address without rejoining.
+ * The delay before the next join attempt, after a process has answered at the address of a Go
+ * member that had failed or left. See `Seeds.answered`.
  */
 const answeredPauseMs = backoff(1_000, 30_000)
 
@@ -39,7 +39,7 @@ type Change = { readonly member: Member; readonly previous?: Member }
 
 /** The member that saved a list of peer addresses before a restart. */
 export interface SavedBy {
-  /** The name of that member, or undefined if it is not known. */
+  /** The name of the member that saved the addresses, or undefined if it is not known. */
   readonly name?: string | undefined
   /**
    * Called once if the member that saved the addresses is still running, which means that this
@@ -64,7 +64,10 @@ interface Seed {
    * the addresses that were saved before a restart.
    */
   isListed?: boolean
-  /** The state of retries, set while the departed member is a Go program. */
+  /**
+   * The backoff state for retries. It is set only if the member that failed or left is a Go
+   * program.
+   */
   go?: GoVacancy | undefined
 }
 
@@ -197,10 +200,11 @@ export class Seeds {
   }
 
   /**
-   * Records that a process has answered at a seed whose member had failed or left. A Go member may
-   * keep running long after it has left, and sends its whole state each time, so we back off. A
-   * hearsay seed gets no backoff, because after a restart it waits only briefly for the cluster to
-   * contact it, and then starts to serve on its own.
+   * Records that a process has answered at a seed (a resolved join address) whose member had failed
+   * or left. If that member was a Go program, we back off: it may keep running long after it has
+   * left, and sends its whole state on each attempt. A hearsay seed gets no backoff. After a
+   * restart it waits only briefly for the cluster to contact it, and then starts to serve on its
+   * own.
    */
   answered(endpoint: Endpoint): void {
     const { clock, engine } = this.node
@@ -263,8 +267,8 @@ export class Seeds {
   }
 
   /**
-   * Creates the seed for a new endpoint. If the same DNS name used to resolve to a seed that is
-   * expected to restart, the restart is now expected at the new endpoint.
+   * Creates the seed for a newly resolved endpoint. If the same DNS name used to resolve to a seed
+   * whose member has failed or left, we expect that member to restart at the new endpoint instead.
    */
   private seedAt({ host, port }: Endpoint, address: string, moved: Set<Seed>): Seed {
     const seed = { address, former: undefined, vacatedAt: LONG_AGO, listedUntil: LONG_AGO }
@@ -293,7 +297,8 @@ export class Seeds {
   private setFormer(endpoint: Endpoint, former: Member | undefined): void {
     const seed = this.at(endpoint)
     if (seed === undefined || this.node.isClosed) return
-    // A new member may be at the endpoint before we notice that the previous member has failed.
+    // The endpoint is not vacant if a new member is already there, which can happen before we
+    // notice that the previous member has failed.
     const isVacant =
       former !== undefined && !this.node.engine.isAliveAt(endpoint.host, endpoint.port)
     seed.former = isVacant ? former.name : undefined
@@ -305,9 +310,10 @@ export class Seeds {
   }
 
   /**
-   * Listens for new members only while a seed has no member. A `join` listener makes us create a
-   * `Member` object for every new member, which accounts for a third of the time of a large join.
-   * The `alive` listener covers a member that was suspected before we began to listen.
+   * Listens for `join` events only while the member at some seed has failed or left. A `join`
+   * listener makes us create a `Member` object for every new member, which accounts for a third of
+   * the time of a large join. The `alive` listener covers a member that was suspected before we
+   * began to listen.
    */
   private listenWhileVacant(): void {
     const { emitter } = this.node.events

@@ -1,9 +1,15 @@
 import type { Parts } from '../setup/parts.ts'
 import type { Tunnel } from './tunnel.ts'
 
-/** Packets per burst, for 1,600 a second. Several bursts fit into a receiver's socket buffer. */
+/**
+ * The maximum number of packets per burst, which allows 1,600 a second. Several bursts fit into a
+ * receiver's socket buffer.
+ */
 const BURST_PACKETS = 16
-/** Messages per burst. A Go member drops messages once 1,024 wait for its application. */
+/**
+ * The maximum number of messages per burst. A Go member drops messages once 1,024 are queued for
+ * its application.
+ */
 const BURST_MESSAGES = 128
 const PAUSE_MS = 10
 

@@ -171,8 +171,8 @@ function answerTo(
     if (isSendable(content.data, 'MemberLinks.answer', list))
       return { outcome: 'value', ...content }
   } catch (error) {
-    // Rethrow as an uncaught exception, as for any listener, but first let the remaining frames be
-    // read.
+    // Rethrow the handler's error as an uncaught exception, as an `EventEmitter` listener's would
+    // be. Defer that, so that the remaining frames are read first.
     realTimers.queueMicrotask(() => {
       throw error
     })
@@ -195,5 +195,6 @@ function isSendable(data: unknown, call: string, list: Memberlist): boolean {
 }
 
 function ignore(): void {
-  // Only the toolkit uses topics.
+  // `MemberLinks` subscribes to no topics, so the callbacks for published messages have nothing to
+  // do.
 }

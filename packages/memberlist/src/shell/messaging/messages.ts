@@ -67,8 +67,8 @@ export class Messages {
   ): Promise<void> {
     // Copy the message, because the caller may reuse its buffer while we wait for a connection.
     const bytes = new Uint8Array(given)
-    // Without a link, the message is queued synchronously, so that an immediate `leave` waits for
-    // it.
+    // Do not await anything if there is no link. The message must be queued synchronously, so that
+    // a `leave` right after this call waits for it.
     const hasLink = 'name' in to && this.links?.mayDeliver(to.name.text) === true
     const isSent = hasLink && (await this.sendByLink(to.name.text, bytes, signal))
     if (!isSent) await this.node.exchanges.sendUserMessage(to, bytes, signal)
@@ -128,9 +128,9 @@ export class Messages {
         cancel?.()
         end('aborted')
       }
-      // A message that was sent always ends: the peer confirms it, or its connection breaks. An
-      // unsent message could wait for a connection forever, so give up when the link can no longer
-      // deliver.
+      // A message that was sent always gets a result: the peer confirms it, or its connection
+      // breaks. An unsent message could wait for a connection forever, so give up when the link can
+      // no longer deliver.
       const linkCheck = setInterval(() => {
         if (!links.mayDeliver(member)) end(cancel?.() === true ? 'unsent' : 'lost')
       }, LINK_CHECK_MS)

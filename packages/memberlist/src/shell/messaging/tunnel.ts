@@ -31,7 +31,8 @@ export interface TunnelHooks {
 interface Route {
   readonly record: NodeRecord
   /**
-   * Whether the peer uses the tunnel too. Until then, each packet is sent over both TCP and UDP.
+   * Whether the peer has tunnelled a packet to us, and no send over TCP has failed since. While
+   * this is false, each packet is sent over both TCP and UDP.
    */
   isConfirmed: boolean
   checkAt: number
@@ -166,14 +167,15 @@ export class Tunnel {
   }
 
   /**
-   * Whether to send packets over TCP to all members, and not only to those known to need it,
-   * because no datagram has arrived for a while. While this member is leaving, or is checking for a
-   * name conflict, it cannot wait for a probe to find out that UDP is blocked.
+   * Whether to send packets over TCP to all members, and not only to those known to need it. That
+   * requires that no datagram has arrived for a while. It also requires either that some member
+   * already needs TCP, or that we cannot wait for a probe to test UDP, because we are leaving or
+   * checking for a name conflict.
    */
   private isUdpInDoubt(): boolean {
     const { clock, engine, delegate } = this.parts
-    // `disableTcpPingsFor` needs the member's name, which we know only for the addresses in
-    // `routes`.
+    // The hook `disableTcpPingsFor` may forbid TCP for any member. We cannot call it here, because
+    // we have only the recipient's address and not its name.
     if (delegate.disableTcpPingsFor !== undefined) return false
     if (this.routes.size === 0 && !this.isLeaving && !engine.isCheckingName) return false
     return clock.now() - this.datagramAt > SILENT_AFTER * this.settings.probeIntervalMs

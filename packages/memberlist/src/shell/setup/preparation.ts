@@ -43,7 +43,7 @@ export const DEFAULT_PORT = 7946
 
 /**
  * Checks everything that can be checked before a socket is opened.
- * @throws MemberlistError ERR_CONFIG, ERR_KEY, ERR_ADDRESS, which name option, value and range
+ * @throws MemberlistError ERR_CONFIG, ERR_KEY, ERR_ADDRESS or ERR_TOO_LARGE if an option is invalid
  */
 export function prepare(options: CreateOptions): Checked {
   const settings = resolveSettings(options)
@@ -64,7 +64,10 @@ export function prepare(options: CreateOptions): Checked {
   }
 }
 
-/** Completes the options with the member's name. The default name is unique on this host. */
+/**
+ * Completes the options with the member's name. The default name includes the port, so that several
+ * members can run on one host.
+ */
 export function named(checked: Checked, bound: Endpoint): Prepared {
   const name = checked.name ?? `${hostname()}-${bound.port}`
   return { ...checked, name, nameBytes: checkName(name) }

@@ -13,8 +13,8 @@ export function keyBytes(given: Uint8Array | string): Uint8Array {
   // A key that was read from a file usually ends with a line break.
   const text = typeof given === 'string' ? given.trim() : ''
   const key = Buffer.from(text, 'base64')
-  // Refuse hexadecimal keys. 32 hex digits are valid base64 too, but the agent would decode them to
-  // a different key.
+  // Refuse a hexadecimal key. 32 hex digits are valid base64 too, but the agent reads them as
+  // hexadecimal, so the same text would give two different keys.
   const isBase64 = key.toString('base64') === text && !/^[\da-f]+$/i.test(text)
   if (isBase64 && KEY_BYTES.includes(key.length)) return key
   throw new MemberlistError(

@@ -25,7 +25,7 @@ import { type LimitedStream, type Shortage, StreamLimiter, shortageText } from '
 import { UserStreams } from './user-streams.ts'
 import type { WatchConnections } from './watch-connections.ts'
 
-/** How long we try to tell a peer why its stream is being closed. */
+/** The timeout for sending a peer the reason why we are closing its stream. */
 const REFUSAL_TIMEOUT_MS = 1_000
 /** The timeout for a packet that is sent over TCP. It allows for one retransmitted SYN. */
 const PACKET_TIMEOUT_MS = 2_000
@@ -109,8 +109,8 @@ export class Exchanges {
     let isFromSelf = false
     await this.traced('push-pull', to, async () => {
       const { engine } = this.parts
-      // Build our state only after connecting, because a join may dial hundreds of silent
-      // addresses.
+      // Build our state only after connecting. A join may dial hundreds of addresses that never
+      // answer, and building the state for each would be wasted work.
       const first = await this.overStream(to, signal, async (limited) => {
         const userState = kind === 'members-only' ? undefined : await this.stateTransfer.local(join)
         const exchange = engine.beginPushPull(join, userState)
@@ -262,7 +262,7 @@ export class Exchanges {
   ): Promise<StreamMessage | undefined> {
     let broken: unknown
     await this.write(limited.stream, message, 'request').catch((error: unknown) => {
-      // Nothing was sent, so no answer will come.
+      // An oversized message was not sent at all, so no reply will come.
       if (error instanceof MemberlistError && error.code === 'ERR_TOO_LARGE') throw error
       broken = error
     })
@@ -299,7 +299,7 @@ export class Exchanges {
     return read((bytes) => this.pacer.hold(limited, bytes))
   }
 
-  /** Closes a stream that the limiter has evicted, and tells the peer that we are overloaded. */
+  /** Closes a stream that the limiter has evicted, after sending the peer an overload error. */
   private async evicted({ stream }: LimitedStream, why: Shortage): Promise<void> {
     const { host, port } = stream.remote
     this.parts.warnings.warn('overload', shortageText(why, this.settings.maxStreams), host, port)
@@ -359,8 +359,8 @@ export class Exchanges {
       limited.isAnswered = true
       await this.stateTransfer.apply(merge, end - start, remote)
     } catch (error) {
-      // If we only refused the peer's state, the stream ends normally, since our reply was already
-      // sent.
+      // If we refused to merge the peer's state, only warn. Our reply was already sent, so the
+      // stream can close normally.
       if (!isRefusedMerge(error)) throw error
       this.parts.warnings.warn('exchange-failed', error.message, remote.host, remote.port)
     } finally {
@@ -394,7 +394,7 @@ export class Exchanges {
       await this.write(stream, writer.take(), 'reply')
       await stream.close()
     } catch {
-      // The peer is gone or does not read.
+      // The refusal is best effort: the peer may have closed the stream or stopped reading.
     }
   }
 

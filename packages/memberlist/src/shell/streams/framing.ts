@@ -18,7 +18,8 @@ import { refusalSentences } from '../events/warnings.ts'
 /** How many bytes are compressed and encrypted at a time: a few milliseconds of work. */
 const SLICE_BYTES = 128 * 1024
 /**
- * How many bytes are decoded at a time. A smaller message needs little more memory than its size.
+ * How many bytes are decoded at a time. A message below this size reserves little more memory than
+ * its own size.
  */
 const READ_BYTES = 64 * 1024
 
@@ -35,7 +36,8 @@ export function yieldToLoop(clock: Clock): Promise<void> {
 const waitingReaders = new WeakMap<Clock, (() => void)[]>()
 
 /**
- * Waits for a turn to decode. One stream runs per turn of the event loop, however much peers send.
+ * Waits until this stream may decode its next slice. Only one waiting stream is resumed per turn of
+ * the event loop, however much data the peers send.
  */
 function takeTurn(clock: Clock): Promise<void> {
   const readers = waitingReaders.get(clock) ?? []

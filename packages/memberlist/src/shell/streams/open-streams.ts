@@ -9,7 +9,8 @@ const EXTENSIONS_PER_TIMEOUT = 100
 
 /**
  * The open streams to one peer. The peer accepts streams in the order in which they connected, so a
- * stream gets a new deadline whenever the peer has finished an earlier one.
+ * stream may have to wait for earlier ones. Its deadline is therefore extended when an earlier
+ * stream finishes.
  */
 export class OpenStreams {
   /** When each stream's deadline was last set, in the order in which the streams connected. */

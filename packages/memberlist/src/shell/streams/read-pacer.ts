@@ -16,8 +16,8 @@ const READS_PER_HOST = 4
 const MANY_STREAMS = 32
 const LARGE_BYTES = 64 * 1024
 /**
- * If no request from a host finishes for this long, its queued requests are all read, and only the
- * `StreamLimiter` restricts them.
+ * If no request from a host finishes for this long, its queued requests stop waiting for their
+ * turn. Only the `StreamLimiter` then restricts them.
  */
 const STALL_MS = 2_000
 /** How long a large request may wait while other requests from the same host are read. */

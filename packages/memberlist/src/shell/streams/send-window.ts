@@ -37,8 +37,9 @@ export class SendWindow {
   private streams = MIN_STREAMS
   private narrowUntil = 0
   /**
-   * The largest number of unfinished messages so far, plus the number of sends that we refused
-   * because the queue was full. It never decreases.
+   * A measure of how far the backlog has grown: the largest number of unfinished messages so far,
+   * plus the number of sends that we refused because the queue was full. It never decreases. The
+   * window widens only if this value rose while a stream was running.
    */
   private demand = 0
   /** The round-trip time, estimated as the shortest time that connecting has taken. */
@@ -46,15 +47,15 @@ export class SendWindow {
 
   constructor(clock: Clock, timeoutMs: number) {
     this.clock = clock
-    // A stream counts as slow after a third of the timeout. The margin is needed because the peer
-    // closes a stream that it cannot read within its timeout, and the number of streams can double
-    // before any of them slows down.
+    // A stream counts as slow after a third of the timeout, which makes the window shrink well
+    // before streams time out. The margin is needed because the number of streams can double before
+    // any of them slows down, and the peer closes a stream that it cannot read in time.
     this.slowMs = timeoutMs / 3
   }
 
   widthFor(bytes: number): number {
-    // A message takes two round trips, so two streams per millisecond of round-trip time allow
-    // 1,000 messages a second, even to a distant peer.
+    // A message occupies its stream for two round trips. Allowing two streams per millisecond of
+    // round-trip time therefore gives 1,000 messages a second, even to a distant peer.
     const forDistance = Math.min(2 * (this.roundTripMs ?? 0), limits.distantStreams)
     return Math.min(Math.max(this.streams, forDistance), MAX_OPEN_BYTES / bytes)
   }

@@ -8,9 +8,9 @@ const SMALL_BYTES = 512 * 1024
 const IDLE_MS = 1_000
 
 /**
- * Until this many incoming streams are open, each counts as a whole stream towards `maxStreams`.
- * Later streams count less if their host runs a member, but checking that may scan the whole member
- * list.
+ * Until this many incoming streams are open, each counts as a whole stream towards `maxStreams`. A
+ * later stream counts as a fraction if it comes from a known member's host. The first few skip that
+ * check, because it may scan the whole member list.
  */
 const FEW_STREAMS = 4
 
@@ -25,7 +25,10 @@ export interface LimitedStream {
    * such a request proves that the peer has the gossip key.
    */
   isTrusted: boolean
-  /** True once we need no more input from the peer, so closing the stream would free nothing. */
+  /**
+   * True once we have replied and need no more input from the peer. Such a stream is never evicted,
+   * because closing it would not free its memory.
+   */
   isAnswered: boolean
   isEvicted: boolean
   bytes: number
@@ -42,19 +45,20 @@ export interface Shortage {
 }
 
 /**
- * Enforces the limits that all open streams share: `maxStreams` places for incoming streams, and
- * `limits.streamBytes` of memory for all streams. Any client can open a stream and send nothing, or
- * announce 20 MiB. So when a limit is reached, we evict the longest idle stream of the host that
- * uses the most. A trusted stream is evicted only after it has been idle for a second.
+ * Enforces the limits that all open streams share: `maxStreams` slots (`places`) for incoming
+ * streams, and `limits.streamBytes` of memory for all streams. Any client can open a stream and
+ * send nothing, or announce a message of 20 MiB. So when a limit is reached, we evict the longest
+ * idle stream of the host that uses the most. A stream that we opened, or that has sent a valid
+ * request, is evicted only after it has been idle for a second.
  *
- *   a new stream          evicts another stream, or is evicted itself if none qualifies
- *   a small reservation   evicts a stream that holds much memory
- *   a large reservation   evicts a stream of a host that uses more memory, or an idle stream of a
- *                         host that uses as much. If there is no such stream, it waits
+ *   a new stream                 evicts another stream, or is evicted itself if none qualifies
+ *   a small memory reservation   evicts a stream that holds much memory
+ *   a large memory reservation   evicts a stream of a host that uses more memory, or an idle stream
+ *                                of a host that uses as much. If there is no such stream, it waits
  *
- * An incoming stream normally takes one place, but several streams from a known member's host share
- * one. This is because Go's memberlist opens all streams of a burst before it writes to any of
- * them, and would not notice that we had closed one.
+ * An incoming stream normally occupies one slot, but several streams from a known member's host
+ * share one. This is because Go's memberlist opens all streams of a burst before it writes to any
+ * of them, and would not notice that we had closed one.
  */
 export class StreamLimiter {
   /** The open streams, longest idle first. `maxStreams` limits the incoming streams among them. */
@@ -117,7 +121,8 @@ export class StreamLimiter {
 
   /**
    * Reserves a total of `bytes` for the stream. Returns false if there is no room yet. Call it
-   * again whenever the stream makes progress, or the stream counts as idle.
+   * again whenever the stream makes progress, because a stream without recent calls is treated as
+   * idle.
    */
   reserve(limited: LimitedStream, bytes: number): boolean {
     if (limited.isEvicted) return false

@@ -58,8 +58,8 @@ export class UserStreams {
       streams: new OpenStreams(clock, settings.tcpTimeoutMs),
     }
     const unfinished = this.queues.sizeOf(address)
-    // A peer may hold no more queue slots than remain free, so that a burst leaves room for other
-    // peers.
+    // Refuse the message if this peer already holds as many queue slots as are still free. A burst
+    // to one peer then leaves room for the other peers.
     const isRefused = unfinished >= 2 * limits.userStreams - this.queues.size
     peer.window.offered(unfinished, isRefused)
     if (isRefused) throw overloaded(`${this.queues.size} messages by stream`)

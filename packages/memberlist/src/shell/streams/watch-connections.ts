@@ -18,7 +18,7 @@ import { writeMessage } from './framing.ts'
  */
 const LONGEST_WATCH_MS = 2 * WATCH_RENEWAL_MS
 /**
- * The timeout for writing the `RELEASED` byte, which tells a watching peer that we are closing its
+ * The timeout for writing the `RELEASED` byte, which shows a watching peer that we are closing its
  * stream on purpose and have not crashed.
  */
 const RELEASE_MS = 200
@@ -82,7 +82,7 @@ export class WatchConnections implements WatchStreams {
       await stream.write(Uint8Array.of(HELD))
       await stream.read()
     } catch {
-      // The watching process or its host has crashed.
+      // The stream broke or timed out, for example because the watching process has crashed.
     }
     if (this.inbound.delete(stream)) stream.destroy()
   }
@@ -101,8 +101,8 @@ export class WatchConnections implements WatchStreams {
   private async keep(to: NodeRecord, signal: AbortSignal, held: () => void): Promise<WatchReport> {
     const { transport, clock, prepared } = this.parts
     const timeoutMs = prepared.settings.tcpTimeoutMs
-    // Honour the signal only after sending the request, since the peer counts an empty stream as
-    // bad input.
+    // Do not pass the abort signal to `dial`. Aborting before the request is sent would leave the
+    // peer with an empty stream, which it counts as invalid input.
     const stream = await transport.dial(to, { timeoutMs })
     try {
       stream.deadline(timeoutMs)

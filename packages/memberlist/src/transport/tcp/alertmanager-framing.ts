@@ -1,3 +1,5 @@
+// The wire format of Alertmanager's TLS transport:
+//
 // frame = length u32, little endian | protobuf message
 //   1 version   "v0.1.0"
 //   2 kind      0 (left out): memberlist's stream follows this frame; 1: a packet

@@ -117,8 +117,8 @@ async function readText(file: string): Promise<string | undefined> {
   const maxBytes = MAX_PEM_MIB * 2 ** 20
   const bytes = await buffer(createReadStream(file, { end: maxBytes }))
   if (bytes.length > maxBytes) return undefined
-  // Remove all byte order marks. Concatenated files have several, and OpenSSL skips a block after
-  // one.
+  // Remove all byte order marks. Concatenated files may have several, and OpenSSL skips a PEM block
+  // that follows such a mark.
   return new TextDecoder(encodingOf(bytes)).decode(bytes).replaceAll('\uFEFF', '')
 }
 
@@ -143,7 +143,7 @@ const PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/^ERR_SSL_|^CERT_/, 'the handshake failed'],
 ]
 
-/** Explains an error code of TLS. Undefined for other errors, such as those of the network. */
+/** Explains a TLS error code. Returns undefined for other codes, such as network errors. */
 export function tlsProblem(code: string): string | undefined {
   const found = PROBLEMS.find(([pattern]) => pattern.test(code))
   return found && `${found[1]} (${code})`

@@ -1,3 +1,5 @@
+// The wire format of Grafana dskit's TCP transport:
+//
 // packet = 01 | length of sender u8 | sender as "ip:port" | packet | MD5 of packet | end of connection
 // stream = 02 | memberlist's stream
 import { Buffer } from 'node:buffer'

@@ -22,8 +22,8 @@ const RELOAD_SECONDS = 5
 /** The event that a socket emits once it is connected and has sent the stream preamble. */
 const STREAM_READY = 'streamReady'
 /**
- * `drain` ends after this many turns of the event loop without a packet. Accepting a connection,
- * its handshake and reading its packet take several turns.
+ * `drain` returns after this many turns of the event loop without a packet. One turn is not enough,
+ * because accepting a connection, its handshake and reading its packet take several.
  */
 const QUIET_TURNS = 16
 const MAX_DRAIN_PACKETS = 256

@@ -9,9 +9,9 @@ import type { Endpoint } from '../transport.ts'
  */
 export interface Framing {
   readonly maxPacketBytes: number
-  /** Whether a connection carries many packets, or ends after one. */
+  /** Whether a connection carries many packets. Otherwise it is closed after one packet. */
   readonly reusesConnections: boolean
-  /** The bytes that mark the start of a connection as a stream. */
+  /** The first bytes of a connection that carries a stream instead of packets. */
   readonly streamPreamble: Uint8Array
   encode(packet: Uint8Array, from: Endpoint): Uint8Array
   /** Reads the frame at the start of the bytes. Returns undefined if it is incomplete. */

@@ -61,7 +61,10 @@ export class Inbound {
     for (const event of ['error', 'close']) socket.on(event, () => this.drop(connection))
   }
 
-  /** Drops the connections whose frame is overdue. Called once a second. */
+  /**
+   * Closes the connections that have taken too long to send their current frame. Called once a
+   * second.
+   */
   tick(): void {
     for (const connection of this.connections) {
       if (connection.seconds === undefined) continue
@@ -93,8 +96,8 @@ export class Inbound {
     while (this.connections.has(connection)) {
       const frame = this.framing.decode(rest, hasEnded)
       if (frame === undefined) {
-        // Move the rest to a new buffer, because the delivered packets still refer to the old
-        // buffer.
+        // Move the unread bytes to a new buffer, because the delivered packets still refer to the
+        // old buffer.
         if (rest.length < connection.length) this.hold(connection, rest)
         return
       }
@@ -138,8 +141,8 @@ export class Inbound {
 }
 
 /**
- * Returns a packet's sender. Alertmanager names its bind address, which is a wildcard by default,
- * so a wildcard is replaced with the connection's remote host.
+ * Returns a packet's sender. Alertmanager puts its bind address into each packet, which is a
+ * wildcard by default. A wildcard is therefore replaced with the connection's remote host.
  */
 function senderOf(named: Endpoint, remote: Endpoint): Endpoint {
   return isWildcardHost(named.host) ? { host: remote.host, port: named.port } : named
