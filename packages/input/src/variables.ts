@@ -44,9 +44,9 @@ export function isEmptyList(text: string): boolean {
 }
 
 /**
- * Splits a list of `K=V` pairs. Values may contain spaces and semicolons, so these characters act
- * as separators only if every resulting item is a simple pair. Text that does not consist of pairs
- * is returned as one item.
+ * Splits a list of `K=V` pairs at commas. Values may contain spaces and semicolons, so those two
+ * separate items only if every resulting item is a pair with a single `=`. Text that does not
+ * consist of pairs is returned as one item.
  */
 export function splitPairs(text: string): string[] {
   const items = splitList(text)
