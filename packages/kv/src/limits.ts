@@ -65,15 +65,18 @@ export const kvLimits = {
    */
   pushValueBytes: 96 * KiB,
   /**
-   * The maximum size of one push. A link splits a frame of over 128 KiB into parts, and later
-   * frames could then overtake it.
+   * The maximum size of one message that pushes new writes to a member. A link splits a frame of
+   * over 128 KiB into parts, and later frames could then overtake it.
    */
   pushBytes: 120 * KiB,
-  /** The maximum size of one message that carries writes, unless a single write is larger. */
+  /**
+   * The maximum size of the writes in one reply to another member's request, unless a single write
+   * is larger.
+   */
   messageBytes: 512 * KiB,
   /**
-   * The maximum number of digests in one request of a comparison, unless a single leaf of the hash
-   * tree has more.
+   * The maximum number of digests (hashes of writes) in one request while two members compare their
+   * entries. A request is larger if a single leaf of the hash tree has more.
    */
   questionDigests: 8_192,
   /**
@@ -82,8 +85,8 @@ export const kvLimits = {
    */
   fetches: 1_024,
   /**
-   * The maximum number of replies in flight. A further request gets no reply, and the peer retries
-   * it.
+   * The maximum number of members to which a reply is in flight. A request from a further member
+   * gets no reply, and that member retries it.
    */
   answers: 16,
   /**

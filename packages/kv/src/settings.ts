@@ -7,13 +7,13 @@ import { type DeprecatedSettings, deprecatedDefaults, fromDeprecated } from './d
  */
 export interface KvSettings extends DeprecatedSettings {
   /**
-   * The maximum total size of all keys, values and their overhead, at least 64 KiB. Default: 256
-   * MiB.
+   * The maximum total size of all keys, values and their overhead. The minimum is 64 KiB. Default:
+   * 256 MiB.
    */
   readonly maxBytes: number
   /**
-   * How long the store remembers that a key was deleted or has expired, at least 1 s. A store that
-   * needs the room forgets earlier. Default: 24 hours.
+   * How long the store remembers that a key was deleted or has expired. A store that needs the room
+   * forgets earlier. The minimum is 1 s. Default: 24 hours.
    */
   readonly tombstoneLifeMs: number
   /**
@@ -25,9 +25,9 @@ export interface KvSettings extends DeprecatedSettings {
   /** How long the store waits for another member's reply before it retries. Default: 2 s. */
   readonly answerMs: number
   /**
-   * The shortest time between two comparisons, in which the store looks for writes that it has
-   * missed. The store may compare sooner with a member whose keys it has not copied completely.
-   * Default: 1 s.
+   * The shortest time between two comparisons. In a comparison, the store checks another member's
+   * entries for writes that it has missed. It may compare sooner with a member whose keys it has
+   * not copied completely. Default: 1 s.
    */
   readonly compareMs: number
 }

@@ -16,9 +16,15 @@ export interface Entry {
    * only on this member.
    */
   readonly version: string
-  /** The name of the member that wrote this value. */
+  /**
+   * The name of the member that wrote this value. In the Go example's store, it is empty if the
+   * writer is unknown.
+   */
   readonly origin: string
-  /** When the value was written, by the writer's clock, in milliseconds since the epoch. */
+  /**
+   * When the value was written, by the writer's clock, in milliseconds since the epoch. In the Go
+   * example's store, it is when this member got the value.
+   */
   readonly modifiedAt: number
   /**
    * When the key expires, in milliseconds since the epoch. The field is missing if the key never
@@ -123,14 +129,17 @@ export type Change =
       readonly last?: true
       /**
        * Pass this as `since` to resume watching after this change. It is valid only for the same
-       * store.
+       * store, and not after a restart.
        */
       readonly cursor: string
     }
   | {
       readonly type: 'delete' | 'expire'
       readonly key: string
-      /** The version of the delete, or of the write that expired. */
+      /**
+       * The version of the delete, or of the write that expired. If the store itself removed a
+       * value, because it undid or dropped the write, this is the version of that write.
+       */
       readonly version: string
       readonly origin: string
       readonly cursor: string
@@ -271,8 +280,8 @@ export interface KvStats extends DeprecatedStats {
   /** Keys that this member dropped because the other members had deleted them long ago. */
   readonly dropped: number
   /**
-   * Keys that this member wrote again, because another member treated them as deleted without
-   * evidence.
+   * Keys that this member wrote again, because another member had received them and no longer had
+   * them, and nothing showed that they had been deleted.
    */
   readonly rewritten: number
   /**
@@ -310,7 +319,9 @@ export interface KvStats extends DeprecatedStats {
 export interface KvEventMap {
   /** A member acknowledged a traced write. */
   spread: Spread
-  /** A key has changed, through a write on this member or another one, or by expiring. */
+  /**
+   * A key has changed, for example through a write on this member or another one, or by expiring.
+   */
   change: Exclude<Change, { readonly type: 'reset' }>
   /**
    * This member dropped these entries, because `member` reports that they were deleted so long ago

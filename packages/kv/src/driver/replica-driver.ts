@@ -36,7 +36,10 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   readonly replica: Replica
   readonly saver: Saver<ReplicaBatch>
   readonly runtime: KvRuntime
-  /** Called when a member disappears that may have had keys that we have not copied yet. */
+  /**
+   * Called when a member disappears before we have copied all of its keys, so that some may be
+   * lost.
+   */
   onSourceLost: ((member: string) => void) | undefined
   private readonly storage: Storage | undefined
   private sendTo: Send | undefined
@@ -105,8 +108,9 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     const { peers, state } = this.replica
     const { isCaughtUpWith = true, sum = 0 } = peers.get(member) ?? {}
     this.replica.memberDown(this.instant(), member)
-    // If the member's checksum of its entries equals ours, no key is lost. That can happen before
-    // our own comparison has ended, because a leaving member sends us its entries.
+    // Report the member only if it may have had keys that we lack. If its checksum of all entries
+    // equals ours, we have its keys even without a finished comparison. That happens because a
+    // leaving member sends us its entries.
     if (!isCaughtUpWith && sum !== 0 && sum !== state.entries.total) this.onSourceLost?.(member)
   }
 
@@ -187,8 +191,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     bytes: Uint8Array,
     token: SendToken | undefined,
   ): Promise<void> {
-    // A lost message is not resent. The other member finds the missing writes in its next
-    // comparison.
+    // The driver does not resend a lost message. The replica repeats unanswered requests, and a
+    // member that missed a push finds those writes when it next compares its entries with ours.
     if (!this.isClosed) await this.sendTo?.(member, bytes)
     if (token !== undefined && !this.isClosed) this.replica.sendFinished(this.instant(), token)
   }

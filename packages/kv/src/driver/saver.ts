@@ -78,7 +78,11 @@ export class Saver<Batch> {
     else this.cancelGathering = this.clock.after(GATHER_MS, () => this.save())
   }
 
-  /** Resolves when all changes up to now are stored. @throws KvError ERR_KV_STORAGE */
+  /**
+   * Resolves when the next batch is stored. Call this right after a change, which that batch then
+   * contains.
+   * @throws KvError ERR_KV_STORAGE
+   */
   stored(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.callers.push({ resolve, reject })

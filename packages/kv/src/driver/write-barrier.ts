@@ -65,9 +65,12 @@ export class WriteBarrier {
 }
 
 /**
- * Tracks which local writes one peer has confirmed. Writes are announced without their values, a
- * limited window at a time. The peer confirms the writes that it has, and fetches the rest. Peers
- * of every release answer these messages.
+ * Tracks which local writes one peer has confirmed.
+ *
+ * A transfer announces the unconfirmed writes to the peer without their values, a limited number at
+ * a time. The peer confirms the writes that it has, and fetches the rest. Peers on older releases
+ * answer these messages too. Transfers run one at a time, and calls of `wait` that arrive during a
+ * transfer share the next one.
  */
 class WriteReceipts {
   private readonly driver: ReplicaDriver
@@ -76,12 +79,15 @@ class WriteReceipts {
   private readonly isPresent: () => boolean
   private readonly confirmedIn = new Float64Array(LEAVES)
   private readonly window = new Map<number, Write>()
-  /** For each waiting call, the number of the transfer that covers its writes. */
+  /**
+   * The callback of each pending `wait`, with the number of the transfer that must finish before it
+   * is called. Transfers are numbered in the order in which they start.
+   */
   private readonly waiters = new Map<() => void, number>()
   private transfers = 0
   /**
-   * The lowest `mark` (a local write's sequence number) among the calls of `wait` that the next
-   * transfer will serve.
+   * The next transfer to the peer must include the local writes whose sequence numbers are above
+   * this one. It is the lowest `mark` among the calls of `wait` since the last transfer began.
    */
   private nextMark: number | undefined
   private isRunning = false
@@ -101,9 +107,10 @@ class WriteReceipts {
   }
 
   /**
-   * Resolves with true once the peer has confirmed the writes after `mark` or is no longer present,
-   * and with false on a timeout. The transfer continues after a call has timed out, so one outage
-   * delays only the first calls.
+   * Resolves with true once the peer has confirmed the local writes after `mark` or is no longer
+   * present, and with false if it confirms nothing for `patienceMs`. That time counts from the last
+   * progress of the transfer, which continues after a timeout. So during one outage only the first
+   * calls wait, and later calls fail at once.
    */
   wait(mark: number, patienceMs: number): Promise<boolean> {
     const { clock } = this.driver.runtime
@@ -156,8 +163,9 @@ class WriteReceipts {
     for (let leaf = 0; leaf < LEAVES; leaf++) {
       const confirmed = confirmedIn[leaf]
       if (lastWriteIn[leaf] <= Math.max(mark, confirmed)) continue
-      // The leaf can be recorded as confirmed in advance. Transfers run one at a time, so no other
-      // transfer reads `confirmedIn` before the peer has confirmed these writes.
+      // Record the writes in this leaf of the hash tree as confirmed, although they are not yet.
+      // That is safe because only transfers read `confirmedIn`, and the next one starts after this
+      // one has finished.
       confirmedIn[leaf] = lastWriteIn[leaf]
       for (const write of state.entries.writesIn(leaf)) {
         const isOurs = write.origin.name === state.self.name

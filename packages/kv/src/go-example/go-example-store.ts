@@ -74,7 +74,9 @@ class GoExampleStore extends BaseStore implements KvStore {
   private readonly replica: ExampleReplica
   private readonly counters = newCounters()
   private memberlist: Memberlist | undefined
-  /** Whether a member's keys have arrived during a join, and all of them fit into this store. */
+  /**
+   * Whether another member's keys have arrived during a join, and this store accepted all of them.
+   */
   private hasCopied = false
   private spreader: Spreader | undefined
   /** Resolves when the latest write has been stored and passed to the `Spreader`, or has failed. */
@@ -95,8 +97,9 @@ class GoExampleStore extends BaseStore implements KvStore {
   }
 
   /**
-   * Does nothing. This protocol has no versions, so a busy member could apply the delete after a
-   * later write of the key, and would lose that value for good.
+   * Does nothing for a key that this member lacks. The Go example's protocol has no versions, so a
+   * busy member could apply the delete after a later write of the key, and would lose that value
+   * for good.
    */
   deleteAbsent(): Promise<void> {
     return Promise.resolve()
@@ -221,8 +224,9 @@ class GoExampleStore extends BaseStore implements KvStore {
       this.malformed(`A message from ${host}:${port}`)
       return
     }
-    // The sender is the writer: members of the Go example send only their own writes, from the port
-    // that they listen on.
+    // The message does not name its author, so look the author up by the sender's address. That
+    // works because members of the Go example send only their own writes, from the port that they
+    // listen on.
     const sender = this.memberlist?.members.find(
       (member) => member.port === port && member.host === host,
     )

@@ -24,7 +24,8 @@ export class Outbox {
   /** Updates that may go into the next batch. */
   private readonly ready = new UpdateQueue()
   /**
-   * Updates that wait for an earlier update of their key. They do not count towards a full batch.
+   * Updates that wait because an earlier update of their key is in flight. They are not counted
+   * when `take` checks whether there are enough updates to fill a batch.
    */
   private readonly blocked = new UpdateQueue()
   private readonly sending = new Set<string>()

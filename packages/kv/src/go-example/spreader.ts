@@ -13,8 +13,8 @@ const MAX_DIRECT_MEMBERS = 256
  *
  * An update that fits into a packet is gossiped, and a newer update of the key replaces an older
  * one. Receivers do not forward this gossip, so it reaches only as many members as there are
- * retransmits: three others, or six of a hundred. That is why each update is also sent directly to
- * the other members, up to `MAX_DIRECT_MEMBERS` of them.
+ * retransmits: with the `local` profile, six of a hundred members. That is why each update is also
+ * sent directly to the other members, up to `MAX_DIRECT_MEMBERS` of them.
  *
  * The Go example never sends an update that is too large for a packet. This store sends such an
  * update to each member by stream. Later updates of the same key queue behind it, so that they
@@ -67,9 +67,9 @@ export class Spreader {
   }
 
   /**
-   * Waits for the member's outbox, and then sends all updates that are still being gossiped in one
-   * stream, since packets of a burst get lost and gossip may take minutes. Resolves with whether
-   * the member has received everything.
+   * Waits until the updates that are queued for the member have been sent. Then it sends all
+   * updates that are still being gossiped in one stream, since packets of a burst get lost and
+   * gossip may take minutes. Resolves with whether the member has received everything.
    */
   async handOver(member: string): Promise<boolean> {
     const isStreamed = await this.streamer.flush(member)

@@ -3,8 +3,8 @@ import { joinUpdates } from './message.ts'
 import { type Batch, Outbox } from './outbox.ts'
 
 /**
- * No further batch is sent while this many bytes are in flight to all members together. Outboxes
- * share their updates, but each message in flight is a copy.
+ * No further batch is sent while this many bytes are in flight to all members together. A queued
+ * update takes memory only once for all members, but each message in flight is a copy.
  */
 const SENDING_BYTES = 128 * 1024 * 1024
 const RETRY_MS = 200

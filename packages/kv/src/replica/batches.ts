@@ -3,9 +3,9 @@
 //   changed ──▶ take ──▶ encode ──▶ saved     the batch is on disk
 //                               └─▶ refused   local writes are undone, and the rest is tried again
 //
-// Several batches may be in flight, and they finish in order. A message that lists the writes that we
-// hold waits for the batches with those writes, so that no peer relies on a write that a crash would
-// undo.
+// Several batches may be in flight, and they finish in order. Our answers and confirmations tell a
+// peer which writes we hold. They wait for the batches with those writes, so that no peer relies on a
+// write that a crash would undo.
 import { Buffer } from 'node:buffer'
 import { ByteWriter } from '@hearsay/memberlist/wire'
 import { kvLimits } from '../limits.ts'
@@ -18,12 +18,13 @@ import type { OwnWrite } from './own-writes.ts'
 import type { UnsavedChanges } from './state.ts'
 
 /**
- * The history records the writes received from each writing process (origin). Up to this many
- * origins, it is stored with every batch.
+ * The history is the record of the writes received from each writing process (origin). While it has
+ * at most this many origins, it is stored with every batch.
  */
 const SMALL_HISTORY = 64
 /**
- * Each origin beyond `SMALL_HISTORY` adds this much to the interval at which the history is stored.
+ * A large history (the record of received writes) is not stored with every batch. The interval at
+ * which it is stored grows by this much for each writing process beyond `SMALL_HISTORY`.
  */
 const HISTORY_MS_PER_ORIGIN = 10
 
@@ -138,9 +139,9 @@ export class Batches {
   }
 
   /**
-   * Waits until all changes so far are stored, and then sends the message. Use this for messages
-   * that list the writes that we hold. The message is dropped if too many are waiting, or if the
-   * storage refuses the changes.
+   * Sends the message once all changes so far are stored. Use this for replies and confirmations,
+   * which tell a peer which writes we hold. The message is dropped if too many are waiting, or if
+   * the storage refuses the changes.
    */
   send(member: string, message: KvMessage, token?: SendToken): void {
     const { core, messages } = this
@@ -161,7 +162,10 @@ export class Batches {
     for (const { member, bytes, token } of ready) core.sendEncoded(member, bytes, token)
   }
 
-  /** Decides whether the new batch stores the history. A large history is stored less often. */
+  /**
+   * Decides whether the new batch stores the history of received writes. A large history is stored
+   * less often.
+   */
   private takeHistory(): boolean {
     const { at, state } = this.core
     const intervalMs = HISTORY_MS_PER_ORIGIN * (state.history.size - SMALL_HISTORY)

@@ -12,8 +12,9 @@ import type { Instant } from './effects.ts'
 export class Clock {
   private readonly maxSkewMs: number
   /**
-   * The range between the middle values of the other members' leads (their clocks' offsets from our
-   * monotonic clock). Our own clock is trusted while its lead is within `maxSkewMs` of this range.
+   * The lowest and the highest value that the median of all members' clocks can have, whatever our
+   * own clock says. Both are offsets from our monotonic clock. We use our own wall clock while it
+   * is within `maxSkewMs` of this range.
    */
   private lowest = Number.NEGATIVE_INFINITY
   private highest = Number.POSITIVE_INFINITY
@@ -45,7 +46,10 @@ export class Clock {
     return wallMs
   }
 
-  /** Detects jumps of the replica's time. Call this often. */
+  /**
+   * Records when the result of `time` jumps, for example because the machine's clock was set. Call
+   * this often.
+   */
   watch(at: Instant): void {
     const lead = this.time(at) - at.now
     const jumpMs = lead - (this.lead ?? lead)
@@ -55,10 +59,12 @@ export class Clock {
   }
 
   /**
-   * Returns the time for a new write's timestamp. If our clock was set back, a write stamped with
-   * the new time could lose against an older write whose tombstone we have forgotten. So if there
-   * is only one other member, and its clock still follows the time that we both had before, we keep
-   * using that time.
+   * Returns the time for a new write's timestamp. That is the result of `time`, with one exception.
+   *
+   * If our clock is set back, our new writes get early timestamps. They could then lose against
+   * older writes whose tombstones we have forgotten. With several other members the median corrects
+   * that, but with only one it does not. So if the only other member's clock still shows the time
+   * on which we both agreed before, we keep using that time.
    */
   stampTime(at: Instant): number {
     const { agreedLead, others } = this
@@ -70,8 +76,8 @@ export class Clock {
   }
 
   /**
-   * Whether the replica's time has not jumped in the last `forMs`. A recent jump may soon be
-   * corrected.
+   * Whether the result of `time` has not jumped in the last `forMs`. A recent jump may be a mistake
+   * that is about to be corrected.
    */
   isSteady({ now }: Instant, forMs: number): boolean {
     return now - this.jumpedAt >= forMs

@@ -11,8 +11,9 @@ import type { Origin, Write } from './write.ts'
 const MOST_PAUSE_MS = 30_000
 const MOST_TRIES = 4
 /**
- * The maximum number of keys that a peer may send us for one leaf of the hash tree. Real leaves are
- * far smaller, so this only stops a peer that invents keys.
+ * Once a peer has sent this many keys for one leaf of the hash tree, we skip the leaf as soon as an
+ * answer brings no write that we accept. Real leaves are far smaller, so this only stops a peer
+ * that invents keys.
  */
 const MAX_OFFERED_KEYS = 65_536
 
@@ -26,10 +27,10 @@ interface Comparison {
   tries: number
   leaves: number[]
   /**
-   * The digests, by key, that the peer has offered so far in the first of `leaves`, if that leaf
-   * needs several answers. The next request lists them. Otherwise the peer would repeat the writes
-   * that we did not accept, and never reach the rest of the leaf. The size is limited to
-   * `MAX_OFFERED_KEYS` plus one answer.
+   * The digests, by key, of the writes that the peer has sent so far for the first of `leaves`.
+   * This matters if that leaf needs several answers. The next request lists these digests as known.
+   * Otherwise the peer would repeat the writes that we did not accept, and never reach the rest of
+   * the leaf. See `MAX_OFFERED_KEYS` for the limit.
    */
   readonly offered: Map<string, number>
   /**
@@ -38,8 +39,8 @@ interface Comparison {
    */
   history: ReplicaHistory | undefined
   /**
-   * The id of the peer's process and its `ReplicaState.discardedUntil`, from its last answer.
-   * Undefined if the peer runs 0.6 or earlier.
+   * The id of the peer's process, and the time up to which it has expired values or evicted
+   * tombstones. Both come from its last answer. Undefined if the peer runs 0.6 or earlier.
    */
   evidence: Responder | undefined
   /**
@@ -48,20 +49,21 @@ interface Comparison {
    */
   absent: Write[] | undefined
   /**
-   * Used only with a peer on 0.6 or earlier, which does not list the writes that it lacks. For each
-   * differing leaf, this has the peer's sum, and whether we held values there that are old enough
-   * to have been deleted.
+   * For each leaf of the hash tree that differs: the peer's sum, and whether we held values there
+   * that are old enough to have been deleted without a trace. This is used only with a peer on 0.6
+   * or earlier, which does not tell us which of our writes it lacks.
    */
   readonly expected: Map<number, { readonly sum: number; readonly hadOld: boolean }>
   /**
-   * Our writes of keys for which the peer has offered an earlier value. The peer has not deleted
-   * those keys.
+   * Our writes of keys for which the peer has sent an older value. The peer still has those keys,
+   * so it cannot have deleted them.
    */
   readonly ahead: Set<Write>
   /**
-   * Our origin (the identity under which we write), `IncomingWrites.oldPushes` and
-   * `OwnWrites.undone` when the comparison began. If any of the three changes, leaves that were
-   * already compared may have changed, and the peer's history is not merged.
+   * These three fields record our state when the comparison began: the identity under which we
+   * write, the count of pushes with old values (`IncomingWrites.oldPushes`), and the count of
+   * undone local writes. If one of them changes, entries that were already compared may have
+   * changed too. The peer's history of received writes is then not merged into ours.
    */
   readonly self: Origin
   readonly oldPushes: number
@@ -91,7 +93,10 @@ export class Comparisons {
   private readonly inbox: IncomingWrites
   private readonly absence: LongAbsence
   private current: Comparison | undefined
-  /** The last comparison. Its history is merged once our own writes up to `number` are stored. */
+  /**
+   * A finished comparison whose result is not fully applied yet. The peer's history of received
+   * writes is merged into ours once our local writes up to the sequence number `number` are stored.
+   */
   private unmerged: { readonly comparison: Comparison; readonly number: number } | undefined
   private requests: number
   private nextAt = 0
@@ -105,8 +110,8 @@ export class Comparisons {
   }
 
   /**
-   * Whether it is time to request a peer's history again. The interval grows with the size of our
-   * history.
+   * Whether it is time to request a peer's history of received writes again. The interval grows
+   * with the size of our own history.
    */
   get wantsHistory(): boolean {
     return this.core.at.now >= this.nextHistoryAt
@@ -183,13 +188,14 @@ export class Comparisons {
       current.history = new ReplicaHistory()
       current.history.merge(answer.history)
     }
-    // A peer with a small store includes its writes in this answer. If we do not accept one of
-    // them, its leaf still differs and is requested below.
+    // A peer with a small store includes its writes in this answer. A write that we do not accept
+    // here is not lost: its leaf of the hash tree still differs, so the loop below requests that
+    // leaf.
     current.taken += this.inbox.receive(peer, answer.evidence?.writes ?? []).taken
     const { state, time } = this.core
     for (const [leaf, sum] of state.entries.differingLeaves(answer.groups)) {
-      // A leaf that is empty at the peer need not be requested. If the peer is new, most of its
-      // leaves are empty.
+      // A sum of 0 means that the peer has no writes in this leaf of the hash tree, so there is
+      // nothing to request. That is true for most leaves of a new peer.
       if (sum === 0) this.findAbsent(current, leaf, () => true)
       else current.leaves.push(leaf)
       if (!peer.isOlderRelease) continue
@@ -205,8 +211,8 @@ export class Comparisons {
     const { current } = this
     if (current?.peer !== peer || current.pending.request !== answer.request) return
     if (current.pending.type !== 'lack') return
-    // If the peer has restarted, the history and the leaves from its earlier process are no longer
-    // valid.
+    // If the peer has restarted during the comparison, its earlier answers came from a process that
+    // no longer exists, and cannot be relied on.
     const isRestarted = answer.evidence?.originId !== current.evidence?.originId
     if (isRestarted || (answer.doneLeaves === 0 && answer.writes.length === 0)) {
       this.fail(current)
@@ -224,8 +230,8 @@ export class Comparisons {
     const done = current.leaves.splice(0, Math.min(asked, answer.doneLeaves))
     if (done.length > 0) current.offered.clear()
     const hasNewKeys = noteOffered(current, answer.writes)
-    // Skip the leaf if the answer made no progress in it. Otherwise we could request that leaf
-    // forever.
+    // If the answer brought nothing new for the current leaf of the hash tree, skip that leaf.
+    // Otherwise we could request it forever.
     if (done.length === 0 && taken === 0 && !hasNewKeys) {
       current.isWhole = false
       current.offered.clear()
@@ -238,14 +244,15 @@ export class Comparisons {
       const surplus = new Set(answer.evidence.surplus)
       for (const leaf of done) this.findAbsent(current, leaf, ({ digest }) => surplus.has(digest))
     }
-    // Limit the leaves in the next request. Listing thousands is wasteful if an answer has room for
-    // only a few.
+    // Size the next request by how many leaves of the hash tree this answer has covered. Listing
+    // thousands of leaves is wasteful if an answer has room for only a few.
     this.askOrEnd(current, 64 + 2 * answer.doneLeaves)
   }
 
   /**
-   * Merges the history from the last comparison into ours. This waits for our unstored writes,
-   * because undoing one of them could restore a value that the peer knows to be deleted.
+   * Merges the peer's history of received writes from the last comparison into ours. It does
+   * nothing while a local write that replaced an old value is not stored, because undoing that
+   * write could restore a value that the peer knows to be deleted.
    */
   mergeHistory(): void {
     const { state } = this.core
@@ -258,8 +265,9 @@ export class Comparisons {
     if (state.keyCount > 0) state.caughtUpAt = this.core.time
     const { sum } = state.history
     state.history.merge(history?.list() ?? [])
-    // Store the history only if it has changed. Our answers wait for unsaved changes, which in a
-    // busy process delays them by a whole turn of the event loop.
+    // Store our history only if the merge has changed it. Replies to peers are held back until all
+    // changes are stored, so in a busy process a needless save delays them by a whole turn of the
+    // event loop.
     if (state.history.sum !== sum) state.markUnsaved()
   }
 
@@ -275,15 +283,17 @@ export class Comparisons {
   }
 
   /**
-   * Whether we hold every write that a peer on 0.6 or earlier had in this leaf, and no value that
-   * it knows to be deleted.
+   * Whether this leaf of the hash tree was copied completely from a peer on 0.6 or earlier. That
+   * means that we hold every write that the peer had in the leaf, and no value that the peer knows
+   * to be deleted.
    */
   private isCopied({ expected, history }: Comparison, leaf: number): boolean {
     const { entries } = this.core.state
     const { sum, hadOld = true } = expected.get(leaf) ?? {}
     if (entries.leafSum(leaf) === sum) return true
-    // A write that the peer had not received yet explains the different sums. Without such a write,
-    // the peer may have restarted empty.
+    // Our sum for this leaf differs from the one that the peer announced. That is harmless if the
+    // leaf has a write that the peer had not received yet. Without such a write, the peer may have
+    // restarted empty in the middle of the comparison.
     const isLater = ({ origin, number }: Write): boolean =>
       history?.has(origin.id, number) === false
     return !hadOld && [...entries.writesIn(leaf)].some(isLater)
@@ -302,8 +312,9 @@ export class Comparisons {
       return
     }
     const { entries, isFull, room: free } = this.core.state
-    // Until we know that the store is full, we report more room than we have. The store only learns
-    // that it is full when it receives a value that does not fit.
+    // Unless the store is marked as full, tell the peer that we have more room than we do. The peer
+    // leaves out values that would not fit, and the store is only marked as full when it has to
+    // refuse a write.
     const room = Math.min(free + (isFull ? 0 : kvLimits.valueBytes), Number.MAX_SAFE_INTEGER)
     const leaves: { leaf: number; digests: number[] }[] = []
     let count = 0
@@ -339,8 +350,9 @@ export class Comparisons {
   }
 
   /**
-   * Drops or keeps our values that the peer has received but no longer holds. If none remains,
-   * merges the peer's history into ours.
+   * Finishes a comparison. Our values that the peer has received but no longer holds may have been
+   * deleted long ago, so `LongAbsence` decides what happens to them. If no such value remains, the
+   * peer's history of received writes is merged into ours.
    */
   private adoptHistory(comparison: Comparison): void {
     const { peer, history, evidence, absent, ahead, isWhole } = comparison
@@ -349,20 +361,22 @@ export class Comparisons {
     if (history === undefined || comparison.self !== state.self) return
     for (const { originId, numbers } of history.list())
       core.checkOwnNumber(originId, numbers.highest)
-    // Unless we accepted every offered write, the peer may still hold later writes of the keys in
-    // `absent`.
+    // `absent` lists our values that the peer no longer holds. They count as deleted only if we
+    // accepted every write that the peer sent, because a write that we missed may be a newer value
+    // of one of those keys.
     const isConclusive = absent !== undefined && isWhole
     if (isConclusive) this.nextHistoryAt = at.now + 1_000 + 100 * state.history.size
     // Ignore a peer whose clock is far ahead, because it has expired keys that are still valid.
-    // Releases up to 0.6 do not report `discardedUntil`, so for them we use the time of the peer's
-    // clock.
+    // `discardedUntil` is the time up to which the peer has expired keys. Releases up to 0.6 do not
+    // report it, so for them we use the time of the peer's clock.
     const discardedUntil =
       evidence?.discardedUntil ?? at.now + (peer.clockLead ?? Number.NEGATIVE_INFINITY)
     if (discardedUntil > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
     const isAbsent = (write: Write): boolean =>
       state.live(write.key, time) === write &&
-      // A peer whose clock is slightly ahead may have expired this value. If its store is full, it
-      // keeps no tombstone for the value.
+      // Do not count a value that has expired by the peer's clock, which may be slightly ahead of
+      // ours. A full store keeps no tombstone for an expired value, so the value would look
+      // deleted.
       !write.isOver(discardedUntil) &&
       !ahead.has(write) &&
       history.has(write.origin.id, write.number)
@@ -379,8 +393,8 @@ export class Comparisons {
 }
 
 /**
- * Records the offered writes of the first unfinished leaf. Returns whether any of their keys is
- * new.
+ * Records in `offered` the writes that the peer has sent for the leaf of the hash tree that is
+ * being fetched. Returns whether any of their keys is new, and false once there are too many keys.
  */
 function noteOffered({ leaves, offered }: Comparison, writes: readonly Write[]): boolean {
   const before = offered.size

@@ -14,7 +14,10 @@ interface PendingWrite {
   readonly startedAt: number
   readonly startedWallMs: number
   readonly isTraced: boolean
-  /** Whether all members must confirm the write, and not only the members that we push to. */
+  /**
+   * Whether we keep asking every peer to confirm the write. Otherwise we ask only the peers that
+   * get our pushes, which in a large cluster are a subset.
+   */
   readonly isForAll: boolean
   readonly expected: number
   readonly holders: { readonly name: string; readonly afterMs: number }[]
@@ -84,8 +87,8 @@ export class WriteConfirmations {
   }
 
   /**
-   * Stops tracking a write whose caller is no longer waiting. A traced write is tracked to the end
-   * anyway.
+   * Stops tracking a write whose caller is no longer waiting. A write with the option `trace` stays
+   * tracked until all peers have confirmed it, or `kvLimits.askMs` has passed.
    */
   settled({ digest }: Write): void {
     if (this.open.get(digest)?.isTraced === false) this.open.delete(digest)

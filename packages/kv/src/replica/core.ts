@@ -24,7 +24,10 @@ export class ReplicaCore {
   /** The name of the local member. It is empty until the replica starts. */
   name = ''
   at: Instant = { now: 0, wallMs: 0 }
-  /** The members to which an answer is in flight, each with the requests that it has sent since. */
+  /**
+   * The members to which one of our answers is in flight. Each has a list of the requests that it
+   * has sent in the meantime, which are answered next.
+   */
   readonly answering = new Map<string, ReplicaRequest[]>()
 
   constructor(
@@ -66,8 +69,8 @@ export class ReplicaCore {
   }
 
   /**
-   * Sends a message at once. Use `Batches.send` instead for a message that lists the writes that we
-   * hold.
+   * Sends a message at once. For answers and confirmations, use `Batches.send` instead, which waits
+   * until the writes that they list are stored.
    */
   send(member: string, message: KvMessage, token?: SendToken): void {
     this.sendEncoded(member, encodeMessage(message), token)
@@ -80,8 +83,8 @@ export class ReplicaCore {
   }
 
   /**
-   * Discards a message before it is sent. If the message was an answer, the peer's next request
-   * will be answered.
+   * Call this when a message is discarded instead of sent. If it was an answer, that answer no
+   * longer counts as in flight, so that the peer's next request is not held back.
    */
   dropMessage(token: SendToken | undefined): void {
     if (token !== undefined) this.answering.delete(token.member)

@@ -6,8 +6,8 @@ import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
 
 /**
- * A transfer counts as stalled after this time without progress, plus the time needed to send its
- * largest value over a slow link.
+ * A handover of our entries to a peer fails after this time without progress, plus the time needed
+ * to send its largest value over a slow link.
  */
 const STALL_MS = 5_000
 const SLOWEST_BYTES_PER_MS = 1_000
@@ -22,8 +22,8 @@ const SILENCE_MS = 400
  *
  * Equal hash trees would prove that, but under load the trees are never equal as a whole. So each
  * leaf counts as done as soon as its sum has matched once. The writes of the other leaves are
- * announced without their values, a limited window at a time. The peer fetches the writes that it
- * lacks, and confirms the rest. Peers of every release answer these messages.
+ * announced without their values, a limited number at a time. The peer fetches the writes that it
+ * lacks, and confirms the rest. Peers on older releases answer these messages too.
  */
 export class ReplicaHandover {
   private readonly core: ReplicaCore
@@ -41,8 +41,9 @@ export class ReplicaHandover {
     this.onEnd = onEnd
     this.core = core
     this.peer = peer
-    // Comparisons use request numbers from 2 ** 41, so their answers cannot be confused with the
-    // handover's.
+    // A handover sends `compare` requests, as an ordinary comparison does. Its request number is
+    // below 2 ** 41, where the numbers of comparisons start, so that the answers cannot be
+    // confused.
     this.request = 2 ** 40 + core.random(2 ** 32)
     this.progressAt = core.at.now
     this.leaves = allLeaves()
@@ -104,8 +105,8 @@ export class ReplicaHandover {
 
   private fillWindow(): void {
     while (this.window.size < kvLimits.fetches / 2) {
-      // A new member fetches the leaves of the hash tree in ascending order, so the handover starts
-      // with the last leaf.
+      // Start with the last leaf of the hash tree. A new member may be fetching the leaves itself,
+      // starting with the first, and this way the two transfers overlap least.
       const leaf = this.leaves.pop()
       if (leaf === undefined) return
       for (const write of this.core.state.entries.writesIn(leaf)) {
@@ -117,8 +118,9 @@ export class ReplicaHandover {
 }
 
 /**
- * Whether the key's current entry is worth announcing. A peer does not accept a tombstone that is
- * due to be forgotten, and so would never confirm it.
+ * Whether the key's current entry is worth announcing to a peer. It is not if it is a tombstone
+ * that is old enough to be forgotten. A peer without the key does not accept such a tombstone, and
+ * so would never confirm it.
  */
 export function isNeeded({ state, time }: ReplicaCore, { key }: Write): boolean {
   const held = state.entries.get(key)

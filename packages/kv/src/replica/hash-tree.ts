@@ -20,8 +20,8 @@ export function allLeaves(): number[] {
 export class HashTree {
   size = 0
   /**
-   * A checksum of the writes' expiry times. Digests do not cover the expiry, so only this sum
-   * reveals a copy with a forged one.
+   * A checksum of the writes' expiry times. A write's digest does not cover its expiry time, so
+   * only this sum shows that a replica holds a write whose expiry time was forged.
    */
   endSum = 0
   private sum = 0

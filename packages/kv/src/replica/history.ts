@@ -21,26 +21,29 @@ export interface OriginHistory {
  */
 export class ReplicaHistory {
   /**
-   * Whether the next batch must store the history, because the stored copy may lack a write that
-   * has been removed.
+   * Whether the next batch must store the history. The flag is set when the history on disk may not
+   * list a write that has left the entries, so that a restart would lose all record of that write.
    */
   private isUrgent = false
   private readonly byOrigin = new Map<string, NumberRanges>()
   /**
-   * Each origin is in one of these two sets, in the order in which origins are forgotten. `spare`
-   * has the origins whose writes are all still held, unless there are very many of them
-   * (`isLarge`).
+   * Every origin (writing process) in the history is in one of these two sets. When there are too
+   * many origins, those in `spare` are forgotten first, and then those in `needed`, from the start
+   * of each set. An origin is spare if the replica still holds all of its writes, unless there are
+   * very many of them (`isLarge`).
    */
   private readonly spare = new Set<string>()
   private needed = new Set<string>()
   /**
-   * The origins that were moved to the end of `needed` since that set last grew. They are not moved
-   * again, because moving an origin for each write would be slow.
+   * An origin (writing process) moves to the end of `needed` when one of its writes is removed, so
+   * that it is forgotten last. Doing that for each write would be slow. So this set has the origins
+   * that were moved since `needed` last grew, and they are not moved again.
    */
   private readonly renewed = new Set<string>()
   /**
-   * The most recently forgotten origins, at most `kvLimits.origins`. A peer may still list their
-   * writes, which must not count as missed.
+   * The origins (writing processes) that were most recently evicted from the history, at most
+   * `kvLimits.origins`. A peer may still list their writes, and `countMissed` must not conclude
+   * that we never received those.
    */
   private readonly forgotten = new Map<string, NumberRanges>()
   /**
@@ -93,8 +96,9 @@ export class ReplicaHistory {
     for (const [originId, numbers] of other.byOrigin) {
       count += numbers.countOutside(this.recall(originId), limits.get(originId) ?? Infinity)
     }
-    // A history that has reached its limit on origins may have forgotten writes that we still hold.
-    // Those writes were not missed.
+    // A history that has reached its limit on origins (writing processes) may have forgotten writes
+    // that the replica still holds. The loop above counted those as never received, so subtract
+    // them again.
     for (const { origin, number } of this.isFull && count > 0 ? entries : []) {
       const isCounted = other.has(origin.id, number) && number < (limits.get(origin.id) ?? Infinity)
       if (isCounted && this.recall(origin.id)?.has(number) !== true) count--
@@ -130,9 +134,11 @@ export class ReplicaHistory {
    */
   merge(others: readonly OriginHistory[]): void {
     const places = new Map([...this.needed].map((originId, place) => [originId, place]))
-    // Decide the order in which origins are forgotten. If the other history has new writes from an
-    // origin, that origin is placed before the origins that follow it in `others`. It never
-    // displaces the newer half of our origins, since the other history may be months old.
+    // Decide the order in which the origins (writing processes) will be forgotten. `others` is in
+    // the other replica's order, and an origin that brings new writes keeps its position relative
+    // to the origins that follow it there. But the merge never moves an origin beyond position
+    // `kvLimits.origins / 2`, since the other history may be months old, and must not displace our
+    // most recent origins.
     let place = kvLimits.origins / 2
     for (const { originId, numbers } of [...others].reverse()) {
       const ours = places.get(originId)
@@ -201,8 +207,9 @@ export class ReplicaHistory {
   }
 
   /**
-   * Whether we hold so many of the origin's writes that recording them again one by one could
-   * exceed `kvLimits.ranges`.
+   * Whether we hold so many writes of this origin (writing process) that we should not forget it.
+   * The writes of a forgotten origin are recorded again one by one as they are removed, and this
+   * many could need more than `kvLimits.ranges` ranges.
    */
   private isLarge(originId: string): boolean {
     return (this.held.get(originId) ?? 0) > kvLimits.ranges

@@ -9,8 +9,8 @@ interface Fetch {
   readonly digest: number
   readonly pauseMs: number
   /**
-   * The same value is not requested again before this time, except by `fetchRest`, or as
-   * `lackedRoom` describes.
+   * Before this time, another announcement of the same value does not cause a new request, unless
+   * `lackedRoom` is set and the store has room again. `fetchRest` ignores this time.
    */
   until: number
   /** The member that was asked for the value. Undefined once the value has arrived. */
@@ -29,8 +29,8 @@ interface Fetch {
 export class IncomingWrites {
   /**
    * The number of pushes that brought values so old that another member may have deleted them and
-   * forgotten the tombstone. A running comparison may already have passed those keys, so it watches
-   * this counter.
+   * forgotten the tombstone. If this number changes during a comparison, the comparison may have
+   * overlooked those values, and the peer's history of received writes is not merged.
    */
   oldPushes = 0
   private readonly core: ReplicaCore
@@ -142,8 +142,8 @@ export class IncomingWrites {
   }
 
   /**
-   * Requests the values that the peer's last answer had no room for. Each answer has at least one
-   * value, so the requests come to an end.
+   * Requests again the values that did not fit into the peer's last answer. Each answer has at
+   * least one value, so this does not repeat forever.
    */
   private fetchRest(peer: ReplicaPeer): void {
     const keys: string[] = []
@@ -153,8 +153,9 @@ export class IncomingWrites {
       keys.push(key)
     }
     if (keys.length > 0) this.core.send(peer.name, { type: 'fetch', keys })
-    // Compare again at once. The last comparison counted as fruitless only because its values had
-    // to be fetched separately, and the peer may have more writes for us.
+    // All requested values have arrived, so allow the next comparison with this peer at once. The
+    // last one started a backoff, because it only found large values to fetch and accepted no write
+    // itself. The peer may have more writes for us.
     else if (!this.core.state.isFull) peer.nextComparisonAt = 0
   }
 

@@ -7,7 +7,8 @@ import { HORIZON_KEY } from './retention.ts'
 import type { Write } from './write.ts'
 
 /**
- * We warn if one peer makes us drop more than this many keys plus this share of the remaining keys.
+ * We warn if the number of keys that we have dropped because of one peer exceeds `USUAL_DROPS` plus
+ * the fraction `USUAL_DROPS_PART` of our remaining keys.
  */
 const USUAL_DROPS = 100
 const USUAL_DROPS_PART = 0.1
@@ -17,9 +18,9 @@ const USUAL_DROPS_PART = 0.1
  */
 const KEYS_AT_ONCE = 50_000
 /**
- * A key is disputed if a peer has received its value but no longer holds it, and nothing shows that
- * it was deleted. We wait this long for another peer to prove the deletion, and then write the key
- * again.
+ * A peer may have received one of our values and no longer hold it, without any evidence that the
+ * key was deleted. We then wait this long for another peer to prove the deletion, before we write
+ * the key again.
  */
 const PATIENCE_MS = 20_000
 
@@ -39,12 +40,14 @@ export interface Findings {
  * the absent values only if we have missed at least as many of the peer's writes. Otherwise the
  * deletion is in doubt, and we write the values again. docs/internals/kv.md has the full argument.
  *
- * The predicates below, here and in state.ts and retention.ts, classify a write by its age. The
- * expiry horizon is the time up to which expired keys have been evicted to make room.
+ * The following predicates in this file, state.ts and retention.ts classify a write by its age. The
+ * hours are those of the default `tombstoneLifeMs`. The expiry horizon is the time up to which
+ * expired keys have been evicted to make room.
  *
  * - `isTooFarAhead`: over ten years ahead. The write is refused, so that nobody can block a key.
- * - `isAhead`: over an hour ahead, so its real age is unknown. The write is refused and dropped as
- *   if it were old. A member that holds it keeps it if that member runs 0.7 or has the fast clock.
+ * - `isAhead`: over an hour ahead, so its real age is unknown. The write is refused or dropped by
+ *   the same rules as an old one. But a member does not drop it if that member runs 0.7, or if its
+ *   own clock is ahead too.
  * - `isYoung`: under an hour old. The write does not count as missed, because a tombstone that
  *   young would still exist, unless expired keys are being evicted.
  * - `mayBeDeleted`: an hour old, or `isOld`. The write is refused if we have received it before and
@@ -59,17 +62,18 @@ export interface Findings {
  * - `mayBeReturning`: `isOld`, and missing here although we had caught up, while our history of
  *   received writes is at its size limit. The write is accepted, with the warning `kv-kept`.
  *
- * Releases up to 0.6 do not list the writes that they lack. We collect their `deleted` messages
- * instead, and count the missed writes once those messages begin to repeat. We do the same with any
- * peer while we have no room for all of its keys. We merge the history of such an older peer only
- * if each hash tree leaf that we fetched either has the sum that the peer announced, or had no old
- * value and has been written to since.
+ * Releases up to 0.6 do not tell us which of our writes they lack. We collect their `deleted`
+ * messages instead, and count the missed writes once those messages begin to repeat. We do the same
+ * with any peer while we have no room for all of its keys. `Comparisons.isCopied` decides whether
+ * we may merge the history of a peer on such a release. Each hash tree leaf that we fetched must
+ * either have the sum that the peer announced, or have had no old value and been written to since.
  */
 export class LongAbsence {
   private readonly core: ReplicaCore
   /**
-   * Values that a peer has shown to be deleted, but that were written too recently to be dropped
-   * yet.
+   * Our values that a comparison has shown to be deleted, but that we have not dropped yet, usually
+   * because they were written too recently. They must not be written again when another peer lacks
+   * them.
    */
   private readonly explained = new WeakSet<Write>()
 
@@ -82,15 +86,16 @@ export class LongAbsence {
   }
 
   /**
-   * Remembers a recent write of the peer. That write and the peer's later writes are too recent to
-   * be deletions whose tombstones are forgotten, so `countMissed` leaves them out.
+   * Remembers a recent write that the peer has pushed. `countMissed` looks for deletions whose
+   * tombstones are forgotten. This write and the peer's later writes are too recent to be such
+   * deletions, so it leaves them out.
    */
   pushed(peer: ReplicaPeer, { writes }: MessageOf<'push'>): void {
     const first = writes.at(0)
     if (first?.origin.name !== peer.name) return
-    // If the write's timestamp is in the future, use the time at which the peer last answered a
-    // status message promptly. The arrival time would be unreliable, since this process may have
-    // been frozen.
+    // Estimate when the write was made. If its timestamp is in the future, use the time at which
+    // the peer last answered a status message promptly. The arrival time would be unreliable, since
+    // this process may have been frozen.
     const ms = first.ms < this.core.time + this.core.settings.maxSkewMs ? first.ms : peer.answeredMs
     if (!this.isYoung({ ms })) return
     if (peer.recent?.origin.id === first.origin.id && this.isYoung(peer.recent)) return
@@ -98,8 +103,9 @@ export class LongAbsence {
   }
 
   /**
-   * Records writes that the peer has refused as deleted. The peer reports them in each of its
-   * comparisons, so its list is complete once a report has nothing new.
+   * Handles a `deleted` message, which lists values of ours that the peer has refused because it
+   * believes that their keys were deleted. The peer refuses them again each time it compares its
+   * entries with ours. So we have the complete list once a message adds nothing new.
    */
   reported(peer: ReplicaPeer, { writes }: MessageOf<'deleted'>): void {
     const { state, time } = this.core
@@ -113,9 +119,10 @@ export class LongAbsence {
   }
 
   /**
-   * Handles our values that the peer has received but no longer holds (`absent`). Drops them if we
-   * have missed enough of the peer's writes to account for their deletion, and otherwise writes
-   * them again after a wait. Returns true if no such value remains.
+   * Handles our values that the peer has received but no longer holds (`absent`). Each deletion is
+   * a write, so they can all have been deleted only if we have missed at least as many of the
+   * peer's writes. In that case we drop those that are old enough. Otherwise the peer has probably
+   * lost them, and we write them again after a wait. Returns true if no such value remains.
    */
   settle(peer: ReplicaPeer, { history, absent }: Findings): boolean {
     const { at, peers, state, time } = this.core
@@ -123,8 +130,9 @@ export class LongAbsence {
       peer.doubtedSince = undefined
       return true
     }
-    // `doubtedSince` stays set until the peer lacks none of our values. Otherwise the last few keys
-    // that the peer has lost would be mistaken for deleted keys.
+    // If the peer lacks more values than we have missed writes, deletions cannot explain them all,
+    // and the peer has lost keys. It stays in doubt until it lacks none of our values. Otherwise,
+    // once most keys were restored, the last few would pass this test and be dropped as deleted.
     if (absent.length > this.countMissed(history)) peer.doubtedSince ??= at.now
     if (peer.doubtedSince === undefined) {
       const old = absent
@@ -144,8 +152,10 @@ export class LongAbsence {
   private countMissed(history: ReplicaHistory): number {
     const { peers, state } = this.core
     const youngFrom = new Map<string, number>()
-    // Recent writes count as missed only if some store has evicted expired keys to make room, which
-    // `HORIZON_KEY` shows. Such a store forgets recent writes too.
+    // A recent write normally cannot have removed a key without a trace, because its tombstone
+    // would still exist. So recent writes are not counted. The exception is when a store has
+    // evicted expired keys to make room, however recently they were written. The entry for
+    // `HORIZON_KEY` shows that.
     if (state.entries.get(HORIZON_KEY) === undefined) {
       for (const { recent } of peers.speakers) {
         if (recent !== undefined && this.isYoung(recent)) {

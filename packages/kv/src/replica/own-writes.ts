@@ -26,9 +26,10 @@ export class OwnWrites {
   /** The sequence number of the last local write that can no longer be undone. */
   settledNumber = 0
   /**
-   * The sequence number of the last local write that replaced a value for which `mayBeDeleted` is
-   * true. A peer may have deleted that value and forgotten the tombstone, and undoing the write
-   * would bring the value back.
+   * The sequence number of the last local write that replaced an old value (see `mayBeDeleted`). A
+   * peer may have deleted that value and forgotten the tombstone, and undoing the write would bring
+   * the value back. So a peer's history of received writes is not merged until this write is
+   * stored.
    */
   hidingNumber = 0
   undone = 0

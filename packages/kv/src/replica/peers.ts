@@ -9,8 +9,8 @@ export class ReplicaPeer {
    */
   clockLead: number | undefined
   /**
-   * The replica's time when the peer last answered a status message promptly. Any push that arrives
-   * later was sent after that time.
+   * Our time when the peer last answered a status message promptly. A push that arrives later
+   * cannot have been sent much before that time.
    */
   answeredMs = 0
   /**
@@ -19,8 +19,8 @@ export class ReplicaPeer {
    */
   isCaughtUpWith = false
   /**
-   * Whether `isCaughtUpWith` was ever true before. A comparison that finds values still in transit
-   * clears `isCaughtUpWith`, but this flag stays set.
+   * Whether `isCaughtUpWith` was ever true before. That flag is cleared again if a later comparison
+   * ends while values are still being fetched, but this one stays set.
    */
   wasCaughtUpWith = false
   /**
@@ -48,21 +48,24 @@ export class ReplicaPeer {
    */
   dropped = 0
   /**
-   * Our writes that the peer has refused as deleted, and whether its last such report had nothing
-   * new.
+   * `reported` has our values that the peer has refused, because it believes that their keys were
+   * deleted. `isReportComplete` is true if its last `deleted` message added none.
    */
   readonly reported = new Set<Write>()
   isReportComplete = false
-  /** The time since which the peer has lacked more of our keys than deletions can explain. */
+  /**
+   * When we found that the peer lacks more of our keys than it can have deleted, so that it has
+   * probably lost some. Undefined if there is no such doubt.
+   */
   doubtedSince: number | undefined
   /**
-   * A write that the peer pushed recently. Writes of the same origin with higher numbers are even
-   * younger.
+   * A write that the peer made and pushed recently. It shows that all writes of the same process
+   * with higher sequence numbers are recent too.
    */
   recent: Pick<Write, 'origin' | 'number' | 'ms'> | undefined
   /** Whether the peer runs 0.6 or an earlier release. */
   isOlderRelease = false
-  /** The sum of the peer's hash tree, from its last status. */
+  /** The checksum of all the peer's entries, from its last status message. */
   sum: number | undefined
 
   constructor(name: string, pushed: number) {

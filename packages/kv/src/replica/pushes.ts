@@ -153,8 +153,9 @@ export class Pushes {
   }
 
   /**
-   * Removes from the queue the writes that have been pushed to every peer. Empties the queue if a
-   * peer is too far behind.
+   * Removes from the queue the writes that have been pushed to every peer. If the queue has grown
+   * too long because a peer is slow, it is emptied, and that peer gets the writes when it next
+   * compares its entries with ours.
    */
   private forget(): void {
     const isTooLong = this.writes.length > kvLimits.pushedWrites

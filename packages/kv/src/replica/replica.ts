@@ -25,8 +25,8 @@ const ENDS_AT_ONCE = 2_048
  */
 const ENDS_PER_WRITE = 4
 /**
- * The minimum interval between two checks for expired entries. Reads check the expiry time
- * themselves.
+ * The minimum delay of the timer that removes expired values. The native store's reads are not
+ * affected by the delay, because they check the expiry time themselves.
  */
 const LEAST_DEADLINE_MS = 20
 const MOST_DEADLINE_MS = 60_000
@@ -67,8 +67,9 @@ export class Replica {
   private readonly statuses: Statuses
   private readonly handovers = new Map<ReplicaPeer, ReplicaHandover>()
   /**
-   * When the pending deadline timers will fire, earliest first. A timer is only set if it will be
-   * the earliest, so all of them fire within `MOST_DEADLINE_MS`.
+   * When the pending `deadline` timers will fire, earliest first. Timers cannot be cancelled, so a
+   * new one is set only if it will fire before all others. No timer is set for longer than
+   * `MOST_DEADLINE_MS`.
    */
   private readonly deadlinesAt: number[] = []
 
@@ -179,8 +180,8 @@ export class Replica {
     const end = ttlMs > 0 ? time + ttlMs : (options.expiresAt ?? 0)
     const expiresAt = value === undefined ? 0 : Math.ceil(end)
     if (this.isSteady) this.state.endDue(time, ENDS_PER_WRITE)
-    // Without peers, use our own time. The last peer's clock may have been corrected since that
-    // peer left.
+    // `Clock.stampTime` may follow the clock of the only other member. Do not use it once that
+    // member has left, because its clock may have been corrected since we last read it.
     const stampTime = this.peers.speakers.length > 0 ? this.clock.stampTime(at) : time
     const write = this.state.write(key, value, expiresAt, time, stampTime)
     if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced)
@@ -189,8 +190,9 @@ export class Replica {
   }
 
   /**
-   * Whether there is room to record a client's delete of this key, which may be absent here. Warns
-   * if there is not.
+   * Whether there is room for the tombstone that a client's delete of this key would leave. Deletes
+   * of keys that this member does not have may use only a share of the room. Warns if there is no
+   * room.
    */
   admitsDelete(key: string): boolean {
     if (this.state.hasRoomToDelete(key)) return true
@@ -321,8 +323,8 @@ export class Replica {
   }
 
   /**
-   * Whether the time has not jumped recently. After a jump nothing expires for a while, since the
-   * jump may be a mistake.
+   * Whether the time has not jumped recently. After a jump, no expired entries are removed for a
+   * while (a minute by default), since the jump may be a mistake.
    */
   private get isSteady(): boolean {
     const { at, clock, settings } = this.core

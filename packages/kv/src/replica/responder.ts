@@ -79,8 +79,9 @@ export class ReplicaResponder {
   }
 
   /**
-   * If the store is small, returns its writes in the groups that are empty at the requester. That
-   * saves a new member a round trip, which can take seconds if this process is busy.
+   * If our store is small, returns our writes in those groups of the hash tree in which the
+   * requester has no writes at all. Sending them with the first answer saves a new member a round
+   * trip, which can take seconds if this process is busy.
    */
   private firstWrites(sums: readonly number[]): Write[] {
     const { bytes, entries, reserved } = this.core.state
@@ -114,8 +115,9 @@ export class ReplicaResponder {
       const lacking = [...entries.writesIn(leaf)].filter(({ digest }) => !unmatched.delete(digest))
       for (const write of lacking) {
         const { valueBytes } = write
-        // Skip a value that the requester has no room for. If the requester has unmatched writes in
-        // this leaf, the value may replace one of them, so it is sent anyway.
+        // Skip a value that the requester has no room for. But if the requester has writes in this
+        // leaf of the hash tree that we do not hold (`unmatched`), send the value anyway. It may
+        // replace one of those writes, and then need no extra room.
         if (valueBytes > roomLeft && unmatched.size === 0) {
           isWhole = false
           continue

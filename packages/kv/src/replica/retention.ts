@@ -18,14 +18,20 @@ const HORIZON_STEP_MS = 1_000
 
 /** Decides when values expire, and how long deleted and expired keys are remembered. */
 export class Retention {
-  /** Keys that expired up to this time are forgotten to make room. It is 0 if none have been. */
+  /**
+   * The expiry horizon. The tombstones of keys that expired up to this time are evicted to make
+   * room. It is 0 if none have been evicted.
+   */
   horizon = 0
-  /** Tombstones from before this time are forgotten by this replica to make room. */
+  /**
+   * This replica has needed room, and therefore evicts all tombstones that date from this time or
+   * earlier.
+   */
   private forgottenUntil = 0
   private readonly settings: KvSettings
   /**
-   * The entries that are never evicted before their deadline: values, and the tombstone of
-   * `HORIZON_KEY`.
+   * The entries that are never evicted before their deadline: values with an expiry time, and the
+   * special tombstone that records how far expired keys have been evicted (`HORIZON_KEY`).
    */
   private readonly fixed = new Deadlines()
   private readonly deleted = new Deadlines()
@@ -50,13 +56,13 @@ export class Retention {
       return
     }
     const { tombstoneLifeMs, maxSkewMs } = this.settings
-    // A tombstone that is already old when it arrives still stays for some hours, so that it can
-    // reach the other members.
+    // A tombstone that is already old when it arrives still stays for an eighth of the usual
+    // lifetime, so that it can reach the other members.
     const at = Math.max(endOf(write) + tombstoneLifeMs, time + tombstoneLifeMs / 8)
     if (isHorizon(write)) {
       this.fixed.add(at, write)
-      // Ignore a `HORIZON_KEY` whose timestamp is in the future, because it comes from a wrong
-      // clock.
+      // The timestamp of this special tombstone says up to which time a member has evicted expired
+      // keys. Ignore it if it is in the future, because it then comes from a wrong clock.
       if (write.ms <= time + maxSkewMs) this.horizon = Math.max(this.horizon, write.ms)
     } else if (write.isDelete) this.deleted.add(at, write)
     else this.expired.add(at, write)
@@ -78,8 +84,10 @@ export class Retention {
 
   /**
    * Returns a tombstone that may be forgotten to make room, and advances `horizon` if necessary.
-   * The tombstone of a delete stays for at least an hour. These tombstones are evicted one whole
-   * hour at a time, so that all full replicas forget the same ones.
+   *
+   * The tombstone of a delete stays for at least `leastTombstoneLifeMs`, an hour by default. The
+   * cutoff for these tombstones is rounded down to a multiple of that time, so that all full
+   * replicas forget the same ones.
    */
   evictable(time: number): Write | undefined {
     const hourMs = leastTombstoneLifeMs(this.settings)
@@ -93,14 +101,18 @@ export class Retention {
   }
 
   /**
-   * Whether this tombstone is due to be forgotten. Given a write with a value, returns whether a
-   * tombstone of the same age would be.
+   * Whether this tombstone is old enough to be forgotten, or is behind the cutoff of an eviction.
+   * Given a write with a value, returns the result for a tombstone of the same age.
    */
   isForgotten(write: Write, time: number): boolean {
     return endOf(write) + this.settings.tombstoneLifeMs <= time || this.isForgottenEarly(write)
   }
 
-  /** Whether a later write of the key may have expired and been forgotten to make room. */
+  /**
+   * Whether the write dates from before the time up to which expired keys have been evicted
+   * (`horizon`). A later write of its key may then have expired and been evicted, leaving no
+   * tombstone.
+   */
   isBehindHorizon(write: Write, time: number): boolean {
     return write.ms <= this.horizon && time < this.horizon + this.settings.tombstoneLifeMs
   }

@@ -15,19 +15,26 @@ import { MAX_COUNTER, type Origin, type Stamp, Write, type WriteFields } from '.
  */
 const FURTHEST_AHEAD_MS = 10 * 365 * 86_400_000
 
-/** The share of the free room that operators and HTTP clients may fill by deleting absent keys. */
+/**
+ * Deleting a key that this member does not have still leaves a tombstone. Such deletes by operators
+ * and HTTP clients may fill only this share of the free room.
+ */
 const BLIND_SHARE = 1 / 16
 
 export type TakeOutcome =
   | 'taken'
-  /** We have or had this write, or a later write of the same key. */
+  /**
+   * We have or had this write or a later write of the same key, or it is a tombstone that is too
+   * old to keep.
+   */
   | 'known'
   /** The write is new to us, but arrived without its value. */
   | 'value-missing'
   /** We have received this write before, and its key has been deleted since. */
   | 'deleted'
   /**
-   * The write arrived without its value, and loses against a local write that may still be undone.
+   * The write arrived without its value, and an unstored local write of the key is newer. The local
+   * write may still be undone, and we would then need the value.
    */
   | 'unsettled'
   /** The write's stamp is more than ten years ahead. */
@@ -44,7 +51,10 @@ export interface StateListener {
 export interface MemoryLimit {
   /** How many more bytes the entries may take now. */
   readonly room: number
-  /** Beyond this number of tombstones, the oldest are forgotten as early as in a full store. */
+  /**
+   * If there are more tombstones than this, the oldest are evicted by the same rules as in a full
+   * store.
+   */
   readonly tombstones: number
   /**
    * Keys with this prefix have a separate budget, so that they and the other keys cannot crowd each
@@ -89,8 +99,8 @@ export class ReplicaState {
    */
   discardedUntil = 0
   /**
-   * The last time at which we had all of some peer's writes. After a start, it is the latest stored
-   * stamp.
+   * The last time at which we had all the writes of at least one peer. After a start, it is the
+   * latest timestamp among the stored entries.
    */
   caughtUpAt = 0
   /**
@@ -151,12 +161,13 @@ export class ReplicaState {
   }
 
   /**
-   * Whether a delete of this key needs no room, or fits into the share for deletes of absent keys.
+   * Whether there is room for the tombstone of a delete of this key. If the key has a value or was
+   * deleted before, the delete needs no extra room. Otherwise it must fit into `BLIND_SHARE`.
    */
   hasRoomToDelete(key: string): boolean {
     const current = this.entries.get(key)
-    // An expired key counts as absent, because it can be evicted at any time and a delete's
-    // tombstone cannot.
+    // A delete of an expired key does need room. The key's present tombstone can be evicted at any
+    // time, but the tombstone of a delete cannot.
     if (current !== undefined && (current.hasValue || current.isDelete)) return true
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key)
     return this.blindBytes + bytes <= (this.blindBytes + this.room) * BLIND_SHARE
@@ -175,8 +186,8 @@ export class ReplicaState {
     stampTime = time,
   ): Write {
     const current = this.entries.get(key)
-    // The new timestamp need not exceed the current one if that is over ten years ahead, because no
-    // other member has accepted such a write.
+    // The new write normally gets a later timestamp than the key's current write. The exception is
+    // a current write that is over ten years ahead, which the other members have refused anyway.
     const floor = current !== undefined && !isTooFarAhead(current, time) ? current : undefined
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key) + (value?.length ?? 0)
     if (!this.makeRoom(key, bytes, current, time)) throw fullError(this.settings.maxBytes)
@@ -195,11 +206,13 @@ export class ReplicaState {
     const isOver = write.isOver(time)
     if (isOver) this.endValue(write)
     else if (!write.hasValue) return 'value-missing'
-    // A tombstone that is due to be forgotten is not recorded as received, since we may still be
-    // sent the value that it replaced.
+    // Ignore a tombstone that is old enough to be forgotten, and do not record it as received. We
+    // may still be sent the value that it replaced. That value can only be recognized as deleted
+    // while the delete counts as a write that we missed (see `long-absence.ts`).
     if (current === undefined && isOver && this.isForgotten(write, time)) return 'known'
-    // If we have received this write before and the key has no value, the write was removed. That
-    // holds even if the key has an earlier tombstone.
+    // If we have received this write before and its key has no value now, the write has been
+    // removed since. An older tombstone of the key does not change that, because the write came
+    // after it.
     const isGone = current?.hasValue !== true && this.history.has(write.origin.id, write.number)
     if (!isOver && isGone && (this.mayBeDeleted(write, time) || this.isAhead(write, time)))
       return 'deleted'
@@ -214,17 +227,21 @@ export class ReplicaState {
     this.own(write)
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.entries.add(write)
-    // The stored record does not say whether a delete removed a value, so every loaded delete
-    // counts against the budget for deletes of absent keys.
+    // The stored record does not say whether a delete removed a value. So count every loaded delete
+    // against the limit for deletes of keys that this member did not have (`BLIND_SHARE`).
     write.isBlind = write.isDelete
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
-    // Update `discardedUntil` from the stored tombstones, because 0.6 did not record every expiry
-    // that its clock caused.
+    // A stored entry without a value may have expired. Raise `discardedUntil` to its expiry time,
+    // because release 0.6 did not always record that time, and it shows whether the clock was
+    // ahead.
     else this.endValue(write)
   }
 
-  /** Expires values and forgets tombstones that are due, at most `most` of them. */
+  /**
+   * Removes the values that have expired, and the tombstones that may be forgotten by now. One call
+   * handles at most `most` entries.
+   */
   endDue(time: number, most: number): void {
     for (let count = 0; count < most; count++) {
       const write = this.retention.due(time)
@@ -249,7 +266,8 @@ export class ReplicaState {
       const isVoid = isTooFarAhead(write, time)
       if (!write.hasValue && (isVoid || !write.isOver(time))) this.remove(write)
       else if (isVoid) this.write(write.key, write.value, write.expiresAt, time)
-      // Record the remaining expiries again, because our clock may still be ahead.
+      // `discardedUntil` was reset above. Raise it again for the entries that remain expired,
+      // because our clock may still be ahead, and this repair must then run again.
       if (write.isHeld && !write.hasValue) this.endValue(write)
     }
     this.history.clear()
@@ -265,10 +283,10 @@ export class ReplicaState {
   }
 
   /**
-   * Removes an outdated value from a member that runs 0.6 or earlier. The write that replaced the
-   * value has expired and been evicted here, so that member would keep the value for a day. To
-   * remove the value there, we make an already expired write with the smallest timestamp above the
-   * value's.
+   * Called for an outdated value that a peer on 0.6 or earlier has sent. If the write that replaced
+   * the value may have expired and been evicted here, we have no tombstone to send, and that peer
+   * would keep the value for a day. So we create one: an already expired write with the smallest
+   * timestamp above the value's.
    */
   expireAgain(write: Write, time: number): void {
     const { key, keyBytes, stamp } = write
@@ -294,8 +312,9 @@ export class ReplicaState {
   }
 
   /**
-   * Applies a remote write that had lost against a local write that is now undone. It is applied
-   * even if there is no room, because it is already in our history and we might refuse it later.
+   * Applies a remote write that had lost against a local write, after that local write was undone.
+   * It is applied even if there is no room. Our history already lists it as received, so if a peer
+   * sent it again, we might refuse it as deleted.
    */
   reinstate(write: Write, time: number): void {
     const current = this.entries.get(write.key)
@@ -340,7 +359,10 @@ export class ReplicaState {
     return this.retention.isForgotten(write, time)
   }
 
-  /** Whether a tombstone that replaced this value could be forgotten by now. */
+  /**
+   * Whether this value is so old that, if its key was deleted or has expired since, we may have
+   * forgotten the tombstone by now.
+   */
   isOld(write: Write, time: number): boolean {
     return this.isForgotten(write, time) || this.retention.isBehindHorizon(write, time)
   }
@@ -354,8 +376,9 @@ export class ReplicaState {
   }
 
   /**
-   * Whether the stamp is over an hour in the future. Such a value can have any age, and the write
-   * that replaced it may have expired long ago.
+   * Whether the timestamp is over an hour in the future. It then comes from a wrong clock, and says
+   * nothing about the value's real age. So the value may have been replaced by a write that expired
+   * long ago.
    */
   isAhead(write: Write, time: number): boolean {
     return write.ms > time + leastTombstoneLifeMs(this.settings)
@@ -432,8 +455,9 @@ export class ReplicaState {
   }
 
   /**
-   * Drops an expired value and records its expiry time. All expiry goes through here, so that
-   * `undoEarlyEnds` runs if the clock was wrong.
+   * Drops the value of an expired write, and records its expiry time in `discardedUntil`. All
+   * expiry must go through here, so that we can detect and undo it if the clock turns out to have
+   * been ahead.
    */
   private endValue(write: Write): void {
     this.discardedUntil = Math.max(this.discardedUntil, write.expiresAt)
@@ -553,8 +577,8 @@ export class ReplicaState {
 }
 
 /**
- * Returns the bytes that an entry counts against the limit. The tombstone of `HORIZON_KEY` counts
- * as 0, since it has to fit into a full store.
+ * Returns the bytes that an entry counts against the size limit. The special tombstone that records
+ * evictions (`HORIZON_KEY`) counts as 0, since it has to fit into a full store.
  */
 function cost(write: Write): number {
   if (isHorizon(write)) return 0

@@ -10,11 +10,14 @@ import type { ReplicaPeer } from './peers.ts'
 const ANNOUNCE_MS = 5_000
 const ANNOUNCED_AT_ONCE = 3
 /**
- * The maximum number of peers that we ask for a status in one round because they may hold writes
- * that we lack.
+ * The maximum number of peers that we ask for a status in one periodic round (`ROUND_MS`) because
+ * they may hold writes that we lack.
  */
 const ASKED_AT_ONCE = 8
-/** After a change, we send our status to one random peer in each of this many rounds. */
+/**
+ * After our entries have changed, we send a status message to one random peer every `ROUND_MS`,
+ * this many times.
+ */
 const ROUNDS_AFTER_CHANGE = 5
 /** An answer that took longer than this is too imprecise to measure the peer's clock. */
 const MOST_CLOCK_DELAY_MS = 1_000
@@ -64,7 +67,8 @@ export class Statuses {
     const { at, peers, clock, state } = this.core
     peer.sum = status.sum
     const isSame = status.sum === state.entries.total
-    // Only a status that answers our request is certainly recent. Any other may have been queued
+    // Before we conclude from equal checksums that we have caught up with this peer, ask it for a
+    // fresh status. A status that we did not ask for may be old, because it may have been queued
     // for an earlier process with our name.
     const isUnsure = isSame && !peer.isCaughtUpWith && status.answerTo === 0
     if (status.question > 0 || isUnsure) this.sendStatus(peer, isUnsure, status.question)
@@ -85,8 +89,9 @@ export class Statuses {
         const isHistoryNews = status.historySum !== state.history.sum
         if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
       }
-      // Set this flag only after `begin`, so that a new member requests the peer's history of
-      // received writes at once. It should not wait, because the peer may be about to leave.
+      // Set `isCaughtUpWith` only after the calls of `begin` above. While it is false, `begin` does
+      // not wait for the usual interval, so a new member requests the peer's history of received
+      // writes at once. That matters because the peer may be about to leave.
       peer.isCaughtUpWith = true
       if (status.sum !== 0) state.caughtUpAt = this.core.time
       return

@@ -18,7 +18,7 @@ export const MAX_COUNTER = 0xffff
 export interface Origin {
   /**
    * A random id of 16 hexadecimal digits, chosen when the store opens. A replica chooses a new id
-   * if it finds forged writes of its own, or if its clock was ahead.
+   * if a peer reports writes under this id that the replica never made, or if its clock was ahead.
    */
   readonly id: string
   readonly name: string
@@ -196,8 +196,8 @@ export class Write implements WriteFields, Stamp {
 
   /**
    * Whether this write wins against another write of the same key. The later stamp wins, and then
-   * the greater origin. Two copies of one write differ only if one is forged, and then the copy
-   * that expires later wins.
+   * the greater origin id. If both are equal, the two are the same write, and differ only if the
+   * expiry time of one was forged. The one that expires later then wins.
    */
   isLaterThan(other: Write): boolean {
     const order = this.ms - other.ms || this.counter - other.counter

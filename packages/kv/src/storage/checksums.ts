@@ -54,7 +54,8 @@ export class Checksums {
     this.bytes -= wordAt(bucket, at + 6)
     bucket.copyWithin(at, next, end)
     this.ends[index] -= next - at
-    // The shrunken bucket keeps room for this key, since the key is usually added again at once.
+    // Shrink a bucket that is mostly empty. Its new size still includes the removed key, since an
+    // overwrite adds that key again at once.
     if (4 * end < bucket.length) this.resize(index, end)
     return checksum
   }

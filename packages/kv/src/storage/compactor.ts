@@ -22,8 +22,11 @@ const MAX_RANGES = 16
  * A record that was overwritten or deleted is dead, but stays in its table until LevelDB compacts
  * that table. LevelDB chooses tables by the sizes of its levels, and may never return to a range of
  * keys that is no longer written. So this class measures the files as writes come in, and compacts
- * the whole database when they are twice as large as the current records. It compacts earlier if
- * the disk is nearly full, and near the store's size limit, because operators allow twice that limit.
+ * the whole database when they are twice as large as the current records.
+ *
+ * It compacts earlier if the disk is nearly full. It also does so once the files have outgrown the
+ * store's size limit, because the manual tells operators that twice that limit is enough disk
+ * space.
  */
 export class Compactor {
   /**
@@ -55,7 +58,8 @@ export class Compactor {
   }
 
   /**
-   * Measures and compacts if that is due. Never rejects, and the caller need not wait.
+   * Once enough records have been overwritten or deleted, measures the files and compacts them if
+   * they are too large. It never rejects, and the caller need not wait for it.
    * @param maxBytes the size limit of the store
    */
   async afterWrite(writtenBytes: number, maxBytes: number): Promise<void> {
@@ -105,13 +109,15 @@ export class Compactor {
   private async compact(recordBytes: number, maxBytes: number): Promise<void> {
     const { database, ledger } = this
     this.compactedAtDeadBytes = ledger.deadBytes
-    // During the compaction, writes may double the size of the files. Near the store's size limit
-    // they may add only an eighth.
+    // Limit how much may be written during the compaction, before writers have to wait. The limit
+    // is the present size of the files. It shrinks to an eighth of that as the files approach the
+    // store's size limit, but is never less than one log.
     const spareBytes = Math.min(recordBytes, maxBytes - recordBytes)
     this.allowanceBytes = Math.max(spareBytes, recordBytes / 8, LOG_BYTES)
     try {
-      // LevelDB chooses the levels to compact before it turns its log into a table, and would miss
-      // that table. Compacting an empty range only turns the log into a table.
+      // First flush LevelDB's log into a table, by compacting an empty range. `compactRange`
+      // chooses the levels to compact before it flushes the log, so the first real call would miss
+      // that table.
       await database.compactRange(FIRST_KEY, FIRST_KEY)
       const ranges = Math.min(Math.ceil(ledger.liveBytes / RANGE_BYTES), MAX_RANGES)
       const bounds = [FIRST_KEY, ...ledger.splitKeys(ranges), LAST_KEY]

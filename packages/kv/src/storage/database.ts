@@ -18,7 +18,8 @@ export type Operation =
 const CHAINED_VALUE_BYTES = 1_024
 
 /**
- * A scan ends each part once it has read this many bytes. Processing them takes a few milliseconds.
+ * `scan` yields the records that it has read once they reach this size. Processing that many bytes
+ * takes a few milliseconds.
  */
 const SCAN_BYTES = 1_048_576
 /**
@@ -28,12 +29,13 @@ const SCAN_BYTES = 1_048_576
 const SCAN_RECORDS = 1_000
 
 /**
- * Opens the LevelDB at this path, and creates it if necessary. LevelDB's lock belongs to an open
- * file, so the kernel releases the lock however the process ends.
+ * Opens the LevelDB at this path, and by default creates it if necessary. LevelDB's lock belongs to
+ * an open file, so the kernel releases the lock however the process exits.
  * @param checksTables false skips the verification of the table files, if they have been verified
  * before
  * @throws KvError if another process uses the database, or if the operating system reports an
- * error. Any other error means that the files are damaged
+ * error. Any other error means that the files are damaged. With `createIfMissing: false`, the
+ * operating system's errors are not converted to a KvError either
  */
 export async function openDatabase(
   path: string,
@@ -51,8 +53,9 @@ export async function openDatabase(
     maxOpenFiles: 74,
   })
   try {
-    // LevelDB must not read a damaged table. With the options in `failing`, it only tries to take
-    // the lock and then fails, which shows whether another process uses the database.
+    // LevelDB must not read a damaged table, but we still need to know whether another process uses
+    // the database. So if a table is damaged, open with contradictory options: LevelDB then tries
+    // to take the lock, and fails before it reads any table.
     const failing = { createIfMissing: false, errorIfExists: true }
     await database.open(damaged.length === 0 ? { createIfMissing } : failing)
     return database

@@ -56,8 +56,10 @@ async function withLinks<Result>(
 }
 
 /**
+ * Opens the database in a temporary directory of symbolic links to its real files.
+ *
  * A failed compaction leaves tables that the database does not use. LevelDB may give a new table
- * the name of such a leftover, and then writes through the link to the full disk. In that case we
+ * the name of such a leftover, and then writes through its link to the full disk. In that case we
  * remove the link and try again.
  */
 async function openLinks(links: string, names: readonly string[]): Promise<Database> {

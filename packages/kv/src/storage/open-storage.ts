@@ -61,8 +61,8 @@ export async function openStorageWithProgress(
       if (!isMarked) await markFormat(directory)
       return new DiskStorage(path, found, maxBytes)
     } finally {
-      // Windows refuses to remove the snapshot if another process has the database open. The next
-      // start then removes it.
+      // The snapshot consists of hard links to the database's files. Windows refuses to remove them
+      // if another process has the database open. The next start then removes them.
       await removeAll(snapshot).catch(() => undefined)
     }
   } catch (error) {
@@ -83,7 +83,9 @@ async function openOrRebuild(
       await removeSnapshots(path)
       return { files, entries, meta: files.meta }
     } catch {
-      // Windows may refuse to delete any link to a table that LevelDB has open.
+      // The snapshots are hard links to the database's files, and Windows may refuse to delete a
+      // link to a file that LevelDB has open. So close the database, remove them, and open it
+      // again.
       await files[Symbol.asyncDispose]()
       entries.discard()
       await removeSnapshots(path)

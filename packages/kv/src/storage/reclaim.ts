@@ -27,7 +27,8 @@ export function reclaim(path: string): Promise<boolean> {
   return whileLocked(path, async () => {
     const { ledger, fault } = await readElsewhere(path)
     if (fault !== undefined) return false
-    // A snapshot's hard links would keep the replaced tables on the disk.
+    // Remove any hard links to the tables that were left over from opening the database. They would
+    // keep the replaced tables on the disk, so that no space would be freed.
     await removeSnapshots(path)
     const names = (await namesIn(path)).sort()
     for (const name of names) {

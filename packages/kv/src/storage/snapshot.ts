@@ -22,8 +22,8 @@ export function snapshotPath(original: string): string {
 }
 
 /**
- * Removes all snapshots of the database, including those of other processes. Call this only after
- * the database was found undamaged.
+ * Removes all directories that `takeSnapshot` has created for this database, including those of
+ * other processes. Call this only after the database was found undamaged.
  */
 export async function removeSnapshots(original: string): Promise<void> {
   const directory = dirname(original)
@@ -43,8 +43,8 @@ export async function removeAll(path: string): Promise<void> {
 export async function linkAll(from: string, to: string): Promise<void> {
   makeDirectory(to)
   for (const name of await namesIn(from)) {
-    // Skip the lock file. It is empty, and opening and closing it to make a copy would release the
-    // kernel's lock.
+    // Skip the lock file, which is empty. Copying it would open and close it, and closing any
+    // descriptor of a file releases the process's POSIX lock on that file.
     if (name !== 'LOCK') await linkOrCopy(join(from, name), join(to, name))
   }
 }

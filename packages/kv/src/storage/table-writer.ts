@@ -8,8 +8,9 @@ import { checksum, FOOTER_BYTES, MAGIC } from './tables.ts'
 /** The end of a block's content: the offset 0, the number of offsets, and the flag for no compression. */
 const BLOCK_END = Buffer.from([0, 0, 0, 0, 1, 0, 0, 0, 0])
 /**
- * The key of the data block in the index. It only has to sort after every stored key, and it is short
- * so that the new table fits into the length of the original.
+ * A rewritten table has a single data block, and this is that block's key in the table's index. It
+ * only has to sort after every stored key. It is short, because the new table must not be longer
+ * than the one that it replaces.
  */
 const INDEX_KEY = Buffer.from([255, 0, 0, 0, 0, 0, 0, 0, 0])
 /** An upper bound for the size of a table's two index blocks. */
@@ -17,7 +18,7 @@ const INDEX_BYTES = 64
 
 /**
  * Atomically replaces a LevelDB table by one with these pairs, which must be a subset of its own,
- * in the same order. Hard links to the file keep the original.
+ * sorted in LevelDB's order. Hard links to the file keep the original.
  *
  * LevelDB has recorded the length of the original, and looks for the footer there. So the new table
  * is written at the end of a file of that length. The unwritten start takes no space on the disk.

@@ -42,8 +42,8 @@ export function roomToCompact(liveBytes: number): number {
 }
 
 /**
- * The free space that writing needs to go on: room for new logs, for overwritten records, and for
- * the compaction that removes them.
+ * The free disk space that the store needs to keep accepting writes: room for new logs, for
+ * overwritten records, and for the compaction that removes them.
  */
 export function roomToContinue(liveBytes: number): number {
   return 3 * LOG_BYTES + liveBytes / 4 + roomToCompact(liveBytes)

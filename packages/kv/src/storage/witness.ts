@@ -22,15 +22,15 @@ export async function confirm(witness: FileHandle, sequence: number): Promise<vo
 }
 
 /**
- * Returns the number of the last stored batch from the witness file, or undefined if that file is
- * damaged.
+ * Reads the number of the last stored batch from the file that records it (see `openWitness`).
+ * Returns undefined if that file is damaged.
  */
 export async function readConfirmed(path: string): Promise<number | undefined> {
   const text = await readFile(path, 'latin1').catch((error: unknown) => {
     if (!isMissing(error)) throw error
     return ''
   })
-  // A missing or empty witness file means that no batch was confirmed.
+  // If the file is missing or empty, no batch has been recorded yet.
   if (text === '') return 0
   const sequence = Number(text.slice(0, 16))
   return Number.isSafeInteger(sequence) && format(sequence) === text ? sequence : undefined

@@ -31,7 +31,8 @@ export interface EntryPage {
 
 /**
  * Deletes a key that this member does not have, in case a write of that key is still in transit.
- * Unlike with `store.delete`, the tombstones from these calls cannot fill the store.
+ * Unlike `store.delete`, these calls cannot fill the store with tombstones: beyond a share of the
+ * free room, they are ignored with a warning.
  */
 export async function deleteAbsent(
   store: KeyValueStore,

@@ -99,8 +99,9 @@ export class Departure {
   }
 
   /**
-   * Runs one handover, and returns the members that may lack writes and deserve a warning. It waits
-   * for all peers, because the first peer that receives everything may be leaving too.
+   * Sends our writes to all peers once, and returns the members that may still lack some and that
+   * we should warn about. It waits for all peers, because the first peer that receives everything
+   * may be leaving too.
    */
   private async handOver(timedOut: Promise<void>): Promise<readonly string[]> {
     const { list, sender } = this

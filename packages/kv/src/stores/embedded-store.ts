@@ -150,8 +150,9 @@ export class EmbeddedStore {
   }
 
   /**
-   * Whether there is room to record an operator's delete of this key, even if the key is absent
-   * here. Warns if there is not.
+   * Whether there is room for the tombstone that an operator's delete of this key would leave.
+   * Deletes of keys that this member does not have may use only a share of the room. Warns if there
+   * is no room.
    */
   admitsDelete(key: string): boolean {
     return this.driver.replica.admitsDelete(key)

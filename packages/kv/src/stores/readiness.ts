@@ -1,6 +1,7 @@
-// A member that has just started lacks the cluster's keys, so a write with `ifAbsent` would replace
-// them. `store.ready()` waits until that is over. Seeing no other member proves nothing at first: a
-// restarted seed often knows only its own address, and the others need a few seconds to find it.
+// A member that has just started lacks the cluster's keys, so a write with `ifAbsent` could replace
+// a key that exists elsewhere. `store.ready()` waits until the keys have been copied. Seeing no
+// other member proves nothing at first: a restarted seed often knows only its own address, and the
+// others need a few seconds to find it.
 
 import type { Memberlist } from '@hearsay/memberlist'
 import { checkRange } from '../checks.ts'
@@ -10,8 +11,8 @@ import { namesText } from './names-text.ts'
 
 const DEFAULT_TIMEOUT_MS = 60_000
 /**
- * How long to wait for other members to appear. In the ten minutes after a seed has gone, the
- * cluster tries its address at least every 2 s.
+ * How long to wait for other members to appear. For ten minutes after a seed has failed or left,
+ * the cluster tries its address at least every 2 s, so a restarted seed is found within this time.
  */
 const SEARCH_MS = 6_000
 /**
@@ -32,7 +33,10 @@ export interface CopyProgress {
   readonly peers: number
   /** The members whose keys have not been copied completely. */
   readonly awaited: readonly string[]
-  /** Whether the store holds any entry besides those that this process has written. */
+  /**
+   * Whether the store has more entries than this process has made writes. That proves that some
+   * entries came from the disk or from other members.
+   */
   readonly hasOlderEntries: boolean
   readonly isFull: boolean
 }
@@ -93,8 +97,8 @@ export class Readiness {
       if (isFull) throw fullError(awaited)
       return undefined
     }
-    // Peers without entries do not prove that we have found the running cluster, since they may
-    // have just restarted too.
+    // Finish early only if the store has entries that this process did not write. Empty peers do
+    // not prove that we have found the running cluster, since they may have just restarted too.
     if (peers > 0 && hasOlderEntries) return 'copied'
     this.searchedMs += gapMs
     const neededMs = Math.max(SEARCH_MS, SEARCH_PROBES * this.list.settings.probeIntervalMs)

@@ -12,8 +12,9 @@ export class UnreadableMembers {
   private readonly list: Memberlist
   private readonly warn: (text: string) => void
   /**
-   * The names from all greetings. They are checked later, because a greeting can arrive before its
-   * sender is known as a member.
+   * The senders of messages in the first release's format, at most `MAX_SENDERS`. They are looked
+   * up in the member list only when needed, because a message can arrive before its sender is known
+   * as a member.
    */
   private readonly senders = new Set<string>()
 

@@ -117,7 +117,8 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
 
   private nextChange(): Change | undefined {
     const { source, subscription } = this
-    // A watcher that resumes has to search the part of the log that is older than its subscription.
+    // The subscription lists only the matching changes that were made since it was created. A
+    // watcher that resumes from an earlier cursor has to search the log for the older ones.
     while (this.place < subscription.since) {
       const change = source.log.at(this.place++)
       if (change !== undefined && selects(source.selection, change.key)) return change
@@ -141,8 +142,9 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
   }
 
   /**
-   * Returns the cursor for an event of the snapshot. A watch cannot resume in the middle of a
-   * snapshot, so every cursor but the last leads to a new reset.
+   * Returns the cursor for a change that is part of the snapshot. A watch cannot resume in the
+   * middle of a snapshot, so resuming from any of these cursors but the last starts the snapshot
+   * again.
    */
   private snapshotPlace(): { cursor: string; last?: true } {
     const { log } = this.source
@@ -158,8 +160,9 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
 }
 
 /**
- * The current cursor of an iterator that `store.watch()` returned, even before its first change.
- * Any other iterator gets `0`, which resumes with the whole state.
+ * Returns the current cursor of an iterator from `store.watch()`, even before its first change. For
+ * an iterator that this package did not create, it returns `0`. Resuming from that cursor starts
+ * with the whole state.
  */
 export function cursorOf(watch: AsyncIterator<Change>): string {
   return watch instanceof Watcher ? watch.cursor : '0'

@@ -27,15 +27,19 @@ export const WANTS_EVIDENCE = 2 ** 41
 const numbers = list(uint())
 
 /**
- * The fields that show whether the responder's history can be relied on. See `self` and
- * `discardedUntil` in `ReplicaState`.
+ * The fields by which a requester decides whether it can rely on the responder's history of
+ * received writes. `originId` changes if the responder restarts. `discardedUntil` is the time up to
+ * which it has expired keys, and shows whether its clock is ahead.
  */
 const responder = { originId, discardedUntil: uint() }
 export type Responder = { readonly originId: string; readonly discardedUntil: number }
 
 /** The fields of each type of message, in their order on the wire. */
 const bodies = {
-  /** Checksums of the sender's entries and of its history, and the time of its clock. */
+  /**
+   * Checksums of the sender's entries and of its history of received writes, and the time of its
+   * clock.
+   */
   status: record({
     sum: uint(),
     historySum: uint(),
@@ -45,7 +49,10 @@ const bodies = {
     answerTo: uint(),
     evidence: optional(record({ endSum: uint() })),
   }),
-  /** The sender's new local writes, or the writes that the receiver has fetched. */
+  /**
+   * Carries the sender's new writes, or answers a `fetch`. Writes without their values are
+   * announcements, and the receiver fetches the values that it lacks.
+   */
   push: record({
     /** The indexes of the writes that the receiver must confirm once it has stored them. */
     toConfirm: numbers,
@@ -95,8 +102,8 @@ const bodies = {
     isWhole: flag,
     writes,
     /**
-     * `surplus` lists the digests that the requester sent for the covered leaves, but whose writes
-     * the responder does not hold.
+     * `surplus` lists the requester's writes, by digest, that the responder does not hold. It
+     * covers only the leaves that `doneLeaves` counts.
      */
     evidence: optional(record({ ...responder, surplus: numbers })),
   }),
