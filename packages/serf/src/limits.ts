@@ -16,7 +16,7 @@ export const serfLimits = {
   receivedBytes: 9 * 1_024,
   /**
    * The maximum number of msgpack values in the Serf state of a push/pull. Each member takes two
-   * values, and each event up to ten.
+   * values, or three if it has left, and each event up to ten.
    */
   stateValues: 262_144,
   /**
@@ -30,14 +30,14 @@ export const serfLimits = {
    */
   historyEntries: 2_048,
   /**
-   * Limits how far sending may run ahead of gossip. New events wait in the queue while the oldest
-   * of our events that is still being gossiped is this far behind the Lamport clock.
+   * Keeps a burst of events from outrunning gossip. New events wait in the queue while one of our
+   * events is still being gossiped whose Lamport time is at least this far behind the clock.
    */
   gossipedTicks: 128,
   /**
    * The maximum number of our events that wait to be gossiped. A further event fails with
-   * ERR_OVERLOAD. Until this member has joined a cluster, it displaces the oldest waiting event
-   * instead.
+   * ERR_OVERLOAD. Before this member has joined a cluster, the new event displaces the oldest
+   * waiting event instead.
    */
   waitingEvents: 4_096,
   /**

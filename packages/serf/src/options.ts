@@ -23,8 +23,9 @@ export const serfSettings = {
 } as const
 
 /**
- * The warning for a delegate protocol version that Serf refuses. We only warn, because correcting
- * the version would split Node clusters that already run with it.
+ * The warning for a delegate protocol version that Serf refuses. We only warn and do not correct
+ * the version, because a corrected member could not join an existing cluster of Node members that
+ * uses the wrong one.
  */
 export function protocolWarning(version: number): string {
   return (
@@ -83,7 +84,7 @@ export interface QueryOptions {
   readonly relayFactor?: number | undefined
   /**
    * How long the query waits for replies. Default: 16 gossip intervals for each digit of the number
-   * of members, which is 3.2 s for up to nine members.
+   * of members. With the default gossip interval, that is 3.2 s for up to nine members.
    */
   readonly timeoutMs?: number | undefined
   /** Stops waiting for replies when it fires. Default: none. */

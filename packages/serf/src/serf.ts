@@ -156,8 +156,8 @@ export class Serf implements AsyncDisposable {
       broadcast: (bytes, finished) => this.broadcast(bytes, finished),
       send: (to, bytes) => this.send(to, bytes),
       memberChanged: (type, member) => {
-        // As in Go, we must not reconnect to an agent that an operator has taken out of the
-        // cluster.
+        // As in Go, stop trying to reconnect to an agent that has left, for example because an
+        // operator has taken it out of the cluster.
         if (type === 'member-leave') list.internal.dismiss(member.name)
         this.output.emit({ type, member })
       },
@@ -292,7 +292,9 @@ export class Serf implements AsyncDisposable {
   async leave({
     timeoutMs = BROADCAST_TIMEOUT_MS,
   }: {
-    /** How long to wait until the news has been gossiped. Default: 5,000. */
+    /**
+     * How long to wait until the queued events and the leave have been gossiped. Default: 5,000.
+     */
     readonly timeoutMs?: number | undefined
   } = {}): Promise<void> {
     checkTimeout(timeoutMs)
@@ -423,7 +425,8 @@ export class Serf implements AsyncDisposable {
     const remainingMs = (): number => Math.max(1, Math.round(deadline - performance.now()))
     await this.gossipEvents(deadline - timeoutMs / 2)
     const intent = engine.intend(performance.now(), 'leave')
-    // If another process has our name, the cluster would apply our leave intent to that process.
+    // Do not gossip our leave if another process has taken our name, because the cluster would
+    // apply it to that process.
     if (list.nameTakenBy === undefined) await this.spread(intent, remainingMs() / 2)
     clearInterval(this.reaper)
     engine.members.gone(performance.now(), this.local.name, true)

@@ -190,8 +190,9 @@ export class SerfEngine {
   private takeIntent(now: number, intent: Intent): boolean {
     this.memberClock.witness(intent.time)
     if (intent.name !== this.name) return this.members.apply(now, intent)
-    // Refute a leave message about us even if its Lamport time only equals that of our join. With
-    // equal times, a member that received the leave first would ignore the join.
+    // Refute a leave message about us even if its Lamport time only equals that of our join. A
+    // member that received the leave first ignores a join with the same time, so it needs a new
+    // join with a later one.
     if (intent.type === 'leave' && intent.time >= this.members.timeOf(this.name)) this.announce(now)
     return false
   }

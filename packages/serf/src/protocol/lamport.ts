@@ -31,8 +31,9 @@ export function eventKey({ name, payload }: EventMessage): string {
  * The recent messages of one Lamport clock, used to accept each message at most once. When the
  * history forgets the messages of a time, it also stops accepting messages with that time.
  *
- * Only a message advances the clock. So if the history forgets a time for which it has no message,
- * this member has missed a message.
+ * The cluster's clock advances only when a member sends a message, so every Lamport time belongs to
+ * at least one message. If the history forgets a time for which it has no message, this member has
+ * therefore missed one.
  */
 export class History<Item> {
   readonly clock = new LamportClock()
@@ -46,7 +47,9 @@ export class History<Item> {
     this.missed = missed
   }
 
-  /** Sets the time at which we joined. Messages with an earlier time do not count as missed. */
+  /**
+   * Sets the Lamport time at which we joined. Messages with an earlier time do not count as missed.
+   */
   expectFrom(time: number): void {
     this.expectedFrom = time
   }

@@ -28,6 +28,8 @@ interface Entry {
  *     alive ── leave intent ──▶ leaving ── gone ──────────▶ left
  *           ◀── join intent ───
  *     alive ── gone ──────────▶ failed ─── leave intent ──▶ left
+ *
+ * If memberlist reported a leave, the member skips `failed` and becomes `left` at once.
  */
 export class SerfMembership {
   private readonly entries = new Map<string, Entry>()

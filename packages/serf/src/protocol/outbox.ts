@@ -12,15 +12,17 @@ interface Waiting {
 /**
  * The queue of the user events that this member sends.
  *
- * Every Serf member drops an event whose Lamport time is 512 ticks behind its clock, and gossip
- * sends the newest events first. So an event gets its final time only when it can be gossiped at
- * once. That is the case when our clock has caught up with the cluster's clock, and gossip has
- * caught up with our earlier events.
+ * Every Serf member drops an event whose Lamport time is more than 512 ticks behind its clock.
+ * Gossip sends the newest events first, so in a burst the first events could become too old before
+ * they are sent. An event therefore gets its final time only when it can be gossiped at once. That
+ * is the case when our clock has caught up with the cluster's clock, and gossip has caught up with
+ * our earlier events.
  */
 export class SerfOutbox {
   /**
-   * `alone`: no other member knows this one. `joining`: this member expects a cluster, but does not
-   * have the cluster's event clock yet. `synced`: it has merged a peer's clock.
+   * `alone`: this member has not tried to join, and no other member has contacted it. `joining`: it
+   * expects a cluster, but does not have the cluster's event clock yet. `synced`: it has merged a
+   * peer's clock.
    */
   private phase: 'alone' | 'joining' | 'synced' = 'alone'
   private readonly waiting: Waiting[] = []
@@ -64,9 +66,9 @@ export class SerfOutbox {
   }
 
   /**
-   * Called when another member has found this one. If this member never tried to join, its queued
-   * events move to the history without being gossiped, so only members that ask for a replay get
-   * them.
+   * Called when another member has contacted this one. If this member never tried to join, its
+   * queued events are not gossiped. They only go into the history of recent events, so only members
+   * that ask for a replay get them.
    */
   found(): void {
     if (this.phase !== 'alone') return
@@ -87,8 +89,8 @@ export class SerfOutbox {
   }
 
   /**
-   * Drops all events that are queued or still being gossiped, and counts them as unsent unless this
-   * member was always alone.
+   * Drops all events that are queued or still being gossiped. They count as unsent, unless this
+   * member never tried to join and was never contacted.
    */
   close(): void {
     this.drop(this.size)
@@ -98,8 +100,8 @@ export class SerfOutbox {
 
   release(): void {
     while (this.phase === 'synced' && this.waiting.length > 0) {
-      // Without peers, the broadcast would never finish, so the event goes only into the history.
-      // Members that return get it by push/pull.
+      // Without peers, the broadcast would never finish, so the event goes only into the history of
+      // recent events. Members that return get it from there in a push/pull.
       if (!this.effects.hasPeers()) this.takeNext()
       else if (this.hasRoom) this.gossip(this.takeNext())
       else return
@@ -120,8 +122,8 @@ export class SerfOutbox {
         { data: { waiting: this.waiting.length } },
       )
     }
-    // Before the first sync, make room instead of throwing. A member may stay alone forever, and
-    // its own listeners must keep getting its events.
+    // Until this member has reached a cluster, remove the oldest event instead of throwing. A
+    // member may stay alone forever, and its own listeners must keep getting its events.
     if (this.phase === 'alone') this.takeNext()
     else this.drop(this.waiting.splice(0, 1).length)
   }

@@ -1,5 +1,5 @@
-// Encodes and decodes Serf's messages. Each travels as a user message of memberlist, and consists
-// of a type byte and a msgpack map.
+// Encodes and decodes Serf's messages. Each travels as a user message of memberlist, and begins
+// with a type byte and a msgpack map.
 import { Buffer } from 'node:buffer'
 import { bytesFromHost, type Endpoint, hostFromBytes, limits } from '@hearsay/memberlist'
 import { serfLimits } from '../limits.ts'

@@ -19,7 +19,9 @@ export class Malformed extends Error {}
 
 const MAX_DEPTH = 8
 
-/** Encodes a type byte followed by one msgpack value. All of Serf's messages have this form. */
+/**
+ * Encodes a type byte followed by one msgpack value, which is the basic form of Serf's messages.
+ */
 export function encode(type: number, value: Encodable): Uint8Array {
   return Buffer.concat([Buffer.of(type), ...parts(value)])
 }
