@@ -76,8 +76,8 @@ class HearsayBus implements Bus {
     const clear = (namespace: string): void => {
       listener({ type: 'clear', keys: [], namespace } as Message as Received)
     }
-    // Clearing a namespace also clears the namespaces nested in it, so clearing the outer ones
-    // covers those that were never recorded.
+    // Some namespaces may not have been recorded (see `MAX_NAMESPACES`). So also clear the parents
+    // of the recorded ones: clearing `shop` clears every namespace nested in it.
     const missed = (): void => {
       const names = Array.from(namespaces, ([key, use]) => withOuterNames(namespaceOf(key, use)))
       for (const name of new Set(names.flat())) clear(name)

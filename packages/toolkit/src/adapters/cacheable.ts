@@ -30,7 +30,10 @@ class CacheSync {
       this.relay.close()
     },
   }
-  /** Unused: messages carry the namespace of the storage instead. */
+  /**
+   * Part of the interface that `Cacheable` expects. We never read it: messages carry the storage's
+   * namespace instead.
+   */
   namespace: unknown
   private storage: Storage | undefined
   private cacheId = ''
@@ -67,8 +70,9 @@ class CacheSync {
     const message = { ...given, stamp: stamps.next() }
     const key = this.cacheId + message.key
     stamps.judge(key, message)
-    // The cache stored the value before it called us, and a change from another process may have
-    // overwritten it since. So write it again.
+    // The cache stored the value before it called `publish`, and a change from another process may
+    // have overwritten it in between. Our change has the newest stamp and must win, so write it
+    // again.
     if (stamps.isShared(key)) this.write(message)
     return message
   }

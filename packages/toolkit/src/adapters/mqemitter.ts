@@ -46,7 +46,8 @@ export function hearsayEmitter(
       }
       const sent = relay.sendAndWait({ ...message })
       const lost = node?.isClosed === true ? hasLeft() : undefined
-      // aedes reads a client's next packet only after the callback, which slows a fast client down.
+      // Delay the callback until the message is sent. aedes reads a client's next packet only after
+      // the callback, so this applies back-pressure to a fast client.
       return emit(message, (error) => void sent.then(() => callback(error ?? lost)))
     },
     on(...[topic, listener, callback]: Parameters<typeof on>) {

@@ -16,13 +16,13 @@ checkHost('node-cron')
 
 export interface CronOptions extends AdapterOptions {
   /**
-   * Skips a run while an earlier one of the same job is still going on at any process. Default:
+   * Skips a run while an earlier run of the same job is still in progress in any process. Default:
    * false.
    */
   readonly noOverlap?: boolean | undefined
 }
 
-/** node-cron's `RunCoordinator`. A key is the job's name, a colon, and the time at which it is due. */
+/** node-cron's `RunCoordinator`. A key is the job's name, a colon, and the run's scheduled time. */
 export interface RunCoordinator {
   shouldRun(key: string, ttlMs: number): Promise<boolean>
   onComplete(key: string): void

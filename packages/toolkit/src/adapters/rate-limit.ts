@@ -37,8 +37,8 @@ export class ExpressStore {
     }
     this.prefix = name
     calls.check('new ExpressStore', arguments)
-    // Quote a name that could collide with those of the other adapters, or that contains a line
-    // break, which separates a name from a key.
+    // Quote the name if it could collide with a counter name of the other rate-limit adapters. Also
+    // quote it if it contains a line break, which is the separator between a name and a key.
     this.name = /^(flexible$|fastify($|[ :])|["#])|\n/.test(name) ? JSON.stringify(name) : name
     this.options = options
   }

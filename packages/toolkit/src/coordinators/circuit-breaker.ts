@@ -12,8 +12,8 @@ import { FailureLog } from './failure-log.ts'
 const WAIT_MS = 250
 
 /**
- * The pause between attempts during an outage. It stays a small fraction of the outage's duration
- * so far, because a lease can survive a short outage.
+ * The pause between attempts during an outage. It grows with the outage, but starts short: a lease
+ * survives a brief outage only if we notice the recovery quickly.
  */
 const outagePauseMs = (lastedMs: number): number => Math.min(Math.max(50, lastedMs / 20), 2_000)
 

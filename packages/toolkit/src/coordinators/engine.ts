@@ -22,8 +22,9 @@ export interface Engine extends CoordinatorConnection {
 }
 
 /**
- * Checks the setup, and throws if the server reports in time that it is wrong. Then deletes expired
- * records periodically until the connection closes.
+ * Checks the credentials and permissions, and throws if they are wrong. If the server is
+ * unavailable or takes longer than `CONNECT_WAIT_MS`, the coordinator starts anyway. It then
+ * deletes expired records periodically until it is closed.
  */
 export async function startEngine(
   engine: Engine,
@@ -63,7 +64,8 @@ export async function startEngine(
 export function failureOf(error: unknown): { code: string; text: string } {
   const given = Object(error) as { code?: string | number; message?: string }
   const code = String(given.code ?? '')
-  // An error for several addresses of one host has no message.
+  // Fall back to the code. If connecting fails for all addresses of a host, Node's error has an
+  // empty message.
   return { code, text: (given.message || code || String(error)).replace(/\.$/, '') }
 }
 

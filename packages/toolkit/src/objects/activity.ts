@@ -9,8 +9,8 @@ export interface Watcher {
   readonly timeoutMs: number
   readonly stuckMs: number
   /**
-   * Called when the oldest task has run for over half of `timeoutMs`, and again whenever one of its
-   * calls is answered. Called with undefined when that task ends.
+   * Called at each check once the oldest task has run for over half of `timeoutMs`, and whenever a
+   * call that this task made is answered. Called with undefined when that task ends.
    */
   slow(task: Task | undefined): void
   /**
@@ -62,7 +62,8 @@ export class Activity {
   }
 
   /**
-   * Runs `open` or `close` in a time slice, because a deploy makes thousands of them due at once.
+   * Runs `open` or `close` through the scheduler, which spreads application code over time slices.
+   * A deploy triggers thousands of them at once.
    */
   async run(name: string, work: () => unknown, origin?: Origin): Promise<unknown> {
     const task = this.begin(name, origin)
@@ -88,8 +89,8 @@ export class Activity {
     const { clock, watcher } = this
     const delayMs = Math.min(time - clock.now(), watcher.timeoutMs / 2, watcher.stuckMs)
     const boundedMs = Math.max(SHORTEST_CHECK_MS, Math.min(delayMs, LONGEST_CHECK_MS))
-    // Read the sockets before checking. If this thread was blocked, the reply that a task is
-    // waiting for may already have arrived.
+    // Defer the check until Node has polled for I/O. If the event loop was blocked, the reply that
+    // a task is waiting for may have arrived but not been read yet.
     this.cancelTimer = clock.after(boundedMs, () => clock.defer(() => this.check()))
   }
 

@@ -26,9 +26,9 @@ export interface Callee {
   /** Called when a call has ended. */
   used(): void
   /**
-   * Called while the object closes, if its running calls may be waiting for nested calls (calls
-   * that objects make) to this same object. Callers should then send those nested calls to this
-   * instance.
+   * Called while the object closes, if a running call may be waiting, through other objects, for a
+   * new call to this object. Callers should then send the calls that objects make to this instance,
+   * instead of waiting for the next one.
    */
   finishing(): void
 }
@@ -60,13 +60,17 @@ const TOO_MANY = failure('ERR_OVERLOAD', 'too many calls wait for it already', f
 const TOO_LATE = failure('ERR_OVERLOAD', 'its turn came too late to answer in time', false)
 
 /**
- * While an object closes, it admits calls from objects (nested calls) only once one of its running
- * calls has waited this long for another object.
+ * A closing object accepts no new calls, which could deadlock concurrent objects that call each
+ * other. So once one of its running calls has waited this long for another object, it lets calls
+ * from objects through.
  */
 const FIRST_PAUSE_MS = 25
 const pauseMs = backoff(FIRST_PAUSE_MS, 400)
 
-/** Runs the calls to one open object in order, within the time slices for application code. */
+/**
+ * Runs the calls to one open object in order. It yields to the event loop when the time slice for
+ * application code is used up.
+ */
 export class CallQueue implements Job {
   isScheduled = false
   /** Resolves after `close` was called, once no call is running any more. */
@@ -107,8 +111,8 @@ export class CallQueue implements Job {
     this.state === 'open' && this.callee.hasLease() ? this.admit(request, caller) : REFUSED
 
   /**
-   * Queues a nested call (a call that an object makes) while this object closes. The call only runs
-   * if closing would otherwise hang.
+   * Queues a call from an object that arrives while this object closes. The call runs only if one
+   * of our running calls seems to be waiting for it (see `unblockLater`).
    */
   private readonly hold: Responder<DecodedCall> = (request, caller) => this.admit(request, caller)
 
@@ -122,7 +126,8 @@ export class CallQueue implements Job {
     const { call, deadline, resolve } = next
     this.passes--
     this.node.slices.countAsync()
-    // The last call in the queue delays no other call, so it runs however late it is.
+    // Under load, reject a call that could not finish before its deadline, so that it does not
+    // delay the others. The last call in the queue delays none, so it always runs.
     const isLate = this.queue.size > 0 && this.admission.isLate(deadline, call[0])
     if (!this.callee.hasLease()) this.drop(next, REFUSED)
     else if (isLate) this.drop(next, TOO_LATE)
@@ -131,7 +136,7 @@ export class CallQueue implements Job {
   }
 
   /**
-   * Refuses every call that has not started. Its caller then sends it to the object's next
+   * Refuses every call that has not started. The callers then send those calls to the object's next
    * instance.
    * @param cutAt the time at which a concurrent object stops waiting for its running calls
    */
@@ -239,7 +244,7 @@ export class CallQueue implements Job {
     this.finish(task, unanswered.bytes, answer)
     while (this.queue.size > 0 && this.mayStart && slices.hasTime) this.step()
     if (this.queue.size > 0 && this.mayStart) slices.schedule(this)
-    // Check the lease last, because a method that was just started may have blocked the thread
+    // Check the lease only now. The queued calls that we just started may have blocked the thread
     // until after the lease ended.
     unanswered.resolve(this.confirmed(answer))
   }
@@ -275,9 +280,10 @@ export class CallQueue implements Job {
   }
 
   /**
-   * While the object closes, periodically admits the queued nested calls (calls that objects make)
-   * if a running call seems to be waiting for them. Admitting every nested call immediately could
-   * keep a busy object from ever closing.
+   * While the object closes, checks periodically whether a running call is stuck waiting for
+   * another object. If so, that object may be calling this one, so the queued calls from objects
+   * are let through. Running every such call as it arrives could keep a busy object from ever
+   * closing.
    */
   private unblockLater(attempt: number): void {
     const { clock, slices } = this.node

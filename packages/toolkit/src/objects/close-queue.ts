@@ -3,12 +3,14 @@ import type { Clock } from '../runtime/runtime.ts'
 
 const FIRST_LIMIT = 64
 const ROUND_MS = 250
-/** How long a `close` may acceptably wait in the queue of a connection pool. */
+/**
+ * The longest acceptable wait of a `close` function for a connection from the application's pool.
+ */
 const QUEUED_MS = 1_000
 /**
- * If less than this fraction of the running `close` calls finishes within `ROUND_MS`, those calls
- * are slow, hanging, or waiting for an object that is still queued. The concurrency limit is then
- * doubled.
+ * If less than this fraction of the running `close` calls finishes within `ROUND_MS`, the
+ * concurrency limit is doubled. Those calls are slow, hanging, or waiting for an object whose own
+ * `close` is still queued, so holding back the others does not help.
  */
 const STALLED = 1 / 10
 /**
@@ -17,8 +19,9 @@ const STALLED = 1 / 10
  */
 const DOCKER_GRACE_MS = 10_000
 /**
- * A safety margin before Docker kills the process. It covers the wait for the next adjustment of
- * the concurrency limit, and the time to start thousands of `close` calls.
+ * If the concurrency limit is removed because Docker is about to kill the process, that happens
+ * this much earlier than the slowest `close` needs. The margin covers the wait for the next
+ * adjustment of the limit, and the time to start thousands of `close` calls.
  */
 const MARGIN_MS = 1_000
 
@@ -26,10 +29,12 @@ const MARGIN_MS = 1_000
  * Limits how many `close` functions of one object type run at once while the process leaves.
  * Thousands at once would time out in the queue of the application's connection pool.
  *
- * But a delayed `close` has less time before the deadline. So the limit is adjusted in rounds: it
- * grows to the number of calls that finish within `QUEUED_MS`, at most doubling per round, and it
- * is removed halfway to the deadline. If the calls are slow without waiting for each other, a limit
- * does not help, so it is removed early enough for them to finish before Docker kills the process.
+ * But a delayed `close` has less time before the deadline. So the limit is adjusted every
+ * `ROUND_MS`, which is one round. It grows to the number of calls that finish within `QUEUED_MS`,
+ * at most doubling per round, and it is removed halfway to the deadline.
+ *
+ * The calls may also be slow without competing for a pool. A limit does not help then, so it is
+ * removed early enough for them to finish before Docker kills the process.
  */
 export class CloseQueue {
   private readonly clock: Clock
@@ -46,8 +51,8 @@ export class CloseQueue {
   private limit = FIRST_LIMIT
   private isInRound = false
   /**
-   * The shortest and longest durations of closes. Closes under `ROUND_MS` are ignored, because they
-   * may have had nothing to save.
+   * The shortest and longest durations of `close` calls so far. Calls that took less than
+   * `ROUND_MS` are ignored, because they may have had no state to save and never used the database.
    */
   private shortestMs = Number.POSITIVE_INFINITY
   private shortestInRoundMs = Number.POSITIVE_INFINITY
@@ -57,7 +62,8 @@ export class CloseQueue {
     this.clock = clock
     this.graceEndsAt = signalledAt + DOCKER_GRACE_MS
     this.liftAt = (clock.now() + deadline) / 2
-    // With so little time left, use no limit: the deadline would come before a pool's timeout.
+    // Use no limit if the deadline is this close. It would come before any call times out in a
+    // connection pool's queue.
     if (this.liftAt <= clock.now() + QUEUED_MS) this.limit = Number.POSITIVE_INFINITY
   }
 
@@ -81,25 +87,30 @@ export class CloseQueue {
     this.advance()
   }
 
-  /** Moves an object to the front of the queue, even if it is only queued later. */
+  /**
+   * Gives an object's `close` priority over the others. This also works if that `close` has not
+   * been queued yet.
+   */
   prefer(key: string): void {
     if (!this.running.has(key)) this.preferred.add(key)
   }
 
   /**
-   * Whether the `close` calls are slow without waiting for each other. If they were queueing for a
-   * connection pool, every call in this round would wait, and none would be about as fast as the
-   * fastest call so far.
+   * Whether the `close` calls are slow on their own, and not because they queue for a connection
+   * pool. In a queue, every call would have to wait, so even the fastest call of this round would
+   * be clearly slower than the fastest so far.
    */
   private get areIndependent(): boolean {
-    // Until some close has taken this long, a pool's queue may still be building up.
+    // It is too early to tell until some `close` has taken `QUEUED_MS`, because a pool's queue may
+    // still be building up.
     if (this.longestMs < QUEUED_MS) return false
     return this.shortestInRoundMs < this.shortestMs + QUEUED_MS / 2
   }
 
   /**
-   * Whether Docker's default grace period is about to end. Returns false after that period, because
-   * a process that is still running must have been given a longer one.
+   * Whether Docker's default grace period leaves only just enough time for the slowest `close`.
+   * Returns false after that period, because a process that is still running must have been given a
+   * longer one.
    */
   private get isGraceEnding(): boolean {
     const leftMs = this.graceEndsAt - this.clock.now()
@@ -124,18 +135,19 @@ export class CloseQueue {
     const { clock, running, liftAt } = this
     this.isInRound = true
     this.shortestInRoundMs = Number.POSITIVE_INFINITY
-    // Let the closes that have nothing to save finish first, because they say nothing about the
-    // speed of the rest.
+    // Before measuring, let the `close` calls that return at once finish. They would make the
+    // others look faster than they are.
     await nextTurn(clock)
     const [before, begunAt] = [[...running.keys()], clock.now()]
     await sleep(clock, Math.max(0, Math.min(ROUND_MS, liftAt - begunAt)))
-    // Read the sockets first. If this thread was blocked, the replies that the closes are waiting
-    // for may already have arrived.
+    // Let Node poll for I/O first. If the event loop was blocked, the replies that the `close`
+    // calls are waiting for may have arrived but not been read yet.
     await nextTurn(clock)
     const ended = before.filter((key) => !running.has(key)).length / before.length
-    // If the round took longer than planned, a blocked event loop may have given the `close` calls
-    // extra time, or may have delayed them. Each of the two tests below assumes whichever case
-    // makes it less likely to raise the limit.
+    // `rounds` is above 1 if a blocked event loop made this round longer than planned. We cannot
+    // tell whether the `close` calls made progress in the extra time. To be careful about raising
+    // the limit, `growth` assumes that they did, and the `STALLED` test assumes that they were held
+    // up.
     const rounds = (clock.now() - begunAt) / ROUND_MS
     const growth = (ended / rounds) * (QUEUED_MS / ROUND_MS)
     const isLifted = clock.now() >= liftAt || (this.isGraceEnding && this.areIndependent)

@@ -25,8 +25,8 @@ import {
  */
 const CALLERS_MS = 5_000
 /**
- * The fraction of the drain time for which a concurrent object waits for its running calls. The
- * rest is left for `close`.
+ * When a shutdown closes a concurrent object, the object waits for its running calls for this
+ * fraction of the time until the deadline. The rest is left for its `close` function.
  */
 const CALLS_SHARE = 0.8
 const cutTime = (from: number, deadline: number): number => from + CALLS_SHARE * (deadline - from)
@@ -48,8 +48,8 @@ export class ObjectHost implements Feature {
   private causes: string[] = []
   private isPastDeadline = false
   /**
-   * During shutdown, the object types that now open in other processes (`away`), and those that had
-   * to return here (`back`).
+   * The object types that this process has stopped hosting because it is shutting down (`away`),
+   * and those that it hosts again because no other process can (`back`).
    */
   private readonly vacated = new Map<string, 'away' | 'back'>()
 
@@ -97,8 +97,8 @@ export class ObjectHost implements Feature {
   }
 
   /**
-   * At the start of a shutdown, moves the objects that another process can take. The rest stay
-   * open, because the application's servers are still receiving requests for them.
+   * At the start of a shutdown, closes the objects whose type another process can host. The rest
+   * stay open, because the application's servers are still receiving requests for them.
    */
   vacate(startsAt: number, deadline: number): Promise<unknown> {
     const { node } = this
@@ -122,8 +122,10 @@ export class ObjectHost implements Feature {
     const cutAt = cutTime(this.node.clock.now(), deadline)
     const { tasks } = this.parts
     tasks.isTracking = true
-    // From `cutAt` on, stop assuming that a call of unknown origin was made by an object. Otherwise
-    // one hanging call would let the last process keep opening objects until it has to drop them.
+    // The last process to leave still opens objects for calls that other objects make. While a
+    // method runs without async tracking, any call might be such a call. Stop assuming that at
+    // `cutAt`, or one hanging method would let the process keep opening objects until it has to
+    // drop them.
     tasks.guessUntil = Math.min(tasks.guessUntil, cutAt)
     this.withdraw([...this.definitions.keys()], cutAt, deadline)
     return this.untilEmpty(deadline)
@@ -223,8 +225,8 @@ export class ObjectHost implements Feature {
     }
     const key = keyOf(name, id)
     const known = instances.get(key)
-    // Do not wait for a stuck instance. Every request that waited for an `open` that never ends
-    // would stay in memory.
+    // Reply at once if the instance is stuck. If its `open` never ends, every request that waited
+    // for it would stay in memory.
     if (known?.stuckTask !== undefined) {
       return { outcome: 'unable', problem: `${known.stuckTask} is stuck at ${node.self.name}.` }
     }

@@ -55,8 +55,8 @@ export interface HostParts {
 
 export interface InstanceEvents {
   /**
-   * Called when the instance is no longer announced, so that this process may open the object
-   * again.
+   * Called when the instance has ended and is removed from the member state. This process may then
+   * open the object again.
    */
   removed(): void
   lost(reason: string): void
@@ -107,8 +107,8 @@ export class Instance {
    */
   private closesAfterCall = false
   /**
-   * True once the ordinary calls have ended. From then on, `calls` only accepts calls that result
-   * from the object's `close`.
+   * True once the last ordinary call has ended, so that the `close` function can run. From then on,
+   * the object accepts only calls that its own `close` function has caused.
    */
   private isDrained = false
   private isRemoved = false
@@ -198,8 +198,8 @@ export class Instance {
   }
 
   /**
-   * The idle timeout, which is 0 in a leaving process. Such a process only opens objects for work
-   * that is finishing, and closes them right away.
+   * The idle timeout, which is 0 in a leaving process. Such a process opens an object only to serve
+   * work that is still finishing, and closes it again right away.
    */
   private get idleMs(): number {
     return this.node.phase === 'leaving' ? 0 : this.definition.idleMs
@@ -227,8 +227,8 @@ export class Instance {
       void this.serve(object, holding, lease)
       return { outcome: 'open' }
     } catch (error) {
-      // `open` may have thrown only because it was aborted. Do not count that as a failure, because
-      // the next attempt may succeed.
+      // If the lease was lost or the object is closing, `open` may have thrown only because its
+      // signal aborted. Do not count that as a failure, because the next attempt may succeed.
       if (!this.hasLease() || this.isClosing) return await this.release()
       this.parts.failures.failed(definition.name, key)
       await this.release()
@@ -312,8 +312,8 @@ export class Instance {
   }
 
   /**
-   * Releases the lease. The signals abort first, so that no timer of this instance still runs when
-   * the next instance opens.
+   * Releases the lease. The object's and the lease's signals abort first, so that the application
+   * can stop this instance's timers before the next instance opens.
    */
   private async release(): Promise<OpenResult> {
     const { holding } = this

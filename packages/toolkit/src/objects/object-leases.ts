@@ -38,7 +38,10 @@ export class ObjectLeases {
     return this.releasing.add(holding)
   }
 
-  /** Releases a lost lease only after it has had time to expire at the store. */
+  /**
+   * Releases a lost lease only after `leaseMs`, when it has expired at the store anyway. An earlier
+   * release would let another process open the object while work is still running here.
+   */
   expire(holding: Holding): void {
     this.node.clock.after(this.backend.leaseMs, () => void this.release(holding))
   }

@@ -83,8 +83,8 @@ export interface Objects<Live> {
 }
 
 /**
- * Unpins an object whose location is garbage-collected without being disposed of. Otherwise the
- * object would stay open forever.
+ * A local `ObjectLocation` keeps its object open. This undoes that if the location is
+ * garbage-collected without being disposed of, or the object would stay open forever.
  */
 const dropped = new FinalizationRegistry<() => void>((unpin) => unpin())
 

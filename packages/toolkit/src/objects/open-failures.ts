@@ -49,8 +49,9 @@ export class OpenFailures {
     if (this.keys.has(key)) return true
     const streak = this.streaks.get(name)
     if (streak === undefined || streak.failures < FAILURES_TO_TRIP) return false
-    // Still try to open one in every few objects. Counting objects instead of time keeps these
-    // attempts below this process's fair share of objects, at any rate of new objects.
+    // Still accept every `interval`-th object, to find out whether `open` works again. We count
+    // requests instead of using a timer. That way this process never tries more than its fair share
+    // of new objects, however rarely they come.
     const interval = this.node.view.joined.length * Math.min(streak.failures, LONGEST_BACKOFF)
     return ++streak.declined % interval !== 0
   }

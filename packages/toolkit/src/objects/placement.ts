@@ -11,15 +11,15 @@ export interface ObjectId {
   readonly id: string
   readonly key: string
   /**
-   * The handler name that the processes which define this type announce: `DEFINES` followed by
-   * `name`.
+   * `DEFINES` followed by `name`. Every process that can host this type announces a handler with
+   * this name.
    */
   readonly defines: string
 }
 
 /** The results of the attempts to open one object so far. */
 export class Attempts {
-  /** Why the object is not open yet. Undefined if no process defines its type. */
+  /** Why the object is not open yet. Undefined if no reachable process defines its type. */
   problem: string | undefined
   /**
    * The processes that could not open the object, each with whether it was full. Other processes
@@ -36,8 +36,8 @@ export class Attempts {
 }
 
 /**
- * The timeout of one request to open an object. A slow `open` is awaited with repeated requests, so
- * that a frozen process is noticed.
+ * The timeout of one request to open an object. If `open` takes longer, the request is repeated. A
+ * single long request would not reveal that the process has frozen.
  */
 const OPEN_MS = 2_000
 
@@ -179,8 +179,9 @@ export class Placement {
         throw new HearsayError('ERR_HANDLER', text, cause, false)
       }
       const isListed = this.directory.entriesOf(key).some((entry) => entry.member === member)
-      // `open` is still running. Ask again at once, because if `open` failed between two requests,
-      // we would not get its error.
+      // The request timed out, but the process lists the object, so `open` is probably still
+      // running. Ask again without a pause: if `open` threw while no request was waiting, we would
+      // not get its error.
       if (code === 'ERR_TIMEOUT' && isListed) return true
       result = { outcome: 'unable', problem: `${member} does not answer.` }
     }

@@ -35,8 +35,8 @@ import { fields, flag, optional, text } from '../common/shapes.ts'
 export const OPEN = 'hearsay:object-open'
 export const LEAVING = 'hearsay:object-leaving'
 /**
- * The request that tells a process that a call is waiting for one of its closing objects. Releases
- * up to 0.7 have no handler for it.
+ * The request that asks a leaving process to close one object before the others, because a call is
+ * waiting for it. Releases up to 0.7 have no handler for it.
  */
 export const WANTED = 'hearsay:object-wanted'
 /**
@@ -50,7 +50,10 @@ export const DEFINES = 'hearsay:objects:'
  */
 export const OBJECT = 'object:'
 export const OPENING = ''
-/** The suffix of the handler that accepts nested calls while an instance closes. */
+/**
+ * The suffix of a second handler name, under which a closing instance still accepts the calls that
+ * objects make.
+ */
 export const FINISHING = ':finishing'
 
 export const objectLimits = {
@@ -85,14 +88,15 @@ export type OpenResult =
   /** This process cannot open the object now, but another process may be able to. */
   | { readonly outcome: 'unable'; readonly problem: string }
   /**
-   * `open` has recently failed in this process, for this object or for `failures` other objects in
-   * a row.
+   * `open` has recently failed in this process, either for this object or for several objects of
+   * its type. `failures` is the number of consecutive failures for the type.
    */
   | { readonly outcome: 'declined'; readonly failures: number }
 
 /**
- * A call to an object: the method, its arguments, and the positions of undefined arguments, which
- * JSON cannot represent. An empty call only confirms that the instance is open.
+ * A call to an object: the method, its arguments, the positions of undefined arguments (which JSON
+ * cannot represent), and the closing object that caused the call, if any. An empty call only
+ * confirms that the instance is open.
  */
 export type CallRequest = readonly [
   method?: string,
@@ -102,8 +106,9 @@ export type CallRequest = readonly [
 ]
 
 /**
- * Identifies the object whose `close` has caused a call, and the handler that accepts calls back to
- * that object until its `close` ends.
+ * Travels with every call that a concurrent object's `close` function causes, directly or through
+ * other objects. It names that object and a handler through which those calls can still reach it
+ * until `close` ends.
  */
 export type Origin = readonly [key: string, member: string, handler: string]
 

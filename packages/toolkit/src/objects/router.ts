@@ -43,8 +43,8 @@ interface Call {
 }
 
 /**
- * The state of this process's calls to one object. It is kept while calls are pending, and for as
- * long as the instance that got the latest call is listed.
+ * The state of this process's calls to one object. It is kept while calls are pending, and
+ * afterwards until the object's last known instance ends.
  */
 class Route {
   readonly object: ObjectId
@@ -80,8 +80,9 @@ interface Parts {
  */
 const pauseMs = backoff(5, 1_000)
 /**
- * When an object has a new instance, new calls wait up to this long for the former instance to
- * refuse the calls that were already sent to it, so that all calls stay in order.
+ * When an object has moved, calls to its former instance may still be in flight. They come back
+ * refused and are sent again. New calls wait up to this long for that, so that all calls stay in
+ * order.
  */
 const ORDER_MS = 1_000
 const LEAVING_POLL_MS = 5
@@ -221,9 +222,9 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Whether a call must be rejected because this is the last process and it is leaving. So that the
-   * shutdown can finish, such a process reopens objects only for calls made by objects whose work
-   * has already begun.
+   * Whether a call must be rejected because this process is leaving and no other process can open
+   * the object. So that its shutdown can finish, the process then accepts only calls that objects
+   * make, and only while it can still reopen objects itself.
    */
   private isShutOut(object: ObjectId, isNested: boolean): boolean {
     if (!this.placement.isLast(object)) return false
@@ -283,8 +284,8 @@ export class ObjectRouter implements Feature {
     const { object } = route
     const { waiting, attempts, changed } = search
     this.searches++
-    // The previous call may just have failed at an instance that still looks usable. Pause, so that
-    // we do not retry that instance in the same turn of the event loop.
+    // The previous call may just have failed although the directory still lists its instance.
+    // Pause, so that we do not retry that instance in the same turn of the event loop.
     if (route.entry !== undefined) await changed.wait(pauseMs(0))
     let entry: Entry | undefined
     for (let polls = 0; waiting.size > 0; ) {
@@ -311,8 +312,9 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Handles the waiting calls that must not wait for the next instance. Calls that objects make
-   * (nested calls) go to the closing instance, and calls that can never run are rejected.
+   * Handles the waiting calls that must not wait for the object to reopen. If the closing instance
+   * still accepts calls from objects, those calls are sent to it. Calls that can never run because
+   * this process is leaving are rejected.
    */
   private divertOrReject(route: Route, search: Search): void {
     const { object } = route
@@ -356,8 +358,8 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Answers a leaving process. Resolves when this process has no call in flight to that process,
-   * and will send no more calls to it.
+   * Handles a leaving process's request to confirm that it may exit. Resolves when we have no call
+   * in flight to that process, and will send it no more.
    */
   private async untilDoneWith(asking: Asking): Promise<void> {
     const { view, clock } = this.node
@@ -371,9 +373,10 @@ export class ObjectRouter implements Feature {
 }
 
 /**
- * If an object's `close` has caused a call back to that same object, returns an entry for the
- * handler that accepts such calls. No directory lists that handler, so the entry is valid for this
- * one call.
+ * Handles a call that an object's `close` has caused, and that leads back to the same object.
+ * Returns a directory entry for the handler that accepts such calls, or undefined for any other
+ * call. The entry is marked as over, because the directory does not track it and it must not be
+ * reused.
  */
 function entryOfOrigin({ key }: ObjectId, origin: Origin | undefined): Entry | undefined {
   if (origin?.[0] !== key) return undefined

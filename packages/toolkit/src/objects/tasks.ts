@@ -28,8 +28,8 @@ export class Task {
   /** Called when a call that this task made to an object ends while the task is still running. */
   onAnswer: (() => void) | undefined
   /**
-   * The task's known calls to objects that have no answer yet, oldest first. `changedAt` is when
-   * this map last changed.
+   * The unanswered calls that this task is known to have made to objects, oldest first. `changedAt`
+   * is when this map last changed.
    */
   private unanswered: Map<Call, ObjectId> | undefined
   private changedAt = 0
@@ -93,8 +93,8 @@ export class Tasks {
    */
   isTracking = false
   /**
-   * Until this time, every call is assumed to come from an object while any task is running without
-   * `AsyncLocalStorage` tracking.
+   * While a task runs without `AsyncLocalStorage`, we cannot tell which calls it makes. Until this
+   * time, we then assume that every call comes from an object.
    */
   guessUntil = Number.POSITIVE_INFINITY
   private readonly clock: Clock

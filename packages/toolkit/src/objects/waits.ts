@@ -1,6 +1,7 @@
-// Helps to diagnose deadlocks between objects. An object that awaits a call to another object runs
-// no further calls, so a cycle of such waits only ends with a timeout. Each process lists the waits
-// of its slow objects in its member state, and a caller that times out names them in its error.
+// Helps to diagnose deadlocks between objects. Unless it is concurrent, an object that awaits a
+// call to another object runs no further calls, so a cycle of such waits only ends with a timeout.
+// Each process lists in its member state which objects its slow objects are waiting for. A caller
+// that times out includes that chain in its error.
 
 import { labelOf } from '../common/ids.ts'
 import { fields, flag, text } from '../common/shapes.ts'

@@ -72,8 +72,8 @@ export async function handOverStreams(
 }
 
 /**
- * Offers a stream to one successor after the other until one accepts. A process of an older release
- * has no handler for the offer, and a full process refuses it.
+ * Offers a stream to the other processes, one at a time, until one accepts it. A process refuses if
+ * it has no room, and an older release may have no handler for the request.
  */
 async function move(node: ClusterNode, log: StreamLog): Promise<void> {
   const { key, generation, chunks, end, memoryBytes } = log

@@ -38,8 +38,8 @@ export const STREAM = 'stream:'
 export const POLL_MS = 2_000
 export const PAGE_BYTES = 256 * 1024
 /**
- * A chunk above this size is stored as bytes, which need no escaping, and is sent in a page of its
- * own.
+ * A chunk above this size is sent in a page of its own. JSON text with more characters than this is
+ * stored as bytes, which need no escaping.
  */
 export const LARGE_CHUNK_BYTES = 1024 * 1024
 /** The space that a reply needs for the page structure around a single chunk. */
@@ -51,26 +51,28 @@ export const streamLimits = {
   /** The memory that each chunk uses in addition to its data. */
   chunkOverheadBytes: 64,
   /**
-   * A stream up to this size is never rejected for its total size, however small the heap is. Such
-   * a stream is handed over in one request, in which escaping can double its size.
+   * A stream up to this size never fails with ERR_TOO_LARGE for its total size, however small the
+   * heap is. A leaving process sends such a stream to another process in one request, where
+   * escaping can double its size.
    */
   smallStreamBytes: 8 * 1024 * 1024,
   /**
-   * The maximum memory that a stream above `smallStreamBytes` may use. Such a stream is also
-   * limited to half of the memory share for streams.
+   * The maximum memory of one stream that is larger than `smallStreamBytes`. The maximum is lower
+   * if this exceeds half of the memory budget for streams.
    */
   streamBytes: 64 * 1024 * 1024,
   streams: 10_000,
   /**
-   * The maximum number of calls and readers that wait for a reply, so that the links have room for
-   * other requests. One stream may use half of the slots that other streams leave free.
+   * The maximum number of calls and readers that wait for a reply, so that the connections between
+   * processes have room for other requests. A single stream may use only half of what the other
+   * streams leave of this number.
    */
   waiting: 10_000,
 } as const
 
 /**
- * An encoded chunk: JSON text, or the encoding's tag and the bytes for a value that JSON cannot
- * represent.
+ * An encoded chunk: JSON text, or the encoding's tag and bytes. Bytes are used for very long text,
+ * and for a value that JSON cannot represent.
  */
 export type Chunk = string | readonly [form: number, data: Uint8Array]
 
@@ -112,8 +114,8 @@ export interface Transfer extends StreamId, Page {
 }
 
 /**
- * Asks a successor to pull a stream that is too large for one request. Releases up to 0.6 do not
- * support this.
+ * A leaving process sends this to ask another process to pull a stream that is too large for one
+ * request. Releases up to 0.6 do not support it.
  */
 export interface Offer extends StreamId {
   readonly keepMs: number
@@ -182,7 +184,7 @@ export function sizeOf(chunk: Chunk): number {
 }
 
 /**
- * Estimates the memory that a chunk uses. Text with any character beyond Latin-1 needs two bytes
+ * Estimates the memory that a chunk uses. Text that is not pure ASCII is assumed to need two bytes
  * per character.
  */
 export function memoryOf(chunk: Chunk): number {

@@ -3,7 +3,10 @@ import { PAGE_BYTES, POLL_MS, PULL, type Pull } from './protocol.ts'
 
 const PULL_MS = POLL_MS + 3_000
 export const SMALL_PAGE_BYTES = 16 * 1024
-/** The fraction of the memory for waiting calls that full-size pages may use. */
+/**
+ * Requests for full-size pages may use this fraction of the memory budget for waiting calls. Beyond
+ * that, readers ask for small pages.
+ */
 const LARGE_PAGES_SHARE = 1 / 8
 
 /**

@@ -4,7 +4,10 @@ import type { ClusterNode } from '../node/node.ts'
 import { type Chunk, memoryOf, type Page } from './protocol.ts'
 import { SMALL_PAGE_BYTES } from './pulls.ts'
 
-/** The fraction of the memory for waiting calls that unread chunks may use. */
+/**
+ * Unread chunks may use this fraction of the memory that other uses leave free in the budget for
+ * waiting calls.
+ */
 const UNREAD_SHARE = 1 / 4
 
 /**
@@ -64,7 +67,7 @@ export class ReaderMemory {
 
   /**
    * Reserves memory for the reader's decoded copy of a chunk, replacing its previous reservation.
-   * Returns false if there is no room.
+   * Small chunks need no reservation. Returns false if there is no room.
    */
   reserveCopy(usage: ReaderUsage, key: string, bytes: number): boolean {
     const { share, copies } = this

@@ -2,9 +2,9 @@ import { detached } from '@hearsay/memberlist/internal'
 import type { Slices } from '../node/load/slices.ts'
 
 /**
- * Iterates over the source that a producer has returned, within the time slices for application
- * code, and closes the source when the signal aborts. A plain loop would only close it after its
- * next chunk, which a silent source never sends.
+ * Iterates over the source that a producer has returned, and yields to the event loop when the time
+ * slice for application code is used up. It closes the source as soon as the signal aborts. A plain
+ * loop would close it only after its next chunk, which may never come.
  * @throws TypeError
  */
 export function chunksOf(

@@ -55,8 +55,9 @@ export interface Holder {
 export type FoundStream = Holder & Cursor
 
 /**
- * A page that holds only its first chunk. The other chunks are stored separately so that they can
- * be evicted, which a reader's reference to the whole page would prevent.
+ * A received page of a stream, reduced to its first chunk. `ReaderMemory` stores the other chunks,
+ * so that it can evict them. They could not be freed if the reader kept a reference to the whole
+ * page.
  */
 interface PulledPage extends Omit<Page, 'chunks'> {
   first: Chunk | undefined
@@ -67,10 +68,16 @@ interface PulledPage extends Omit<Page, 'chunks'> {
 export const PATIENCE_MS = 500
 const FIND_MS = 10_000
 const RETRY_MS = 100
-/** The pause before retrying a pull that was refused, which happens after a stall or under load. */
+/**
+ * The pause before a reader retries after an overload: the other process refused the pull, as it
+ * may after a stall, or this process had no memory for the chunk.
+ */
 const REFUSED_MS = 500
 const MOST_FAILED_PULLS = 3
-/** A reader that consumes no chunk for this long may have been abandoned without being closed. */
+/**
+ * A shutdown stops waiting for open readers once none has consumed a chunk for this long. The
+ * application may have abandoned them without closing them.
+ */
 const IDLE_READER_MS = 5_000
 /**
  * How long to allow for the last chunk to pass through the application's transforms and into its
@@ -161,8 +168,8 @@ export class StreamClient {
   }
 
   /**
-   * Finds the process that has a stream. Resolves with undefined only if there is no sign of the
-   * stream anywhere.
+   * Finds the process that has a stream. Resolves with undefined if no process that answers has it.
+   * If a process lists the stream but does not answer, it rejects instead.
    * @throws HearsayError ERR_TIMEOUT, ERR_MEMBER_GONE, ERR_ABORTED, ERR_CLOSED
    */
   async find(wanted: WantedStream): Promise<FoundStream | undefined> {
@@ -243,8 +250,8 @@ export class StreamClient {
             takenBytes += bytes
             this.readAt = this.node.clock.now()
             yield { id: formatCursor(generation, ++from), data: decodeChunk(chunk) }
-            // Keep the reservation for a large chunk, because the application's loop may hold its
-            // last chunk until it gets the next.
+            // Keep a large chunk's memory reserved until the next chunk. The application's loop
+            // variable may refer to it until then.
             if (bytes <= LARGE_CHUNK_BYTES) usage.copy?.end()
             chunk = usage.unread?.chunks[taken]
           }
@@ -338,8 +345,8 @@ export class StreamClient {
 
 /**
  * Chooses the size of the next page. A reader that has caught up waits a long time for little data,
- * so it asks for a small page, which reserves less memory. After a reader's unread chunks were
- * evicted, its page size is cut to the amount that it had consumed, and grows back step by step.
+ * so it asks for a small page, which reserves less memory. `read` shrinks the page size when memory
+ * is short, and this function lets it grow back step by step.
  */
 function nextPageBytes({ isCurrent }: PulledPage, lastBytes: number): number {
   if (isCurrent === true) return SMALL_PAGE_BYTES

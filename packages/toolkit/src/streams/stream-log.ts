@@ -34,7 +34,8 @@ export class StreamLog implements StreamId {
   end: End | undefined
   expiresAt = Number.POSITIVE_INFINITY
   /**
-   * True once a successor has a copy. This log keeps serving its readers until the process ends.
+   * True once another process has taken over a copy of the stream. This log keeps serving its
+   * readers until this process exits.
    */
   isHandedOver = false
   private readonly grown: Condition

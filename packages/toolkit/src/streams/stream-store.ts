@@ -117,8 +117,8 @@ export class StreamStore implements Feature {
       const most = Math.max(smallStreamBytes, streamBytes)
       throw new HearsayError('ERR_TOO_LARGE', `A stream may have ${most} bytes.`)
     }
-    // Large streams may grow only while half of the memory share is free, which leaves that half to
-    // small streams.
+    // A large stream may grow only while half of the memory budget for streams is free, which
+    // leaves that half to small streams.
     const isCrowding = !isSmall && this.share.bytes + memoryBytes > halfBytes
     if (isCrowding || !this.share.reserve(memoryBytes)) {
       const message = `The streams of a process may have ${this.share.maxBytes} bytes, and large ones half of that. Lower \`keepMs\`.`
@@ -148,7 +148,10 @@ export class StreamStore implements Feature {
     return handOverStreams(this.node, this, deadline)
   }
 
-  /** Repeats the handover if a stream has started while the other features were handing over. */
+  /**
+   * Moves streams to other processes once more, if any has started since the first `handOver` of
+   * this shutdown.
+   */
   async completeWork(deadline: number): Promise<void> {
     this.isClosing = true
     if (this.counts.started > this.startedAtHandOver) await this.handOver(deadline)
@@ -170,9 +173,9 @@ export class StreamStore implements Feature {
   }
 
   /**
-   * Whether there is room for a new stream. Memory is set aside so that the running streams can
-   * reach the average stream size, but never more than is already in use. This reserve therefore
-   * causes a refusal only once half of the memory share is used.
+   * Whether there is room for another stream. The running streams will grow, so the average size of
+   * a finished stream is set aside for each of them. That amount is capped at the memory already in
+   * use, so it causes a refusal only once about half of the budget is used.
    */
   private hasRoom(key: string, bytes: number): boolean {
     const { share, logs } = this

@@ -185,8 +185,8 @@ export class NamedStreams<Data> implements Streams<Data> {
       node.requests.request(member, REPLACE, { key, generation }, { timeoutMs: PATIENCE_MS }),
     )
     void this.run(log, label, produce, headers)
-    // Ignore failed requests. A holder that does not answer drops its stream when it sees our
-    // member state entry.
+    // Ignore failed requests. A process that has the old stream and does not answer will drop it
+    // later, when it sees the new stream in our member state.
     await Promise.allSettled(replaced)
   }
 
@@ -218,7 +218,8 @@ export class NamedStreams<Data> implements Streams<Data> {
       try {
         this.store.append(log, encodeChunk(data))
       } catch (error) {
-        // Fail the stream now, because leaving the loop waits for the producer to clean up.
+        // Fail the stream before throwing. Leaving the loop waits for the producer to clean up, and
+        // readers should not have to wait for that.
         this.fail(log, label, error instanceof HearsayError ? error.code : 'ERR_DATA', error)
         throw error
       }

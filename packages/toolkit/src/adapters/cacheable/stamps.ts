@@ -20,8 +20,9 @@ interface Latest {
   readonly cacheId: string
   readonly stamp: number
   /**
-   * A change with a stamp up to this value deletes the key. Such a change cannot be ordered against
-   * an earlier change that had no stamp, or whose record has been discarded.
+   * If a change arrives with a stamp up to this value, the cache deletes the key instead of
+   * applying the change. The key may have had a newer change: one that had no stamp, or whose stamp
+   * we no longer remember.
    */
   readonly unsureUpTo: number
   /** Whether several caches have changed the key. */
@@ -29,15 +30,16 @@ interface Latest {
 }
 
 /**
- * Stamps count microseconds, so that a burst of changes does not push them ahead of the wall clock.
+ * Stamps are in microseconds. Each change raises the stamp by at least 1, so with milliseconds a
+ * burst of changes would push the stamps ahead of the wall clock.
  */
 const PER_MS = 1_000
 /** We assume that the clocks of other processes are at most this far ahead of ours. */
 const SKEW_MS = 1_000
 const GENERATION_MS = 30_000
 /**
- * The latest stamps are kept in two generations, a recent and an older one. Each generation may use
- * this fraction of the adapters' memory budget.
+ * The latest stamp of each key is kept in one of two maps (generations), a recent and an older one.
+ * Each may use this fraction of the adapters' memory budget.
  */
 const GENERATION_PART = 1 / 8
 const RECORD_BYTES = 160

@@ -94,8 +94,8 @@ export class Channel<Message extends object> {
   ): Stop {
     const { topic } = this
     const { node } = internalsOf(this.cluster)
-    // This process has left. Do not throw, because no caller could catch the error. `send` already
-    // warns about it.
+    // This process has left the cluster. Do not throw, because the application could not catch the
+    // error. `send` logs a warning about this situation.
     if (node.isClosed) return stopOf(() => undefined)
     const parts = new Parts()
     const collect = (from: string, part: Part): void => {
@@ -105,8 +105,9 @@ export class Channel<Message extends object> {
     }
     const stops = [
       topic.subscribe((message, { from }) => {
-        // Libraries pass messages on through promises that we cannot see, such as GraphQL's
-        // iterators, so the delivery counts as asynchronous work.
+        // The listener returns no promise, but the library may pass the message on through
+        // promises, as GraphQL's iterators do. Tell the scheduler, which limits how many such
+        // callbacks it runs in one batch.
         node.slices.countAsync()
         if (isObject(message) && isWhole(message)) listener(message as Message)
         else if (isPart(message)) collect(from, message)

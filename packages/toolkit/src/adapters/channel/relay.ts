@@ -11,8 +11,7 @@ interface RelayOptions<Message>
   /** Called once the process has joined. */
   readonly joined?: (cluster: Cluster) => void
   /**
-   * Transforms each message just before it is sent. Messages are not sent until the process has
-   * joined.
+   * Transforms each message just before it is sent, which is never before the process has joined.
    */
   readonly prepare?: (message: Message, cluster: Cluster) => Message
   /** Returns a replacement for a message that cannot be sent, or would arrive changed. */

@@ -9,10 +9,10 @@ interface Notice {
 const ANNOUNCEMENT = /^\$SYS\/[^/]+\/(new|disconnect)\/clients$/
 
 /**
- * The clients of the aedes brokers that use one emitter. aedes acknowledges a message before it
- * emits it, so a broker whose process has left the cluster must have no clients. The emitter has no
- * access to the brokers. It disconnects a client by announcing that the client has connected to
- * another broker.
+ * The clients of the aedes brokers that use one emitter. They must be disconnected when this
+ * process leaves the cluster: aedes acknowledges a message before it emits it, so clients would not
+ * notice that their messages reach no other process. The emitter has no access to the brokers, so
+ * it disconnects a client by announcing that the client has connected to another broker.
  */
 export class BrokerClients {
   private readonly emitLocally: (notice: Notice) => unknown

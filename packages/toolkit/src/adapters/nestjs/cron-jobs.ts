@@ -18,7 +18,10 @@ interface CronOptions {
 
 /** Matches the random UUID that Nest uses as the name of an unnamed `@Cron` job. */
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
-/** A tick older than this is assumed to have been skipped, as happens with `waitForCompletion`. */
+/**
+ * If a job's `lastDate` is older than this, we assume that cron skipped that tick, as it does with
+ * `waitForCompletion`. The current call then did not come from the timer.
+ */
 const TICK_AGE_MS = 60_000
 
 /** The cron jobs in an application's `SchedulerRegistry`. */

@@ -51,7 +51,10 @@ export interface Entry {
   resetsAt: number
   blockedUntil: number | undefined
   endsAt: number
-  /** Grows with each hit, so an entry always wins over an earlier copy of itself. */
+  /**
+   * Grows with each hit. When a key's entry arrives from another process, `merge` keeps the list of
+   * hits that has the higher version.
+   */
   version: number
   /**
    * The limit that came with the key's latest hit in this process. It is not copied when the key
@@ -63,7 +66,7 @@ export interface Entry {
 /** A key with a few hits takes about 500 bytes. */
 const KEY_BYTES = 500
 const FEW_HITS = 8
-/** The memory for each further hit, including the spare capacity of a growing array. */
+/** The memory for each hit beyond `FEW_HITS`, including the spare capacity of a growing array. */
 const HIT_BYTES = 12
 const HITS_PER_WEIGHT = 20
 const MAX_KEYS = 1_000_000
@@ -76,9 +79,9 @@ const MAX_RESTORED = 50_000
 export const MAX_RESERVE = 1_000
 
 /**
- * How long a process may use the hits that it has reserved in advance. They count against the limit
- * for this much longer than the ttl. They must expire no later than a block of the key would,
- * because the end of a block clears the count.
+ * How long a process may use a reservation, that is, hits that it has counted in advance. Reserved
+ * hits count against the limit for this much longer than the ttl. A reservation must not outlast a
+ * block of the key, because the end of a block clears the count.
  */
 export function reserveMs({ ttlMs, blockMs }: Hit): number {
   return Math.min(ttlMs / 10, blockMs > 0 ? blockMs : ttlMs)
@@ -90,7 +93,7 @@ export function reserveMs({ ttlMs, blockMs }: Hit): number {
  * because its fixed windows would let twice the limit through.
  */
 export class HitLog {
-  /** Called for each key that gets an entry. */
+  /** Called with a key that is about to get an entry. */
   onKey: ((key: string) => void) | undefined
   onNews: ((key: string) => void) | undefined
   readonly entries: Expiring<Entry>
@@ -163,8 +166,8 @@ export class HitLog {
     if (entry.blockedUntil !== undefined || (missing <= 0 && !isBlocked)) return
     if (isBlocked) entry.blockedUntil = now + resetAfterMs
     else insert(entry.hits, now + resetAfterMs, missing)
-    // The previous owner's copy has the real expiry times, so keep the version low enough for that
-    // copy to win if it still arrives.
+    // The process that counted this key before may still send us its entry, which has the real
+    // expiry times. Keep our version low enough that `merge` prefers that entry.
     if (!isBlocked) entry.version = Math.max(entry.version, entry.hits.length - 1)
     this.keep(now, key, entry)
   }
@@ -201,7 +204,10 @@ export class HitLog {
     return { key, version, resetsMs: resetsAt - now, blockedMs: blockedUntil - now, hitsMs }
   }
 
-  /** Merges a copy from another process, keeping the newer list of hits and the longer block. */
+  /**
+   * Merges a key's entry from another process into ours, keeping the newer list of hits and the
+   * longer block.
+   */
   merge({ key, version, resetsMs, blockedMs, hitsMs }: Copy): void {
     const now = this.clock.now()
     const entry = this.current(now, key)

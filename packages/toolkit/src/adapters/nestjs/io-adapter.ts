@@ -62,7 +62,8 @@ export class HearsayIoAdapter extends Base {
 function load<Exports>(name: string): Exports {
   // A CommonJS bundle has an empty `import.meta`.
   const own = import.meta.url as string | undefined
-  // webpack removes a call of an imported `createRequire` whose argument it does not know.
+  // Get `createRequire` at run time. If it were imported, webpack would remove the call, because it
+  // cannot evaluate the argument.
   const nodeModule = process.getBuiltinModule('node:module')
   for (const importer of [own ?? [], resolve(process.argv.at(1) ?? 'package.json')].flat()) {
     const loader = nodeModule.createRequire(importer)

@@ -45,8 +45,9 @@ export class Jobs implements ClusterJobs {
   private readonly cronJobs = new CronJobs()
   private names = new Map<object, Map<Job, string>>()
   /**
-   * The names of the jobs that are wrapped in `oncePerCluster`. Undefined when we do not look for
-   * unwrapped jobs: if no method has `@OncePerCluster`, or once we have warned about one such job.
+   * The names of the jobs that are wrapped in `oncePerCluster`, which `watch` uses to find
+   * unwrapped jobs. Undefined if that check is off, because no method has `@OncePerCluster` or
+   * because it has already logged its warning.
    */
   private guarded: Set<string> | undefined = new Set()
   private stopWatching: CancelTimer | undefined
@@ -69,7 +70,7 @@ export class Jobs implements ClusterJobs {
     this.names = nameJobs(instances, {
       warn: (text) => internals.warn(text),
       clash: (text) => {
-        // hearsay's own logger has no level for errors.
+        // Use Nest's logger, because hearsay's own has no error level.
         new Logger('Hearsay').error(text)
         internals.node.use(NameClashes).byApplication.set(this, text)
       },
@@ -79,7 +80,8 @@ export class Jobs implements ClusterJobs {
   }
 
   /**
-   * Gives running jobs time to finish, because the other processes have already skipped those runs.
+   * Gives running jobs time to finish. The other processes have already skipped those runs, and
+   * will not repeat them.
    */
   async onModuleDestroy(): Promise<void> {
     this.isClosing = true
@@ -89,7 +91,8 @@ export class Jobs implements ClusterJobs {
     if (this.running.size === 0) return
     await within(internals.node.clock, SHUTDOWN_WAIT_MS, Promise.allSettled(this.running.keys()))
     for (const { name, tracked } of this.running.values()) {
-      // The job's providers are destroyed next, so `leave()` need not wait for the job again.
+      // Stop tracking the job, so that `leave()` does not wait for it a second time. Nest is about
+      // to destroy the providers that the job uses.
       tracked.end()
       internals.warn(`The job ${name} is still running at shutdown, and no process will repeat it.`)
     }
@@ -146,8 +149,8 @@ export class Jobs implements ClusterJobs {
 
   private async claimTick(name: string, find: () => CronJob[]): Promise<number | undefined> {
     const now = Date.now()
-    // Wait for a microtask. A job that is due while Nest creates it fires just before Nest adds it
-    // to the registry.
+    // Wait for a microtask. If a job's scheduled time comes while Nest is creating it, it fires
+    // just before Nest adds it to the registry.
     await Promise.resolve()
     const found = find()
     if (found.length === 0) {
@@ -156,7 +159,8 @@ export class Jobs implements ClusterJobs {
     }
     const fired = this.cronJobs.takeTick(found, now)
     const due = fired && dueOfCron(fired, now)
-    // If no run is due, the application has fired the job manually, so it runs without a claim.
+    // If no scheduled run matches this call, the application has fired the job manually. It then
+    // runs without a claim.
     return due === undefined ? now : this.claim(name, due)
   }
 

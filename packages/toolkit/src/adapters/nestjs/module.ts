@@ -93,8 +93,9 @@ export class HearsayModule
   }
 
   /**
-   * Registers the HTTP server. Without `enableShutdownHooks`, hearsay ends the process on a signal,
-   * and closes this server first.
+   * Registers the HTTP server with hearsay's shutdown. If the application does not call
+   * `enableShutdownHooks`, hearsay handles the stop signal itself, and closes this server before
+   * the process exits.
    */
   onModuleInit(): void {
     // An application without HTTP has no adapter, although Nest's types say that it always has one.
@@ -104,8 +105,9 @@ export class HearsayModule
   }
 
   /**
-   * Disconnects clients just before Nest closes its server. Without a signal it does nothing,
-   * because the process and its other applications keep running.
+   * Disconnects clients just before Nest closes its server. It does nothing unless a signal caused
+   * the shutdown: after a plain `app.close()`, the process and its other Nest applications keep
+   * running.
    */
   async beforeApplicationShutdown(signal?: string): Promise<void> {
     if (signal === undefined) return

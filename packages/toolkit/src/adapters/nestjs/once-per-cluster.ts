@@ -63,7 +63,8 @@ function reschedule(prototype: Methods, key: string | symbol, name: Job['name'])
     if (typeof each !== 'string' || !each.startsWith('SCHEDULE')) continue
     Reflect.defineMetadata(each, Reflect.getMetadata(each, method), scheduled)
   }
-  // The CronJob keeps `context`, which lets `Jobs` find it even if it has no name.
+  // Nest passes `context` on to the CronJob. `Jobs` uses it to find that CronJob, which may have no
+  // name.
   if (cron !== undefined) Reflect.defineMetadata(CRON, { ...cron, context: job }, scheduled)
   Reflect.defineMetadata(TYPE, undefined, method)
   Object.defineProperty(prototype, `${String(key)} (once per cluster)`, {

@@ -21,7 +21,10 @@ export function hitKey(throttler: string, key: string): string {
   return fitName(`${throttler}\n${key}`, MAX_KEY_BYTES)
 }
 
-/** Lets `hearsay limit` find a client's hits, which Nest keeps for each route under a hash. */
+/**
+ * Lets the command `hearsay limit` read and reset a client's hits. Nest counts them separately for
+ * each route, under a hash of the route, the throttler's name and the client.
+ */
 export class ThrottlerAccess {
   modules: Modules | undefined
   private readonly limits: LimitAccess
@@ -36,8 +39,8 @@ export class ThrottlerAccess {
   }
 
   /**
-   * Registers the throttler named in a key. This process may own keys of a throttler before it has
-   * served any request itself.
+   * Registers the throttler whose name is at the start of the key. Other processes may send us hits
+   * to count for a throttler that this process has not used itself yet.
    */
   addOf(key: string): void {
     const end = key.indexOf('\n')

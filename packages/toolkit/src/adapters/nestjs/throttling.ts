@@ -45,8 +45,8 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
   protected readonly legacy
   protected readonly caches
   /**
-   * Counts hits locally, against this process's share of the limit, when a key's owner does not
-   * reply. Like the main table, it uses a sliding window.
+   * Used when the process that owns a key does not reply. It counts the key's hits locally, against
+   * the limit divided by the number of processes. Like the main table, it uses a sliding window.
    */
   private readonly fallback: HitLog
   private readonly reserves: Reserves
@@ -81,8 +81,9 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
       return { totalHits: spent.count, timeToExpire, isBlocked: false, timeToBlockExpire: 0 }
     }
     const reserves = !isExact && ttlMs > 0 && this.peers.otherOwner(key) !== undefined
-    // Estimate how many reservations can count against the limit at once. Unused reserved hits
-    // count for the whole ttl, and in that time each process can let several reservations expire.
+    // Estimate how many reservations can count against the limit at once. A reservation can be used
+    // for only `windowMs`, but its hits count for the whole ttl, even if they were not used. So
+    // each process can have several expired reservations that still count.
     const holders = this.peers.owners.length * (ttlMs / wanted.windowMs + 2)
     const refill = reserves ? this.reserves.refill(wanted, holders, MAX_RESERVE) : undefined
     const recorded = await new Promise<Recorded>((resolve) => {

@@ -93,8 +93,8 @@ export class Pages extends FileSystemCache {
 
   override async get(key: string, options: Host.GetOptions = {}): Promise<unknown> {
     await refreshTags()
-    // Add the tag that covers everything, because data that `unstable_cache` stores for the Pages
-    // Router has only the application's tags.
+    // Add the `EVERYTHING` tag, so that revalidating it affects this entry too. Next.js does not
+    // add it to data that `unstable_cache` stores for the Pages Router.
     const { softTags = [] } = options
     if (softTags.includes(EVERYTHING)) return await super.get(key, options)
     return await super.get(key, { ...options, softTags: [...softTags, EVERYTHING] })

@@ -63,8 +63,9 @@ export class Revalidations {
   }
 
   /**
-   * Replaces an overlong list of tags with the one tag that covers everything. Both steps happen in
-   * one turn of the event loop, so no request sees an empty list.
+   * Replaces an overlong list of revalidated tags with the one tag that covers everything. The list
+   * is cleared and that tag is added in the same turn of the event loop, so no request sees an
+   * empty list.
    */
   private async trimList(): Promise<void> {
     if (this.list.size <= this.maxListed) return

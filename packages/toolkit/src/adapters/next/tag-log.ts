@@ -44,14 +44,15 @@ interface Slot {
 
 const MAX_RECORDS = 10_000
 /**
- * The memory budget is divided by this number to get the maximum number of records. A record uses
- * only about a tenth as many bytes, which leaves most of the budget for other kinds of records.
+ * The map may hold one revalidation for every this many bytes of the memory budget for records. A
+ * revalidation really uses only about a tenth of that, which leaves most of the budget for other
+ * kinds of records.
  */
 const SHARE_BYTES_PER_RECORD = 8_192
 
 /**
- * The ring of map keys that one process writes. No other process writes them, so concurrent
- * revalidations never overwrite each other.
+ * The keys of the replicated map in which one process stores its revalidations, reused like a ring
+ * buffer. No other process sets these keys, so concurrent revalidations never overwrite each other.
  */
 class TagRing {
   readonly by = randomUUID()
@@ -80,9 +81,9 @@ class TagRing {
 }
 
 /**
- * The recently revalidated tags of all processes, in a replicated map of bounded size. Each process
- * reuses its own keys, and numbers the writes to each key. If the numbers show that a process has
- * missed a tag, that process revalidates everything.
+ * The recently revalidated tags of all processes, in a replicated map of bounded size. A process
+ * reuses its map keys for new tags, and numbers the writes to each key. If a receiver sees from
+ * these numbers that a tag was overwritten before it arrived, the receiver revalidates everything.
  */
 export class TagLog {
   private readonly node: ClusterNode
@@ -105,12 +106,14 @@ export class TagLog {
   }
 
   /**
-   * Applies all existing records, because the age of this build's cached content is unknown:
-   * copying a build changes its file times, and a new build may reuse fetched data.
+   * Applies all revalidations in the map, however old they are. We cannot tell whether this build's
+   * cached content is older: copying a build changes its file times, and a new build may reuse
+   * fetched data.
    */
   async start(): Promise<void> {
     this.map.on('change', (change) => this.changed(change))
-    // If the maps are full, some records may not have been copied to this process.
+    // If the replicated maps have reached their size limit, this process may not have received
+    // every revalidation.
     let isIncomplete = this.node.health().reasons.some(({ code }) => code === 'maps-full')
     const all: Revalidation[] = []
     for (const [key, record] of this.map) {
@@ -136,8 +139,8 @@ export class TagLog {
     const size = Math.ceil(maxRecords / 2 / (this.node.membership.peers.length + 1))
     if (tags.length > size) return await this.revalidateEverything()
     const writes = tags.map((tag) => this.write(ring.slotOf(tag, size), durations))
-    // A starting process of release 0.4 or earlier cannot detect reused keys, so leave a record
-    // that makes it revalidate everything.
+    // A process of release 0.4 or earlier that starts later cannot detect that tags were
+    // overwritten. So leave a record that makes it revalidate everything.
     if (ring.hasWrapped && !map.has(ring.everything.key)) {
       writes.push(this.write(ring.everything, undefined, 0))
     }
@@ -149,8 +152,8 @@ export class TagLog {
     if (value === undefined) {
       this.seen.delete(key)
       if (!key.startsWith(this.ring.by)) return
-      // Another process has deleted our records to make room, and its delete may have overridden a
-      // newer write of ours.
+      // Another process has deleted our records to make room. Its delete may have erased a
+      // revalidation that we wrote at the same time.
       this.ring = new TagRing()
       await this.revalidateEverything()
     } else if (value.by !== this.ring.by && value.writes !== 0) {
@@ -190,9 +193,9 @@ export class TagLog {
   }
 
   /**
-   * Revalidates everything in all processes, including this one. When we delete another process's
-   * records to make room (`fold`), the delete may override a newer revalidation that we have not
-   * received yet.
+   * Revalidates everything in all processes, including this one. It is the fallback when single
+   * tags may be lost: they do not fit, or `fold` has deleted a record that its writer was updating
+   * at the same time.
    */
   private async revalidateEverything(): Promise<void> {
     const writing = this.write(this.ring.everything, undefined)

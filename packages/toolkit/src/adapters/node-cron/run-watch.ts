@@ -44,8 +44,8 @@ export class RunWatch {
   }
 
   private watchInline(task: Task): void {
-    // `execution:started` fires before the random delay, and `startedAt` is set only after the
-    // delay.
+    // Detect a task that is stopped during its random delay, and so never runs. `execution:started`
+    // fires before that delay, but `startedAt` is set only after it.
     this.onRun(task, 'execution:started', ({ execution }) =>
       this.on(task, STOPS, () =>
         systemClock.defer(() => execution?.startedAt === undefined && this.end(task)),
@@ -63,8 +63,9 @@ export class RunWatch {
     this.onRun(task, 'execution:skipped', end)
     this.onRun(task, 'execution:started', () => {
       const delayEndsAt = systemClock.now() + (options?.maxRandomDelay ?? 0)
-      // The child process does not report the end of the random delay, so the job may already be
-      // running when the task stops.
+      // The task may have been stopped during its random delay, in which case it never runs. But
+      // the child process does not report when the delay ends, so the job may also be running
+      // already. Therefore wait `graceMs` before ending the run.
       this.on(task, STOPS, () => {
         if (systemClock.now() < delayEndsAt) this.stops.push(systemClock.after(graceMs, end))
       })

@@ -30,14 +30,16 @@ let imported: Promise<unknown> | undefined
  */
 export async function tasksNamed(name: string): Promise<Task[]> {
   imported ??= import('node-cron').catch(() => undefined)
-  // webpack removes a call of an imported `createRequire` whose argument it does not know.
+  // Get `createRequire` at run time. If it were imported, webpack would remove the call, because it
+  // cannot evaluate the argument.
   const { cache } = process.getBuiltinModule('node:module').createRequire(resolve('package.json'))
   const required = Object.entries(cache)
     .filter(([file]) => /[\\/]node-cron\.c?js$/.test(file))
     .map(([, module]) => module?.exports as unknown)
   const copies = [await imported, ...required] as (Registry | undefined)[]
   const tasks = new Set(copies.flatMap((copy) => [...(copy?.getTasks?.().values() ?? [])]))
-  // A request from a background process can arrive after its task was stopped.
+  // Leave out stopped tasks, except background tasks: a `shouldRun` call from their child process
+  // can arrive after the stop.
   const mayAsk = (task: Task): boolean =>
     task.taskPath !== undefined || task.getStatus() !== 'stopped'
   return [...tasks].filter((task) => task.name === name && mayAsk(task))

@@ -146,7 +146,7 @@ function subscribe<Call extends TraceContext>(
 function inject(context: Context, carrier: TraceHeaders): void {
   contexts.with(context, () => {
     const active = contexts.active()
-    // Without a context manager, nothing becomes active.
+    // If no context manager is registered, `with` has no effect and the root context stays active.
     propagation.inject(active === ROOT_CONTEXT ? context : active, carrier)
   })
 }

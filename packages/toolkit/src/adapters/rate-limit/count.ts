@@ -8,8 +8,8 @@ import { fitName } from '../support/names.ts'
 import { type AdapterOptions, clusterOf } from '../support/options.ts'
 
 /**
- * Longer limiter names are hashed, because the name is repeated for every call in a batched
- * request.
+ * Limiter names above this size are hashed. A batched request repeats the name for every call, so a
+ * long name would make it large.
  */
 const MAX_NAME_BYTES = 1_024
 
@@ -43,8 +43,8 @@ export interface Rule {
 }
 
 /**
- * Updates a counter. The library compares the count with its limit, so refused requests are counted
- * too.
+ * Updates a counter, even beyond its limit. The adapted library compares the count with the limit
+ * itself, so refused requests are counted too.
  */
 export async function count(
   counter: Counter,

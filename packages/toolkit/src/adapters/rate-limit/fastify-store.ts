@@ -34,8 +34,8 @@ type Callback = (error: Error | null, hits?: Hits) => void
 const servingByOptions = new WeakMap<FastifyStoreOptions, Serving>()
 
 /**
- * The limit and window of the plugin's first registration in this process. That registration keeps
- * the counter name that it had in release 0.1.
+ * The limit and window of the plugin's first unnamed registration in this process. Unnamed
+ * registrations with these values use the counter name `fastify`, as in release 0.1.
  */
 let firstRule: string | undefined
 
@@ -58,7 +58,10 @@ export class FastifyStore {
   private readonly label: string
   /** The number of child stores created so far for each route or rule. */
   private readonly children = new Map<string, number>()
-  /** Tracks whether requests have begun. A registration shares it with all its child stores. */
+  /**
+   * Tracks whether the application has begun to serve requests. A store shares it with all its
+   * child stores.
+   */
   private readonly serving: Serving
 
   /** Returns a store class with these options, since the plugin calls the constructor itself. */
@@ -113,10 +116,12 @@ export class FastifyStore {
   }
 
   /**
-   * Creates a store with its own counters. Every process derives the same name for it: from its
-   * route, or for `app.rateLimit()` from its limit and window. Children that would get the same
-   * name are numbered in order of creation. Processes agree on that order only during startup, so
-   * identical children that are created later share their counters.
+   * Creates a store with its own counters. All processes must give it the same name, which is
+   * derived from its route or, for `app.rateLimit()`, from its limit and window. Children that
+   * would get the same name are numbered in order of creation.
+   *
+   * Once requests are being served, that order differs between processes. So identical
+   * `app.rateLimit()` children that are created then get no number, and share their counters.
    */
   child(settings: object): FastifyStore {
     const { method, url } = (settings as Settings).routeInfo ?? {}

@@ -4,8 +4,8 @@ import type { ServerResponse } from 'node:http'
 const REQUEST_START = 'http.server.request.start'
 
 /**
- * The number of plugin registrations that have not counted a request yet. They share one listener
- * for the start of HTTP requests.
+ * The number of `Serving` instances whose store has not counted a request yet. While there are any,
+ * one listener tracks the HTTP requests of this process for all of them.
  */
 let watching = 0
 let requestsStarted = 0

@@ -73,7 +73,9 @@ const NEVER = { heartbeatInterval: 2 ** 31 - 1, heartbeatTimeout: Number.POSITIV
  * that a server has crashed.
  */
 const ANSWER_MS = 15_000
-/** A new server is expected to have links to all other servers within this time. */
+/**
+ * How long a server counts as new. Within this time it should have connected to all other servers.
+ */
 const NEW_SERVER_MS = 10_000
 /** The events that a namespace emits itself, as opposed to those from `serverSideEmit`. */
 const OWN_EVENTS = new Set<string | symbol>(['connect', 'connection', 'new_namespace'])
@@ -149,7 +151,8 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
       () => countNamespaces(cluster, -1),
       () => this.recovery?.close(),
       this.clients.add(namespace),
-      // The base class has timers, which would keep the process running after it has left.
+      // Stop the base class's timers when the process has left the cluster, or they would keep it
+      // running.
       node.closed.add(() => super.close()),
       every(clock, SWEEP_MS, () => {
         this.recovery?.sweep()
@@ -210,12 +213,12 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
   override restoreSession(pid: PrivateSessionId, offset: string): Promise<Session> {
     const session = this.isConnected ? this.recovery?.restore(pid, offset) : undefined
     const { encoder } = this.namespace.server
-    // Drop packets that cannot be encoded. They made `emit` throw earlier, and would now throw
-    // where the application cannot catch the error.
+    // Drop packets that cannot be encoded. The application's `emit` has already thrown for them.
+    // Replaying them would throw again, where the application cannot catch the error.
     const missedPackets = session?.missedPackets.filter(
       (data) => attempt(() => encoder.encode({ type: EVENT, data })) !== undefined,
     )
-    // Socket.IO's types do not say that there may be no session.
+    // The cast is needed because Socket.IO's types do not allow for a missing session.
     return Promise.resolve((session && { ...session, missedPackets }) as Session)
   }
 
@@ -254,7 +257,10 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     return Promise.resolve()
   }
 
-  /** Whether there is a client, or a listener for the events of `serverSideEmit`. */
+  /**
+   * Whether this server has a client in the namespace, or a listener for the events of
+   * `serverSideEmit`.
+   */
   private get hasAudience(): boolean {
     const isCustom = (event: string | symbol): boolean => !OWN_EVENTS.has(event)
     return this.sids.size > 0 || this.namespace.eventNames().some(isCustom)
@@ -269,12 +275,14 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     const { clock } = internalsOf(cluster).node
     const newUntil = clock.now() + NEW_SERVER_MS
     const stops: (() => void)[] = []
-    // Log a warning for lost broadcasts even with recovery, because connected clients cannot be
-    // told about them.
+    // Log a warning when broadcasts are lost, even if connection state recovery is on. Recovery
+    // helps only clients that reconnect, and those that stay connected never learn of the loss.
     const gaps: SubscribeOptions = {
       missed: () => recovery?.log.markGap(),
       isRepaired: false,
-      // A new server cannot always tell whether a broadcast came just before or after it subscribed.
+      // A new server may report a broadcast as missed although it was sent just before the server
+      // subscribed. Do not warn about that while the server has no client or listener that needed
+      // it.
       isHarmless: ({ reason }) =>
         reason === 'missed' && clock.now() < newUntil && !this.hasAudience,
     }
@@ -341,8 +349,8 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
       this.publishResponse(message.uid, { type: MessageType.FETCH_SOCKETS_RESPONSE, data })
     } else {
       this.onMessage(withBuffers(message))
-      // Socket.IO treats the sender of any message as a live server, but this sender may have just
-      // exited.
+      // Socket.IO has just marked the sender as a live server, as it does for every message. Undo
+      // that if the cluster does not list the sender, which may have exited.
       if (!this.others.has(message.uid)) this.removeServer(message.uid)
     }
   }
@@ -401,7 +409,7 @@ export function createAdapter(
   calls.check('createAdapter', arguments)
   // Socket.IO calls this function with `new`, so it cannot be an arrow function.
   function adapterOf(namespace: { readonly name: string }): HearsayAdapter {
-    // A client can cause this call, so it must not throw.
+    // Any client can trigger this call by opening a namespace, so it must not throw.
     const isFull = (namespaceCounts.get(cluster) ?? 0) >= MAX_NAMESPACES
     if (isFull || internalsOf(cluster).node.isClosed)
       return new LocalAdapter(namespace) as HearsayAdapter

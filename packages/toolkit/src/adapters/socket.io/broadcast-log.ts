@@ -128,8 +128,9 @@ export class BroadcastLog {
     for (;;) {
       const oldest = this.entries.get(this.firstIndex)
       if (oldest === undefined) return
-      // Use at most three quarters of the available memory. A busy log is always full, and must
-      // leave room for other namespaces and for sessions.
+      // Use at most three quarters of the memory that is available to this log (its own plus the
+      // free memory). A busy log would otherwise take all of it, and leave none for other
+      // namespaces or for sessions.
       if (oldest.at >= now - this.keepMs && this.entries.size <= MAX_BROADCASTS) {
         if (this.bytes <= 3 * this.share.room) return
         this.share.refuse()

@@ -10,7 +10,10 @@ interface Connection {
 
 export interface ClientSocket {
   readonly conn: Connection
-  /** Creates the callback of an event that asks for an acknowledgement. It is not in the types. */
+  /**
+   * Creates the callback for an event that asks for an acknowledgement. Socket.IO's types do not
+   * declare this method.
+   */
   ack?: (id: number) => (...answer: unknown[]) => void
 }
 

@@ -8,16 +8,16 @@ export interface Position {
   /** When the client was at this position, in milliseconds since the epoch. */
   readonly at: number
   /**
-   * The replay start time for senders that have no entry in `seen`. The client has missed every
-   * broadcast from such a sender that arrived at or after this time.
+   * `seen` lists only recently active senders. For any other sender, the client is assumed to have
+   * missed every broadcast that arrived at or after this time.
    */
   readonly since: number
   /** The sequence number of the last broadcast of each sender. */
   readonly seen: Map<string, number>
 }
 
-// An offset is a list of fields separated by dots: `at`, the difference `at - since`, and then any
-// number of pairs of sender and sequence number. Numbers are in base 36.
+// An offset is a list of fields separated by dots: `at`, the difference `at - since`, and then up
+// to 256 pairs of sender and sequence number. Numbers are in base 36.
 const GRAMMAR = /^[\da-z]{1,10}\.-?[\da-z]{1,10}(?:\.\w{1,8}\.[\da-z]{1,10}){0,256}$/
 
 export function formatOffset({ at, since, seen }: Position): string {

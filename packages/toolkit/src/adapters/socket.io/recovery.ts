@@ -17,7 +17,10 @@ interface Ahead {
 }
 
 const MAX_SENDERS = 1_024
-/** With Socket.IO's defaults, a server takes up to 45 s to notice that a client is gone. */
+/**
+ * Broadcasts are kept this much longer than sessions. A session starts only when the server notices
+ * that its client is gone, which takes up to 45 s with Socket.IO's defaults.
+ */
 const NOTICE_MS = 60_000
 
 /**
@@ -44,7 +47,10 @@ export class Recovery {
     this.sessions = new Sessions(durationMs, share)
   }
 
-  /** Drops what has expired, for a namespace that has gone quiet. */
+  /**
+   * Drops expired entries. It runs periodically, because a namespace without traffic would
+   * otherwise keep them.
+   */
   sweep(): void {
     this.log.trim(this.now())
     this.sessions.trim(this.now())
@@ -94,7 +100,8 @@ export class Recovery {
     const lastOffset = this.log.lastOffset(state.rooms)
     const session = { ...state, lastOffset, endOffset: formatOffset(this.log.position()) }
     const shared = { ...session, data: copy }
-    // Measure the copy, because the original data may hold references to the whole application.
+    // Measure the size of the sendable data only. The original `socket.data` may hold references to
+    // the whole application.
     this.sessions.add(this.now(), { session, isOwn: true }, sizeOf(shared))
     return shared
   }
@@ -107,9 +114,9 @@ export class Recovery {
     const kept = this.sessions.get(this.now(), pid)
     if (kept === undefined) return undefined
     const { sid, rooms, data, lastOffset, endOffset } = kept.session
-    // If the client received the last broadcast to its rooms, it missed nothing before it
-    // disconnected, so replay from the time of the disconnect. That lets it recover on a server
-    // that started after that broadcast, as in a deploy.
+    // If the client's offset is that of the last broadcast to its rooms, it was up to date when it
+    // disconnected. Replay from the time of the disconnect then, and not from that broadcast. This
+    // lets the client recover on a server that started in between, as in a deploy.
     const position = parseOffset(offset === lastOffset ? endOffset : offset)
     const broadcasts = position && this.log.after(position)
     if (position === undefined || broadcasts === undefined) return undefined

@@ -59,8 +59,8 @@ export class Sessions {
     const { queue, share } = this
     for (let oldest = queue.first; oldest !== undefined; oldest = queue.first) {
       if (oldest.endsAt > now && queue.size <= MAX_SESSIONS) {
-        // Sessions have the same memory limit as the broadcast log, so that neither can crowd out
-        // the other.
+        // Like the broadcast log, use at most three quarters of the available memory (our own plus
+        // the free memory), so that neither can crowd out the other.
         if (this.bytes <= 3 * share.room) return
         share.refuse()
       }

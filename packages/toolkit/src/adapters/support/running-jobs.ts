@@ -41,9 +41,10 @@ export class RunningJobs implements Feature {
   }
 
   /**
-   * Delays a claim if this process is about to leave. A process that keeps serving after a shutdown
-   * signal can still win claims. The delay lets other processes win new runs, but this process
-   * still takes a run that would otherwise be skipped.
+   * Delays a claim if this process is about to leave. After a shutdown signal, a process may keep
+   * serving for a while, and could win a run that it has no time to finish. The delay lets another
+   * process win instead. If none does, this process still claims the run, so that it is not
+   * skipped.
    */
   async letOthersGoFirst(): Promise<void> {
     const { node } = this
@@ -52,8 +53,8 @@ export class RunningJobs implements Feature {
   }
 
   /**
-   * Waits for the runs that have already begun. Later runs cannot win their claims, so a frequent
-   * job does not keep the process waiting.
+   * Waits only for the runs that are tracked at this moment. A leaving process wins no further
+   * claims, so a frequent job cannot keep it waiting.
    */
   handOver(deadline: number): Promise<unknown> {
     const earlier = [...this.runs]

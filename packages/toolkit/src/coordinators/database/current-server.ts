@@ -25,9 +25,9 @@ export class CurrentServer {
   }
 
   /**
-   * Wraps a store so that a claim or acquire fails if the server changed during the call, because
-   * the new server may be a copy of the database. The caller checks for a copy and then repeats the
-   * call.
+   * Wraps a store so that a claim or acquire fails if the server changed during the call. The new
+   * server may hold a clone of the database, such as a restored snapshot, and could grant the same
+   * lease as the original. The caller checks for a clone before it repeats the call.
    */
   guard(store: LeaseStore, engine: string): LeaseStore {
     const unlessMoved = async <Result>(decide: () => Promise<Result>): Promise<Result> => {

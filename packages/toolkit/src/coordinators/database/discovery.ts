@@ -39,8 +39,8 @@ export interface MemberTable {
 }
 
 /**
- * Finds the other processes through the database. Each process keeps one row with its address,
- * which expires after four missed lookups.
+ * Finds the other processes through the database. Each process keeps one row with its address.
+ * Every lookup renews that row, which otherwise expires after `LISTED_MS`.
  */
 export class DatabaseDiscovery implements Discovery {
   readonly description: string
@@ -48,11 +48,11 @@ export class DatabaseDiscovery implements Discovery {
   private readonly instance = randomUUID()
   private readonly context: CoordinatorContext
   private isRegistered = false
-  /** The running lookup, which may write the row again after it was deleted. */
+  /** The lookup in progress. It may write our row again after `withdraw` has deleted it. */
   private pending: Promise<unknown> | undefined
   /**
-   * The latest expiry of another process's row with our own address, as seen in the previous
-   * lookup.
+   * If other processes list the same address as ours, the latest expiry of their rows at the
+   * previous lookup. Otherwise NaN.
    */
   private twinExpiry = Number.NaN
   private hasWarned = false
@@ -67,9 +67,9 @@ export class DatabaseDiscovery implements Discovery {
   }
 
   /**
-   * Reads the addresses of expired rows, once. If this database is a copy, they belong to the
-   * processes that still use the original. We try to join them for `LISTED_MS`, which is also how
-   * long a killed process stays listed.
+   * Reads the addresses of expired rows, once. If this database was cloned or restored from another
+   * one, they may belong to processes that still use the original. We try to join those processes
+   * for `LISTED_MS`, which is also how long a killed process stays listed.
    */
   readExpired(): Promise<string[]> {
     this.expired ??= this.table.expired(new AbortController().signal).catch((error: unknown) => {
@@ -80,7 +80,8 @@ export class DatabaseDiscovery implements Discovery {
   }
 
   lookup({ host, port, suggest }: DiscoveryContext): Promise<string[]> {
-    // The lookup is never aborted, so that `withdraw` can tell when it has finished on the server.
+    // Do not pass on the caller's signal. `withdraw` must be able to wait until this lookup has
+    // really finished on the server.
     const listing = this.list(endpointText(host, port), new AbortController().signal, suggest)
     const ended = (): void => {
       if (this.pending === pending) this.pending = undefined

@@ -37,7 +37,8 @@ export async function findDriver<Driver>(
     }
   }
   if (importDriver !== undefined) throw new SetupError(`${needed}: npm install ${name}`)
-  // A bundle may contain the driver, but only the entry point can reach it there.
+  // The driver may be inside a bundle, where only the import in an entry point such as
+  // hearsay/postgres can load it. So the message suggests that entry point.
   throw new SetupError(
     `${needed}. In a bundle or a compiled binary, a URL alone, as in HEARSAY_COORDINATOR, cannot load it: pass the option \`coordinator: ${entryPoint}(url)\` from hearsay/${entryPoint} instead. Elsewhere: npm install ${name}`,
   )

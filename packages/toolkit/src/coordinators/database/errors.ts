@@ -10,7 +10,10 @@ const BAD_ARGUMENT = /^ERR_(?:SOCKET_BAD_PORT|OSSL_|INVALID_ARG)/
 export interface Explainer {
   /** The database's name in messages, such as PostgreSQL. */
   readonly name: string
-  /** Whether waiting cannot fix the failure, as with a refused login. */
+  /**
+   * Whether the error comes from wrong settings, such as a bad password, so that retrying cannot
+   * help.
+   */
   isWrongSetup(code: string, text: string): boolean
 }
 

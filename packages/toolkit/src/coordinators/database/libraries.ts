@@ -50,8 +50,8 @@ const KNOWN =
 const SEQUELIZE_OPTIONS = { raw: true, type: 'RAW', nest: false, plain: false }
 const ANSWER_COLUMN = { answer: 'pg/text@1' }
 /**
- * How many values of a result to search for our answer. The answer is a single row, so it is always
- * among the first values.
+ * The maximum number of nested values that `ask` searches in a query result. Our query returns a
+ * single row, so its value is among the first.
  */
 const MAX_SEARCHED = 10_000
 
@@ -62,19 +62,21 @@ export function sessionOf(transaction: unknown): Session {
   if ('orm' in given && has(given, 'query') && has(raw, 'sql')) {
     return { send: (text) => given.query(raw.sql([text]).returnsRow(ANSWER_COLUMN).build()) }
   }
-  // Sequelize itself finds the transaction if the application uses continuation-local storage.
+  // This is the Sequelize instance, not a transaction. It finds the current transaction itself if
+  // the application uses continuation-local storage.
   if ('getQueryInterface' in given && has(given, 'query')) {
     return { send: (text) => given.query(text, { ...SEQUELIZE_OPTIONS }) }
   }
   // Check `query` before the other methods, so that an application's own wrapper works whichever
   // other methods it has.
   if (has(given, 'query')) {
-    // mysql2's plain connection takes callbacks.
+    // mysql2's plain connection uses callbacks, so switch to its promise API.
     const client = has(given, 'promise') ? given.promise() : given
     return { send: async (text) => await client.query?.(text) }
   }
   if (has(given, '$queryRawUnsafe')) {
-    // Prisma refuses the statements of a transaction that has ended.
+    // Only Prisma's main client has `$connect`, so an object without it is a transaction. If that
+    // transaction has ended, Prisma rejects our statements.
     return { send: (text) => given.$queryRawUnsafe(text), isTransaction: !has(given, '$connect') }
   }
   if (has(given, 'executeQuery')) return { send: (text) => given.executeQuery(compiledQuery(text)) }

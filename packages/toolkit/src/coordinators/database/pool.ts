@@ -16,14 +16,14 @@ const REFUSED_MS = 5_000
 const PROBE_MS = 1_000
 const CANCEL_INTERVAL_MS = 500
 /**
- * How long to wait for a cancelled statement before closing its connection. The wait grows while
- * cancelling has no effect, in case the server is up but cannot react.
+ * How long to wait for a cancelled statement to end before closing its connection. The wait grows
+ * each time that cancelling has no effect, because the server may be up but unable to react.
  */
 const patienceMs = backoff(2_000, 64_000)
 const CLOSE_MS = 500
 /**
- * If the current server has answered within this time, we stay with it even when new connections
- * reach another server.
+ * If new connections reach a different server, we still stay with the current one as long as it has
+ * answered within this time.
  */
 const STILL_THERE_MS = 500
 const TWO_SERVERS =
@@ -41,8 +41,8 @@ export interface PooledConnection {
   open(): Promise<void>
   ping(): Promise<unknown>
   /**
-   * Asks the server to cancel the running statement. If it resolves with false, the request may
-   * still cancel a later statement.
+   * Asks the server to cancel the running statement. Resolves with false if the server has not
+   * confirmed the request, which may then still cancel a later statement on this connection.
    */
   cancel(signal: AbortSignal): Promise<boolean>
   close(): void
@@ -74,7 +74,10 @@ interface Job<Connection> {
 export class Pool<Connection extends PooledConnection> {
   /** Why the last attempt to open a connection failed. Cleared when an attempt succeeds. */
   refusal: { readonly error: unknown; readonly since: number; readonly at: number } | undefined
-  /** Why statements were blocked when one was last cancelled. Cleared when a statement succeeds. */
+  /**
+   * The reason that the server gave for a blocked statement when we cancelled it. Cleared when a
+   * statement succeeds.
+   */
   obstacle: string | undefined
   private readonly source: ConnectionSource<Connection>
   private readonly server: CurrentServer
@@ -90,8 +93,8 @@ export class Pool<Connection extends PooledConnection> {
   private readonly ordinary = new Set<Job<Connection>>()
   private opening = 0
   /**
-   * The logins in progress that queued work is waiting for. We stop counting on them when a caller
-   * gives up, because such a slow login may never finish.
+   * The logins in progress that queued jobs are waiting for. The set is cleared when a queued job
+   * is aborted: a login that slow may never finish, so later jobs start their own.
    */
   private readonly awaited = new Set<symbol>()
   private ignoredCancels = 0
@@ -215,8 +218,8 @@ export class Pool<Connection extends PooledConnection> {
   }
 
   /**
-   * @throws Error if the new connection reaches a second server, which may be a copy, while the
-   * first still answers
+   * @throws Error if the new connection reaches a different server while the current one still
+   * answers. The other server may hold a clone of the database.
    */
   private async checkServer(connection: Connection): Promise<void> {
     const { server, all } = this
@@ -226,8 +229,9 @@ export class Pool<Connection extends PooledConnection> {
       ![...all].some(hasAnswered) &&
       [...this.running.values()].some(({ signal }) => !signal.aborted)
     const isOther = (): boolean => server.differsFrom(connection.server)
-    // Wait briefly for running statements to show whether the first server still answers. The new
-    // connection's login can finish before those statements do.
+    // The new connection may have reached a different server. Wait briefly for the running
+    // statements, whose replies would show that the current server is still up. A login can finish
+    // before they do.
     await this.answers.until(() => !isOther() || !isInDoubt(), STILL_THERE_MS)
     if (!isOther() || ![...all].some(hasAnswered)) return this.follow(connection)
     this.warn(TWO_SERVERS)
@@ -259,8 +263,8 @@ export class Pool<Connection extends PooledConnection> {
     const abandon = (): void => {
       cancellation = this.cancel(connection, ended)
       this.cancellations.add(cancellation)
-      // Test the idle connections. A firewall or a failover may have cut them too, and the retry
-      // must not use a dead one.
+      // The caller has given up on this statement, perhaps because a firewall or a failover cut the
+      // connection. Test the idle connections too, so that the retry does not use a dead one.
       for (const each of [...this.idle]) if (each.answeredAt < startedAt) void this.probe(each)
     }
     job.signal.addEventListener('abort', abandon)
@@ -305,8 +309,9 @@ export class Pool<Connection extends PooledConnection> {
 
   private release(connection: Connection): void {
     if (!connection.isClosed) this.idle.push(connection)
-    // Unless urgent work is waiting, dispatch on the next tick. The reply may trigger a renewal,
-    // which must be sent before the application blocks the event loop again.
+    // Unless urgent work is waiting, dispatch on the next tick. The reply that just arrived may
+    // trigger a renewal. That renewal must get this connection before queued jobs do, so that it is
+    // sent before the application blocks the event loop again.
     if (this.urgent.size > 0) this.dispatch()
     else realTimers.nextTick(() => this.dispatch())
     this.cancelTrim ??= systemClock.after(IDLE_MS, () => this.trim())

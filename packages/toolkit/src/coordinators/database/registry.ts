@@ -3,8 +3,8 @@ import type { StoreRegistry } from '../../leases/store/coordinator.ts'
 
 export interface RecordRow {
   /**
-   * The values that identify the store: the record's random text, and anything that distinguishes
-   * it from a copy on the same server.
+   * The values that identify the store: the record's random id, and values such as the database's
+   * name, which differ if the tables were cloned on the same server.
    */
   readonly identity: readonly string[]
   readonly location: string

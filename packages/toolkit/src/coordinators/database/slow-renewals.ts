@@ -4,8 +4,8 @@ import type { Clock } from '../../runtime/runtime.ts'
 const SLOW_IN_A_ROW = 3
 const WARNING_INTERVAL_MS = 600_000
 /**
- * The wait for a renewal is measured with this many consecutive timers instead of the clock, so
- * that a blocked event loop is not blamed on the database.
+ * A renewal is timed by counting this many consecutive timers, and not by reading the clock. A
+ * blocked event loop then adds at most one tick, so it is not mistaken for a slow database.
  */
 const TICKS = 8
 

@@ -135,7 +135,8 @@ export class SqlDatabase<Query> {
 
   private withCause(error: unknown): unknown {
     if (error instanceof NoAnswerError) return this.silence(error)
-    // pgbouncer gives up on a statement that has waited too long for one of its connections.
+    // pgbouncer reports this error if a statement has waited too long for a server connection.
+    // Explain it like a timeout.
     const { text } = failureOf(error)
     return text === 'query_wait_timeout' ? this.silence(new Error(text)) : error
   }

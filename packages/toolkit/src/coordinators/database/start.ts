@@ -54,8 +54,8 @@ export function databaseCoordinator(
       discovery,
       registry: { ...registryOf(record), serverId: () => server.id },
       sweep: async (signal) => {
-        // Read the expired member rows before the sweep deletes them. In a copy of the database,
-        // they lead to the processes that use the original.
+        // Read the expired member rows before the sweep deletes them. If this database is a clone
+        // of another, they have the addresses of the processes that use the original.
         await discovery.readExpired()
         // A failure to read other schemas or databases must not prevent our sweep.
         await checkOtherStores?.(signal).catch(() => undefined)

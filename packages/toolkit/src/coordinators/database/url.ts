@@ -10,7 +10,8 @@ export function parametersOf(url = ''): URLSearchParams {
  */
 export function authorityOf(url: string, schemes: RegExp): string | undefined {
   const [, scheme = '', authority, afterHost = ''] = /^([^:]*):\/\/([^/?#]*)(.*)$/.exec(url) ?? []
-  // An unescaped / ? or # would turn part of the password into a host or database name.
+  // Reject a URL with an @ or # in the wrong place. Its password probably has an unescaped / ? or
+  // #, so part of the password would be taken for a host or database name.
   return schemes.test(scheme) && !/^[^?]*@|^[^=]*@|#/.test(afterHost) ? authority : undefined
 }
 

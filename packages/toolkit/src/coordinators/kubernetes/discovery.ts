@@ -34,7 +34,7 @@ export class KubernetesDiscovery implements Discovery {
 
   async lookup({ host, port, signal }: DiscoveryContext): Promise<string[]> {
     const slices = await this.slices(host, signal)
-    // A dual-stack Service lists each pod twice.
+    // A dual-stack Service lists each pod twice, so prefer the addresses of our own IP family.
     const family = host.includes(':') ? 'IPv6' : 'IPv4'
     const ofFamily = slices.filter(({ addressType }) => addressType === family)
     const addresses = (ofFamily.length > 0 ? ofFamily : slices).flatMap((slice) => {
@@ -51,7 +51,8 @@ export class KubernetesDiscovery implements Discovery {
     const listed = await this.api.list<EndpointSlice>(path, selector, signal)
     if (services.length === 0) {
       const named = listed.filter((slice) => serviceOf(slice) === this.app)
-      // A dual-stack pod advertises one address, and the Service may list only the other.
+      // Look for all addresses of this pod. A dual-stack pod advertises one of them, and the
+      // Service may list only the other.
       const own = [host, ...addressesOfPod()]
       const selecting = listed.filter((slice) => hostsOf(slice).some((each) => own.includes(each)))
       services = [...new Set((named.length > 0 ? named : selecting).map(serviceOf))]

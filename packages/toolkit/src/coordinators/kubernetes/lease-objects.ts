@@ -118,8 +118,8 @@ export class LeaseObjects {
   }
 
   /**
-   * Creates or replaces a Lease. A Lease with only annotations never expires. Returns undefined if
-   * another write came first.
+   * Creates or replaces a Lease. Returns undefined if another write came first. A Lease that is
+   * written without labels has no expiry label, so `sweep` never deletes it.
    */
   async put(
     name: string,
@@ -128,7 +128,8 @@ export class LeaseObjects {
     caller: Caller,
   ): Promise<LeaseRecord | undefined> {
     const metadata = {
-      // Without the uid, a late PUT would create a deleted Lease again.
+      // `version` includes the uid. Without it, a delayed PUT would recreate a Lease that has been
+      // deleted.
       ...(previous?.version ?? { name: this.objectName(name) }),
       ownerReferences: previous?.ownerReferences,
       finalizers: previous?.finalizers,

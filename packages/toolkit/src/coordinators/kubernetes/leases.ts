@@ -60,8 +60,8 @@ export class KubernetesLeases implements LeaseStore {
         const isOwn = record?.holder === storedName(holder)
         if (record !== undefined && !isOwn && !this.hasExpired(name, record)) return undefined
         const token = isOwn ? record.token : undefined
-        // Send this request as a renewal, so that the connection for renewals is already open when
-        // the first real renewal is due.
+        // Send this request over the connections for renewals, so that one is already open for the
+        // first real renewal.
         const written = await this.extend(
           record,
           { name, holder, token },
@@ -93,9 +93,9 @@ export class KubernetesLeases implements LeaseStore {
   }
 
   /**
-   * As in client-go, a lease has expired when we have seen no change for its whole duration, which
-   * needs no common clock. The server's clock is a fallback for a process that asks only once, long
-   * after the holder crashed.
+   * As in client-go, a lease has expired once we have seen it unchanged for its whole duration.
+   * This needs no common clock. But a process that tries only once cannot watch the lease for that
+   * long. So a lease has also expired if the server's clock is well past its expiry.
    */
   private hasExpired(name: string, record: LeaseRecord): boolean {
     const since = this.remember(name, record)
@@ -127,8 +127,9 @@ export class KubernetesLeases implements LeaseStore {
   ): Promise<boolean> {
     const attempt: Decide<boolean> = async (record) => {
       if (record?.holder !== storedName(holder)) return false
-      // Prefer the cached token. Until the first renewal, the token is the resource version, which
-      // changes if a controller adds a label.
+      // Compare with the cached token if hearsay has not written the Lease since. Until the first
+      // renewal, the token is read from the resource version, which changes if a controller adds a
+      // label.
       const known = this.seen.get(name)?.record
       if ((known?.writeId === record.writeId ? known : record).token !== token) return false
       return (await change(record)) || CHANGED
@@ -163,7 +164,8 @@ function forAll<Item, Result>(
   signal: AbortSignal,
   call: (item: Item) => Promise<Result>,
 ): Promise<Result[]> {
-  // Every request of the batch listens to the signal, and Node.js would warn of a leak.
+  // Every request of the batch adds a listener to the signal. Lift the limit, or Node.js would warn
+  // of a leak.
   setMaxListeners(Number.POSITIVE_INFINITY, signal)
   return Promise.all(items.map(call))
 }

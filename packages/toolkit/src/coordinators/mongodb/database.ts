@@ -148,7 +148,8 @@ export class Database {
     signal: AbortSignal,
   ): Promise<Result> {
     for (let attempt = 1; ; attempt++) {
-      // The driver would connect a closed client again.
+      // Stop if we have closed the client, because the driver would reconnect it for the next
+      // operation.
       this.closing.signal.throwIfAborted()
       const collections = await this.open()
       signal.throwIfAborted()

@@ -1,4 +1,5 @@
-// The driver has no options for what this file does, so it reads the driver's own state.
+// Reads and changes private state of the MongoDB driver, for things that the driver has no option
+// or API for.
 import type { Socket } from 'node:net'
 import { systemClock } from '@hearsay/memberlist/internal'
 import type { ClientSession, MongoClient, ObjectId } from 'mongodb'
@@ -62,8 +63,9 @@ export function txnNumberOf(session: ClientSession): number {
 }
 
 /**
- * Returns the process id of a connection's server. It is undefined for the routers of a sharded
- * cluster, which take turns and do not identify the data behind them.
+ * Returns the process id of a connection's server. It is undefined for a router (mongos) of a
+ * sharded cluster: the driver alternates between routers, and a different router does not mean
+ * different data.
  */
 function serverOf(connection: unknown): string | undefined {
   const hello = at(connection, 'hello')

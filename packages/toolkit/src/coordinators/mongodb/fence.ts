@@ -16,7 +16,10 @@ interface LeaseRow {
   readonly database: string
   readonly id: string
   readonly name: string
-  /** The id of the holder's `FencedTransactions`. A lease from version 0.6 or earlier has none. */
+  /**
+   * The id under which `fence` finds the lease holder's `FencedTransactions`, to record the
+   * transaction there. A lease from version 0.6 or earlier has none.
+   */
   readonly watcher?: string
 }
 

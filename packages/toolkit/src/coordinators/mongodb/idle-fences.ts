@@ -9,8 +9,9 @@ import type { Database } from './database.ts'
 export const watchers = /* @__PURE__ */ localWatchers<FencedTransactions>('mongodb')
 
 /**
- * How many transactions a lease's document records. Only one of them can hold the fence at a time,
- * but later ones may have tried and failed.
+ * How many of the latest calls of `fence` a lease's document records. Only one transaction can pass
+ * the fence at a time. But later ones that fail are recorded too, and must not push it out of the
+ * list.
  */
 const MAX_NOTED = 32
 
@@ -68,8 +69,8 @@ export class FencedTransactions {
           $first: { $filter: { input: '$fences', cond: { $eq: ['$$this.key', key] } } },
         }
         const hasMoved = { $ne: ['$token', { $let: { vars: { own }, in: '$$own.token' } }] }
-        // A holder that released its lease is probably not frozen. So after a release, abort its
-        // transaction only once another process has taken the lease.
+        // Abort the transaction if its lease has expired or has a new token. A release alone is not
+        // enough, because a holder that has released its lease is probably not frozen.
         const isOver = { $or: [{ $and: ['$holder', { $lte: ['$expiresAt', '$$NOW'] }] }, hasMoved] }
         if ((await leases.findOne({ 'fences.key': key, $expr: isOver }, LIMITED)) === null) continue
         await db.admin().command({ killSessions: [{ id: lsid.id }] })

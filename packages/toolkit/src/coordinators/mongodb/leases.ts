@@ -23,7 +23,10 @@ import { TOKEN_FLOOR } from './sweep.ts'
 /** How long a new holder waits for the previous holder's fenced transaction to end. */
 const GUARD_WAIT_MS = 1_000
 const TIME_LIMIT_EXCEEDED = '50'
-/** Tokens are read as text, whatever the application has told the driver about numbers. */
+/**
+ * A projection that reads the token as a string, so that the application's driver options for
+ * 64-bit numbers cannot affect it.
+ */
 const TOKEN = { projection: { token: { $toString: '$token' }, holder: 1, attempt: 1 } }
 
 interface RequestedLease {
@@ -188,10 +191,12 @@ export class MongodbLeases implements LeaseStore {
 }
 
 /**
- * Writes the guard document of each lease, and returns the leases for which that succeeded. The
- * write waits for any transaction that has already passed `fence`, and makes an older transaction
- * fail if it calls `fence` later. A failover aborts both kinds, so the write need not be
- * replicated. If a guard stays locked, its lease is released.
+ * Writes the guard document of each lease, and returns the leases for which that succeeded. If a
+ * guard stays locked, its lease is released.
+ *
+ * The write shuts out the previous holder's transactions. It waits for one that has already called
+ * `fence`, and makes any other that is already open fail when it calls `fence`. The write need not
+ * be replicated, because a failover aborts all those transactions anyway.
  */
 async function passGuards(
   collections: Collections,
@@ -208,8 +213,9 @@ async function passGuards(
   } catch (error) {
     if (failureOf(error).code !== TIME_LIMIT_EXCEEDED) throw error
   }
-  // Find the guard document that is locked. The server updates documents in order of id, with new
-  // guards last, so the locked guard is the first that was not written.
+  // The write timed out, so find the guard document that is locked. The server updates existing
+  // guards in order of id, and new guards last. So the locked guard is the first that was not
+  // written.
   const found = await guards
     .find({ _id: { $in: ids } }, LIMITED)
     .sort({ _id: 1 })

@@ -71,8 +71,8 @@ export class MysqlConnection implements SqlConnection<string> {
   }
 
   async open(): Promise<void> {
-    // Queue no statement until the login has finished, because mysql2 reports a failed login only
-    // once.
+    // Send no statement until the login has finished. mysql2 reports a failed login only once, and
+    // we need that error here to decide whether to log in again.
     await this.logIn().catch((error: unknown) => {
       if (this.isClosed || !this.isWorthRepeating(error)) throw error
       this.client.stream.destroy()

@@ -29,7 +29,8 @@ export function createDatabase(
         /ACCESS_DENIED|BAD_DB|HOST_NOT_PRIV|PASSWORD|ACCOUNT_|AUTH_|SECURE_TRANSPORT|NO_SSL|BINLOG_STMT/.test(
           code,
         ) ||
-        // mysql2 gives a failed TLS handshake one code, whether a certificate or the network is at fault.
+        // Match these failures by their text. mysql2 gives every failed TLS handshake the same
+        // code, whether the certificate or the network is at fault.
         /certificate|altnames|allowPublicKeyRetrieval/i.test(text),
     },
     warn,

@@ -39,7 +39,8 @@ interface LeaseRow {
   readonly name: string
   readonly leaseMs: number
   /**
-   * The key of the holder's `Database` in `watchers`. A lease from version 0.7 or earlier has none.
+   * The id under which `fence` finds the lease holder's own database connections, to check the
+   * transaction from outside. A lease from version 0.7 or earlier has none.
    */
   readonly watcher?: string
 }
@@ -146,9 +147,10 @@ async function checkTransaction(
 }
 
 /**
- * Checks from hearsay's own connection that `fence` was called in an open transaction. It was if
- * its row in hearsay_fences is still locked, and was written before the same connection read the
- * lease.
+ * Uses hearsay's own connection to check that `fence` was called in an open transaction. `fence`
+ * first writes a row to hearsay_fences, and then reads the lease. If that row was written before
+ * `readAt` on the same connection, and is still locked, then one open transaction spans both
+ * statements.
  */
 async function checkFromOutside(
   database: Database,

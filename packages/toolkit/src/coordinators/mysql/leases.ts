@@ -22,7 +22,8 @@ import { TOKEN_FLOOR } from './sweep.ts'
  */
 function wantedSql(rows: readonly RequestedLease[]): string {
   const json = JSON.stringify(rows.toSorted((one, other) => (one.id < other.id ? -1 : 1)))
-  // MySQL refuses a locking clause directly on a JSON_TABLE.
+  // Wrap the JSON_TABLE in a subquery, because MySQL rejects a locking clause such as FOR UPDATE
+  // directly on it.
   return `(SELECT * FROM JSON_TABLE(CONVERT(${bytes(json)} USING utf8mb4), '$[*]' COLUMNS (
     id VARBINARY(64) PATH '$.id', name VARBINARY(2000) PATH '$.name',
     holder VARBINARY(2000) PATH '$.holder', token BIGINT PATH '$.token')) AS json) AS wanted`
@@ -47,8 +48,9 @@ const IS_FREE = `(lease.holder IS NULL OR lease.expires_at <= ${NOW})`
 const NEW_TOKEN = `GREATEST(${microsecondsOf(NOW)},
   COALESCE((SELECT value + 1 FROM hearsay_stores WHERE id = ${TOKEN_FLOOR}), 0))`
 
-// The LIMIT makes the server read and lock the free rows before it updates them. SKIP LOCKED leaves
-// out the leases that an open transaction has locked with `fence`.
+// The LIMIT is not meant as a limit: it makes the server finish the subquery, which locks the free
+// rows, before it updates them. SKIP LOCKED leaves out the leases that an open transaction has
+// locked with `fence`.
 function acquireSql(wanted: string, app: string, leaseMs: number): string {
   return `
     SELECT ${microsecondsOf(after(leaseMs))} AS expiry;
@@ -129,7 +131,8 @@ export class MysqlLeases implements LeaseStore {
       schema = found
       return acquireSql(wantedSql(wanted), app, leaseMs)
     }, signal)
-    // A lease that an earlier attempt won counts only if this attempt has extended it.
+    // A row may already name this holder because an earlier attempt won the lease. Report such a
+    // lease as won only if this attempt has extended its expiry.
     const won = rows.filter((row) => row.is_own === '1' && +row.expiry >= +least.expiry)
     if (won.length > 0) this.database.expectRenewals()
     this.idleFences.close(rows.filter((row) => row.is_free === '1').map(({ id }) => id))

@@ -1,7 +1,7 @@
 import { LISTED_MS, MAX_EXPIRED, type MemberTable } from '../database/discovery.ts'
 import { after, bytes, type Database, idOf, microsecondsOf, NOW } from './database.ts'
 
-/** @param endFences is called after a lookup that finds a lease that has run out */
+/** @param endFences is called after a lookup if a lease has expired without being released */
 export function membersOf(
   database: Database,
   app: string,

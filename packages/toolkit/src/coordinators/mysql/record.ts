@@ -2,8 +2,9 @@ import type { RecordTable } from '../database/registry.ts'
 import { bytes, type Database, idOf } from './database.ts'
 
 /**
- * Keeps the record that identifies the store in hearsay_stores. Its column `value` is 1 once the
- * store is established, which means that the coordinator alone grants leases.
+ * Accesses the row of hearsay_stores that identifies this lease store. Its column `value` holds
+ * `isEstablished`: 1 once every process uses the coordinator, so that the peers have stopped voting
+ * on claims and leases.
  */
 export function recordOf(database: Database, app: string, server: string): RecordTable {
   const id = `x'${idOf(app, '')}'`

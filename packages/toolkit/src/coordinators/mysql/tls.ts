@@ -19,9 +19,10 @@ const CLIENT_SSL = 0x800
 class HiddenCertificateError extends Error {}
 
 /**
- * Adjusts a client that has not read the server's greeting yet.
+ * Adds the TLS feature that these options need to a client. The client must not have read the
+ * server's greeting yet.
  * @returns a function that says whether a login that failed with the given error should be repeated
- * without the adjustment
+ * with an unmodified client
  */
 export function adjustTls(client: Client, options: ConnectionOptions): (error: unknown) => boolean {
   const { ssl, host = '' } = options
@@ -35,8 +36,9 @@ export function adjustTls(client: Client, options: ConnectionOptions): (error: u
 }
 
 /**
- * Whether to use TLS if the server offers it. A local socket or the application's own stream needs
- * no TLS, and a pinned key protects the password better than an unchecked certificate would.
+ * Whether to use TLS, without checking the certificate, if the server offers it. A local socket or
+ * the application's own stream needs no TLS. And if the application has pinned the server's public
+ * key, that key protects the password better than such TLS would.
  */
 function prefersTls(options: ConnectionOptions): boolean {
   const { ssl, socketPath, stream, serverPublicKey, authPlugins } = options as Record<
@@ -67,8 +69,9 @@ function verifyAddress(client: Client, address: string): void {
   config.ssl = { ...(config.ssl as object), verifyIdentity: false }
   const check = (): Error | undefined => {
     const { stream } = client
-    // Releases of mysql2 that do not expose their TLS socket verify an address correctly, so the
-    // login is repeated without our check.
+    // Some releases of mysql2 do not expose their TLS socket, so we cannot read the certificate.
+    // Those releases verify an IP address correctly themselves, so this error makes the caller log
+    // in again without our check.
     if (!(stream instanceof TLSSocket)) return new HiddenCertificateError()
     const certificate = stream.getPeerCertificate()
     if (isLoopback(address) && !checkServerIdentity('localhost', certificate)) return undefined

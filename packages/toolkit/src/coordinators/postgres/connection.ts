@@ -3,10 +3,13 @@ import type { Client, QueryConfig, QueryResult } from 'pg'
 import type { PooledConnection } from '../database/pool.ts'
 import type { CancellableClient, CancelRequests } from './cancel-requests.ts'
 
-// Configures a direct session. Without a statement timeout, the statements of a dead process would
-// wait for as long as a table is locked. Plans are made once, perhaps while a table is still tiny,
-// so sequential scans are disabled. The WHERE clause skips all this behind a pooler, which
-// announces its own process id, and whose shared sessions must not be changed.
+// Configures a session that reaches the server without a pooler:
+// - A statement timeout. Without it, a dead process's statements would wait for as long as a table
+//   is locked.
+// - No sequential scans. A plan is made only once, perhaps while its table is still tiny.
+//
+// A pooler's sessions are shared and must not be changed. A pooler reports a process id of its own
+// at login ($1), so the WHERE clause then skips all settings.
 const CONFIGURE_OWN_SESSION = `
   SELECT set_config('statement_timeout', '5000', false), set_config('jit', 'off', false),
     set_config('plan_cache_mode', 'force_generic_plan', false),
@@ -83,7 +86,7 @@ export class PostgresConnection implements PooledConnection {
     // would be lost when a pooler switches to another session.
     const result = await this.client.query({ ...query, ...(this.isDirect && name && { name }) })
     this.answeredAt = systemClock.now()
-    // Several statements give a list of results.
+    // pg returns an array of results if the query has several statements.
     return [result as QueryResult | QueryResult[]].flat().flatMap(({ rows }) => rows as Row[])
   }
 

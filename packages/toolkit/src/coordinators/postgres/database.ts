@@ -25,13 +25,14 @@ export function createDatabase(
       name: 'PostgreSQL',
       createConnection: (lost) =>
         new PostgresConnection(createClient(), cancelRequests, route, lost),
-      // Suspect a full pooler if we are behind one, or if a login succeeded but its first statement
-      // got no answer.
+      // If the server does not answer, name a full pooler as the likely cause in two cases: we know
+      // that we are behind a pooler, or a login has succeeded but no statement has been answered
+      // yet.
       suspect: () => ((route.isDirect ?? !route.hasLoggedIn) ? undefined : FULL_POOLER),
       prepare: (send) => prepareTables(send, choice),
       conflicts: CONFLICTS,
       missingTable: UNDEFINED_TABLE,
-      // The first three are a cancellation, a lock timeout and a missing privilege.
+      // The first three codes mean a cancelled statement, a lock timeout and a missing privilege.
       harmless: ['57014', '55P03', '42501', ...CONFLICTS, UNDEFINED_TABLE],
       isWrongSetup: (code, text) =>
         // These codes mean a refused login, an unknown database, a missing privilege, or an invalid

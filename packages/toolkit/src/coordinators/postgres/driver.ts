@@ -35,7 +35,8 @@ export function createClient(driver: Driver, config: ClientConfig): ConfiguredCl
     client = new driver.Client({
       application_name: 'hearsay',
       ...config,
-      // pg's timers would fail a call whose answer waits behind a blocked event loop.
+      // Turn off pg's own timeout. After a blocked event loop, it would fail a login whose reply
+      // has arrived but has not been read yet.
       connectionTimeoutMillis: 0,
       types: { getTypeParser: () => String },
     })

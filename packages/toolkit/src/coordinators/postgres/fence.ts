@@ -37,7 +37,10 @@ interface LeaseRow {
   readonly leaseMs: number
   /** The role of hearsay's own connections. A lease from version 0.5 or earlier has none. */
   readonly role?: string
-  /** The id of the holder's `Heartbeats`. A lease from version 0.6 or earlier has none. */
+  /**
+   * The id under which `fence` finds the lease holder's `Heartbeats`, which keep the transaction
+   * from timing out. A lease from version 0.6 or earlier has none.
+   */
   readonly watcher?: string
 }
 
@@ -48,8 +51,9 @@ const IDLE_TIMEOUT = "'idle_in_transaction_session_timeout'"
 const TRANSACTION_ID = 'mod(txid_current(), 4294967296)'
 const OWN_TIMEOUT_MS = `round(1000 * extract(epoch FROM CAST(current_setting(${IDLE_TIMEOUT}) AS interval)))`
 /**
- * The server's idle timeout, as a multiple of `leaseMs`. It leaves time for a heartbeat from a
- * process that blocks its event loop for 40 % of a lease at a time.
+ * The idle timeout of a fenced transaction that gets heartbeats, as a multiple of `leaseMs`. It is
+ * long enough for a heartbeat to arrive even if the process keeps blocking its event loop for 40 %
+ * of `leaseMs` at a time.
  */
 const BACKSTOP = 1.5
 const OPEN_TRANSACTION =
@@ -144,13 +148,15 @@ function isHiddenSql(table: string, { schema, app, name }: LeaseRow, lease: Gran
 
 /**
  * Builds SQL for the default idle timeout of a transaction that calls `fence`. The timeout ends the
- * transaction if the process freezes, and heartbeats reset the timeout while the process runs.
- * Without heartbeats, a timeout would also hit a healthy process. In that case we add no timeout,
- * and the other processes end a frozen transaction.
- *
- * If hearsay's role, or a process of an older release, cannot end the transaction, the next holder
- * depends on the timeout, so the timeout is `leaseMs`. If the session's own timeout is shorter than
- * `leaseMs`, it is raised to `leaseMs`.
+ * transaction if its process freezes.
+ * - Normally it is `BACKSTOP` times `leaseMs`, and heartbeats keep resetting it.
+ * - Without heartbeats, a timeout would also hit a healthy process. So we add none, and leave it to
+ *   the other processes to end a frozen transaction.
+ * - In both cases, a shorter timeout of the session itself applies, but it is raised to at least
+ *   `leaseMs`.
+ * - It is always `leaseMs` if other processes cannot end the transaction, because the next holder
+ *   then has to wait for the timeout. That happens if hearsay's role lacks the privileges, or while
+ *   a process of an older release is running.
  */
 function defaultTimeoutSql(
   table: string,

@@ -1,11 +1,13 @@
-// PostgreSQL's idle timeout cannot tell a frozen process from one that is waiting for another service.
-// So a living holder resets the timeout with an empty statement, the heartbeat. The application does
-// not tell hearsay when its transaction ends, so each round first polls `pg_stat_activity`. That way
-// a connection that has gone back to its pool gets no heartbeat.
+// Keeps fenced transactions open while their process is alive. PostgreSQL's idle timeout cannot
+// tell a frozen process from one that is waiting for another service. So a running process resets
+// the timeout with an empty statement, the heartbeat. The application does not tell hearsay when
+// its transaction ends, so we poll `pg_stat_activity` before each heartbeat. That way a connection
+// that has gone back to its pool gets none.
 //
-// The poll also shows when the application last used the transaction. The server remembers only the
-// last statement, so a heartbeat hides any statement that the application sends during the poll. The
-// polls therefore come at random intervals, and the time that they take does not count as unused.
+// The poll also shows when the application last used the transaction. But the server shows only a
+// session's last statement. If the application sends one between the poll and the heartbeat, we
+// never see it. So we poll at random intervals, and do not count the duration of a poll as unused
+// time.
 import { AsyncResource } from 'node:async_hooks'
 import { randomUUID } from 'node:crypto'
 import { systemClock } from '@hearsay/memberlist/internal'
@@ -34,9 +36,15 @@ type Activity = Record<Column, string> & Partial<Record<'state' | 'query', strin
 
 interface FencedSession {
   readonly session: Session
-  /** The application's own idle timeout, or 0. Heartbeats stop in time for it to take effect. */
+  /**
+   * The idle timeout that the application has set for its session, or 0. Heartbeats stop early
+   * enough that this timeout still takes effect.
+   */
   readonly ownMs: number
-  /** Whether the library can queue a statement behind any other. postgres.js cannot during a COPY. */
+  /**
+   * Whether the library can queue a heartbeat while another statement is running. postgres.js
+   * cannot during a COPY.
+   */
   readonly canQueue: boolean
 }
 
@@ -48,8 +56,9 @@ interface WatchedTransaction extends FencedSession {
   /** When the application's own last statement ended. */
   usedAt: number
   /**
-   * The total duration of the polls since `usedAt`. The application may have sent a statement
-   * during a poll, which the next heartbeat then hid, so this time does not count as unused.
+   * The total duration of the polls since `usedAt`. It does not count as unused time: if the
+   * application sends a statement during a poll, our heartbeat replaces it in `pg_stat_activity`
+   * before we can see it.
    */
   blindMs: number
   isSending?: boolean
@@ -78,7 +87,8 @@ export class Heartbeats {
 
   add(id: string, name: string, token: bigint, fenced: FencedSession): void {
     const now = systemClock.now()
-    // An application's own wrapper may find its transaction through an AsyncLocalStorage.
+    // Send heartbeats in the async context of the `fence` call, because the application's database
+    // wrapper may look up its transaction in an AsyncLocalStorage.
     const session = { send: AsyncResource.bind((text: string) => fenced.session.send(text)) }
     const fresh = { ...fenced, session, tokens: new Map(), seenAt: now, usedAt: now, blindMs: 0 }
     const watched = this.watched.get(id) ?? fresh
@@ -92,8 +102,8 @@ export class Heartbeats {
   }
 
   /**
-   * Stops the heartbeats if the lease was lost. In the database, a lost lease looks the same as a
-   * released one.
+   * Called for each release. Stops the heartbeats if the lease was lost and not given up
+   * voluntarily. A poll cannot detect that, because both cases look the same in the database.
    */
   released({ name, token, isLost }: ReleasedLease): void {
     if (isLost !== true) return
@@ -111,12 +121,13 @@ export class Heartbeats {
   }
 
   private schedule(): void {
-    // At a fixed interval, the polls could coincide with every run of an application's own timer.
+    // Randomize the interval. Otherwise a periodic statement of the application could fall into
+    // every poll, where we cannot see it.
     this.cancelPoll ??= systemClock.after((this.leaseMs / 4) * (1 - Math.random() / 4), () => {
       this.cancelPoll = undefined
       if (this.watched.size === 0) return
-      // Schedule the next poll without waiting for this one, because a busy process reads the
-      // result late.
+      // Schedule the next poll without waiting for this one. A busy process reads the result late,
+      // which would stretch the time between heartbeats.
       this.schedule()
       void this.poll()
     })
@@ -137,8 +148,8 @@ export class Heartbeats {
         recordUse(watched, activity, startedAt)
         if (this.isHeartbeatDue(watched, activity)) this.beat(watched, activity)
       }
-      // Forget a transaction that has ended. Also forget it if polls have failed for this long,
-      // because the server's timeout has then ended an idle transaction anyway.
+      // Stop tracking a transaction that has ended. Also stop if polls have failed for twice
+      // `leaseMs`: without heartbeats, the server's timeout has ended an idle transaction by then.
       else if (rows || systemClock.now() > watched.seenAt + 2 * this.leaseMs) this.forget(id)
     }
   }
@@ -150,7 +161,8 @@ export class Heartbeats {
     if (is_expired === 't' || watched.isSending) return false
     const timesOutAt = watched.ownMs === 0 ? Infinity : watched.usedAt + watched.ownMs
     if (systemClock.now() + this.leaseMs >= timesOutAt) return false
-    // The server hides the state of another role's session, so a statement may be running.
+    // The server hides the state of another role's session, so we cannot tell whether a statement
+    // is running. Send the heartbeat only if the library can queue it behind one.
     if (!state) return watched.canQueue
     return state.startsWith('idle in') && Number(idle_ms) >= this.leaseMs / 8
   }
@@ -163,8 +175,8 @@ export class Heartbeats {
     const unusedMs = systemClock.now() - watched.usedAt - watched.blindMs
     const isUnused = unusedMs > FORGOTTEN_LEASES * this.leaseMs
     if (isUnused && is_released === 't') this.giveUp(id, watched)
-    // An unused transaction still gets a heartbeat, but with a text that allows other processes to
-    // end the transaction.
+    // A transaction that has long been unused still gets a heartbeat. But its text is `FORGOTTEN`,
+    // which allows a process that is waiting for the lease to end the transaction.
     void send(watched, isUnused ? FORGOTTEN : HEARTBEAT)
   }
 
@@ -197,7 +209,7 @@ async function send(watched: WatchedTransaction, heartbeat: string): Promise<voi
   try {
     await watched.session.send(heartbeat)
   } catch {
-    // The application learns of a broken connection from its own next statement.
+    // Ignore the error. If the connection is broken, the application's next statement fails too.
   }
   watched.isSending = false
 }

@@ -22,19 +22,21 @@ const TIMEOUT_CLASS = 7947
  */
 export const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
 /**
- * An unused transaction counts as forgotten after this many times `leaseMs`. Without this limit, a
- * transaction that the application never ends would block its released lease forever. The
- * heartbeats of a forgotten transaction mark it as such, and a process that wants the lease ends
- * the transaction. Once all its leases have also been over for this long, the heartbeats stop, and
- * the server's timeout ends the transaction.
+ * A transaction counts as forgotten once the application has not used it for this many times
+ * `leaseMs`. Without this limit, heartbeats would keep it open, and it would block its released
+ * lease forever.
+ *
+ * Its heartbeats then have the text `FORGOTTEN`. Once a lease of the transaction has also been over
+ * for this long, a process that wants that lease ends the transaction. Once all its leases have,
+ * the heartbeats stop, and the server's timeout ends it.
  */
 export const FORGOTTEN_LEASES = 8
 export const FORGOTTEN = `${HEARTBEAT} /* but has not used it for long */`
 
 /**
  * Builds SQL that takes the advisory locks by which other sessions recognize a fenced transaction.
- * A transaction with its own timeout uses another hash seed, because version 0.6 would otherwise
- * end it after `leaseMs`.
+ * If `fence` was given an `idleTimeoutMs`, the key uses a different hash seed. That hides the
+ * transaction from version 0.6, which would ignore the timeout and end it after `leaseMs`.
  */
 export function markSql(timeoutMs: string | undefined): string {
   const lock = (key: string): string => `pg_try_advisory_xact_lock_shared(${key})`
@@ -91,11 +93,15 @@ export const fencesSql = (schema: string, condition: string): string => `(
   GROUP BY pid, seed HAVING count(seed) > 0) AS fences
   JOIN pg_stat_activity AS activity ON activity.pid = fences.pid AND datname = current_database()`
 
-// One statement finds and ends idle fenced transactions, so that a session cannot begin other work
-// in between. A session that waits for its client to read or send data also counts as idle, because
-// PostgreSQL reports it as `active` and applies no timeout. PostgreSQL hides the state of another
-// role's session. If such a session has the server's idle timeout, that timeout fires within twice
-// `leaseMs` of the lease's end.
+// Finds and ends idle fenced transactions in one statement, so that a session cannot begin other
+// work in between.
+//
+// A session that is waiting for its client to read or send data is treated as idle too. PostgreSQL
+// reports it as `active`, and applies no timeout to it.
+//
+// `is_overdue` marks the transactions to warn about. It waits until the lease has been over for
+// twice `leaseMs`, because we may not see the state of another role's session. If such a session is
+// idle and has an idle timeout, the server has ended it by then.
 const endSql = (schema: string): string => `
   SELECT activity.pid, usename AS role, may_end, CASE WHEN may_end AND idle_ms > 0
       AND (state LIKE 'idle in transaction%' OR wait_event_type = 'Client')

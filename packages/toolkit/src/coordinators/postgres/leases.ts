@@ -28,8 +28,11 @@ const CLOCK_TOKEN = '(extract(epoch FROM clock_timestamp()) * 1e6)::bigint'
 
 // An existing row is first locked FOR UPDATE, which is impossible while an open transaction has
 // locked it with `fence`. A plain upsert would not take that lock. A row that appeared during the
-// statement was not locked, so it is left alone. If any lease is not granted, the result also has a
-// row without a token for each requested lease that was expired or released.
+// statement was not locked, so it is left alone.
+//
+// If not all leases are granted, the result also lists the requested leases that were expired or
+// released, without a token. The caller looks for fenced transactions that block those it did not
+// get.
 function acquireSql(schema: string): string {
   const tokenOf = (key: string): string =>
     `SELECT token FROM ${schema}.hearsay_leases WHERE (app, name) = (${key})`

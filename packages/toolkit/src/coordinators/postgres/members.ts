@@ -11,8 +11,9 @@ const lookupSql = (schema: string): string => `
   SELECT instance, address, extract(epoch FROM expires_at) AS expiry FROM ${schema}.hearsay_members
   WHERE app = $1 AND instance <> $2 AND expires_at > now()`
 
-// Looks for an expired lease. This reads every row version of every lease, unless `condition` is
-// false. Tokens 0 and 1 belong to bookkeeping rows, which are not leases.
+// Looks for an expired lease. That is costly, since it reads every row version of every lease, so
+// `condition` lets the server skip the scan. Rows with the token 0 or 1 are hearsay's own
+// bookkeeping, not leases.
 const expiredLeaseSql = (schema: string, condition: string): string => `
   SELECT 1 FROM ${schema}.hearsay_leases
   WHERE ${condition} AND app = $1 AND holder IS NOT NULL AND expires_at <= now() AND token > 1 LIMIT 1`
@@ -33,8 +34,8 @@ export class PostgresMembers implements MemberTable {
   async register(instance: string, own: string, signal: AbortSignal): Promise<MemberRow[]> {
     const values = [this.app, instance + ENDS_FENCES, own]
     const statement: Statement = (schema) => ({ text: lookupSql(schema), values })
-    // Run the statement twice the first time. It reads before it commits, so two new processes
-    // could otherwise miss each other.
+    // On the first lookup, run the statement twice. It reads the other rows before our own is
+    // committed, so two processes that start together could otherwise miss each other.
     if (!this.isRegistered) await this.database.query(statement, signal)
     this.isRegistered = true
     const rows = await this.database.query<'instance' | 'address' | 'expiry'>(statement, signal)

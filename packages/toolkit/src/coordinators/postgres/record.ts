@@ -19,9 +19,9 @@ const establishSql = (schema: string): string => `
   UPDATE ${schema}.hearsay_leases SET token = $2 WHERE app = $1 AND name = ${RECORD_NAME}`
 
 /**
- * Keeps the record that identifies the store as a row of the lease table, so that it needs no
- * schema change. The row's holder is a random id. Its token is 1 once the store is established,
- * which means that the coordinator alone grants leases.
+ * Accesses the record that identifies this lease store. It is a row of the lease table, so that it
+ * needs no schema change. The row's holder is a random id. Its token holds `isEstablished`: 1 once
+ * every process uses the coordinator, so that the peers have stopped voting on claims and leases.
  */
 export class PostgresRecord implements RecordTable {
   private readonly database: Database
@@ -43,8 +43,8 @@ export class PostgresRecord implements RecordTable {
     }, signal)
     if (row === undefined) return undefined
     return {
-      // Include the table and database, because a copy of either has the same row but is a
-      // different store.
+      // Include the table's oid and the database's name. A clone of the table or database has the
+      // same row, but is a different store.
       identity: [row.holder, row.tableoid, row.database],
       location: `the schema ${schema} of the database ${row.database} at ${server}`,
       isEstablished: row.token === '1',

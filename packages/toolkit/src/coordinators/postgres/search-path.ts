@@ -1,5 +1,6 @@
-// Chooses the schema when the application has named none. A pooler hands out sessions as other clients
-// have left them, so the search path that counts is the one with which a session starts.
+// Chooses the schema for hearsay's tables if the application has named none. Behind a pooler,
+// another client may have changed our session's search path with SET. So we normally use the
+// default path, with which a session starts.
 import type { QueryConfig } from 'pg'
 import type { Send } from '../database/sql-database.ts'
 import { failureOf } from '../engine.ts'
@@ -30,18 +31,22 @@ export interface Candidates {
   /** The names of the schemas to try, in this order. */
   readonly names: readonly string[]
   /**
-   * The schema that a SET search_path on this session selected, if hearsay prefers the default
-   * path's schema. It is used for a warning, and is set only at the application's first start.
+   * The schema of the session's current search path, if we prefer the default path's schema to it.
+   * It is used for a warning, and is set only while the application has no rows in the default
+   * path's schema.
    */
   readonly passedOver?: string | undefined
 }
 
 /**
  * Returns the schemas to try. The default search path normally wins over one that was SET on this
- * session. But a pooler may set a search path on purpose, and version 0.5 followed any path. So the
- * session's path wins if the startup options name its schema, if the application is running there,
- * or if the application has rows there and none in the default path's schema. It is also the last
- * resort if the role may use no other schema.
+ * session. But a pooler may set a path on purpose, and version 0.5 always used the session's path.
+ * So the session's schema is used if:
+ * - the startup options name it,
+ * - processes of the application are using it, or
+ * - the application has rows in it, and none in the default path's schema.
+ *
+ * It is also the last resort if the role may not use the default path's schema.
  * @param options the connection's startup options, which a pooler may apply with SET
  */
 export async function candidateSchemas(

@@ -14,8 +14,9 @@ const areRows = list(isRow)
 
 /**
  * The throttler protocol of release 0.3, which sends JSON rows. That release adds received hits to
- * its own, so we remove an entry from our log before we send it. Neither side learns when the other
- * has finished handing over its keys, so both keep fetching keys from each other.
+ * its own instead of merging them, so we remove an entry from our log before we send it. The
+ * protocol has no message for the end of a handover, so each of the two processes keeps fetching
+ * keys from the other.
  */
 export function legacyHits(
   state: OwnedState<Hit, Recorded, Copy>,
@@ -52,7 +53,8 @@ export function legacyHits(
       return Promise.all(hits.map(ask) as Promise<Recorded>[]).catch(() => undefined)
     },
     fetch(member, keys, timeoutMs) {
-      // A late reply holds the only copy of the hits, so it is added even after the timeout.
+      // The peer deletes the hits when it replies, so add them to our log even if the reply arrives
+      // after the timeout.
       const answers = keys.map((key) => requests.request(member, FETCH, key).then(addFetched))
       return within(node.clock, timeoutMs, Promise.allSettled(answers))
     },
@@ -62,8 +64,8 @@ export function legacyHits(
         await requests.request(member, STORE, rows, { timeoutMs })
         return true
       } catch (error) {
-        // Take the hits back only if the peer certainly did not get them. Counting them twice could
-        // block an innocent client.
+        // Put the hits back into our log only if the peer certainly did not get them. Counting them
+        // twice could block an innocent client.
         if (!(error as HearsayError).mayHaveRun) add(rows)
         return false
       }
