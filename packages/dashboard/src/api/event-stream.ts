@@ -8,8 +8,8 @@ import { type ApiProblem, problemOfError } from './problem.ts'
  */
 const MAX_EVENT_LENGTH = 32_000_000
 /**
- * The stream counts as lost after this long without data. The agent sends keep-alives more often
- * than that.
+ * The connection is treated as lost after this long without data. The agent sends heartbeats more
+ * often than that.
  */
 const SILENCE_MS = 35_000
 
@@ -72,7 +72,7 @@ export class EventStream {
 
   /**
    * Drops the connection and schedules a retry. Called when a failed poll or a long silence shows
-   * that it is dead.
+   * that the connection is dead.
    */
   lost(problem: ApiProblem): void {
     if (this.connection === undefined) return
@@ -119,8 +119,9 @@ export class EventStream {
     if (reader === undefined) return
     const decoder = new TextDecoder()
     const parser = this.newParser()
-    // The agent first sends the stream's starting id, without data. The parser reports an id only
-    // together with data, so we give that first block an empty data line.
+    // The agent's first block has an event id but no data, and the parser reports an id only
+    // together with data. Feeding an empty data line first makes the parser report that id, from
+    // which we can resume after a reconnect.
     parser.feed('data:\n')
     for (;;) {
       this.watchSilence()

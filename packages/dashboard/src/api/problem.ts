@@ -1,6 +1,9 @@
 import { objectOf } from '../logic/json.ts'
 
-/** Why a call failed: the agent's `application/problem+json`, or why there was no answer. */
+/**
+ * The error of a failed API call. It has the fields of the agent's `application/problem+json`
+ * response, or says why no response arrived.
+ */
 export class ApiProblem extends Error {
   override readonly name = 'ApiProblem'
   /** The HTTP status, or 0 if there was no response or its JSON could not be read. */

@@ -1,4 +1,7 @@
-/** Chinese translations of the agent's verdicts (its diagnoses) and their explanations, by code. */
+/**
+ * Chinese translations of the agent's verdicts (diagnosed faults) and their explanations. The key
+ * is the verdict's code, in some cases followed by its subject.
+ */
 export const chineseVerdicts: Readonly<Record<string, readonly [text: string, why: string]>> = {
   failed: ['{names} 已崩溃。', '主机拒绝连接 gossip 端口：进程没有正常退出。'],
   hangs: ['{names} 停止响应。', '端口仍然开着，但进程没有应答。其他成员照常工作。'],

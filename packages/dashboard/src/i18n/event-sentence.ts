@@ -6,7 +6,7 @@ import { chineseWarnings } from './chinese-warnings.ts'
 import { fill } from './fill.ts'
 import { textIfKnown } from './index.ts'
 
-/** An event as a sentence in the reader's language. */
+/** An event as a sentence in the user's language. */
 export function eventSentence(event: AgentEvent): string {
   const detail = eventDetail(event)
   if (event.event === 'warning') {

@@ -2,7 +2,7 @@ export const languages = ['en', 'zh'] as const
 export type Language = (typeof languages)[number]
 
 /**
- * Picks the first of the reader's preferred languages that the page supports. `zh-TW` gets Chinese.
+ * Picks the first of the user's preferred languages that the page supports. `zh-TW` gets Chinese.
  */
 export function languageOf(preferences: readonly (string | undefined)[]): Language {
   for (const preference of preferences) {
@@ -13,5 +13,7 @@ export function languageOf(preferences: readonly (string | undefined)[]): Langua
   return 'en'
 }
 
-/** Texts by key, each in all languages, in the order of `languages`. */
+/**
+ * A table of UI strings. Each key has one string for each language, in the order of `languages`.
+ */
 export type Texts = Readonly<Record<string, readonly [en: string, zh: string]>>

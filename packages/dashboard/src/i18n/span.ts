@@ -6,7 +6,7 @@ const units = {
   zh: ['天', '小时', '分', '秒'],
 } as const
 
-/** A time span in the reader's language: 3 min 20 s, 3 分 20 秒. */
+/** A time span in the user's language: 3 min 20 s, 3 分 20 秒. */
 export function spanText(ms: number): string {
   return formatSpan(ms, units[language.value])
 }

@@ -6,7 +6,7 @@ import { fill } from './fill.ts'
 
 type Words = Pick<Verdict, 'text' | 'why' | 'steps'>
 
-/** Translates a verdict, the agent's diagnosis of a problem, into the reader's language. */
+/** Translates a verdict, the agent's diagnosis of a problem, into the user's language. */
 export function verdictWords(verdict: Verdict, self: string | undefined): Words {
   if (language.value !== 'zh') return verdict
   const { members, steps, subject = '' } = verdict

@@ -1,7 +1,7 @@
-// Lays out the board, the chart of member states on the dashboard's first view. Each row shows
-// members over time, and each column is an observer: a member that reports which members it can
-// reach. In a large cluster, members are grouped by location, such as a zone or rack from their
-// metadata.
+// Lays out the board, the chart of member states on the dashboard's first view. Each row shows the
+// state of a member over time. Each column shows which members one member can reach, if that member
+// reports it. In a large cluster, rows and columns stand for groups of members, such as a zone or
+// rack from their metadata.
 import type { Member, Verdict, View } from '../api/types.ts'
 import { shownBytes } from './bytes.ts'
 import { metadataLine, pairsOf } from './metadata.ts'
@@ -14,29 +14,34 @@ export interface BoardRow {
   readonly name: string
   readonly about: string
   readonly members: readonly string[]
-  /** Whether the label is a member's name, which links to its details. */
+  /**
+   * Whether the row stands for a single member, so that its name links to that member's details.
+   */
   readonly isMember: boolean
 }
 
 export interface Board {
   readonly rows: readonly BoardRow[]
-  /** The members that report whom they can reach, with one column for each member or group. */
+  /** One column for each member or group. A column shows which members they can reach. */
   readonly columns: readonly BoardRow[]
   /** Whether each member is drawn as a thin line within its group's row. */
   readonly hasLines: boolean
 }
 
-/** Up to this many members, each member gets its own row. */
+/** In a cluster of up to this many members, each member gets its own row in the chart. */
 const maxRows = 12
 /**
- * Up to this many members, each member gets a thin line. Beyond that, a row summarizes a whole
- * group.
+ * In a cluster of up to this many members, each member gets a thin line within its group's row. In
+ * a larger cluster, a row only summarizes its group.
  */
 const maxLines = 240
 const maxPlaces = 8
 /** The metadata keys by which members are grouped, in order of preference. */
 const places = ['zone', 'az', 'rack', 'datacenter', 'dc', 'region', 'role']
-/** The codes of the diagnosed faults (verdicts) that mean that members are unreachable. */
+/**
+ * The codes of the diagnosed faults (verdicts) in which members are unreachable, either permanently
+ * or again and again.
+ */
 const troubles = ['failed', 'hangs', 'cut-off', 'split', 'flaps']
 const maxTroubles = 6
 
@@ -50,9 +55,9 @@ const collator = new Intl.Collator('en', { numeric: true })
 type Members = ReadonlyMap<string, Member>
 
 /**
- * Builds the board's rows and columns. They are sorted by group and name, not by state, so that
- * members do not move around. Only in a cluster of more than `maxLines` members do unreachable
- * members move, to rows of their own at the top.
+ * Builds the rows and columns of the member state chart. They are sorted by group and name, not by
+ * state, so that members do not move around. The exception is a cluster of more than `maxLines`
+ * members, where unreachable members move to rows of their own at the top.
  */
 export function boardOf(view: View, members: Members, countText: (count: number) => string): Board {
   const place = new Map(view.members.map((name) => [name, placeOf(name, members.get(name))]))
@@ -78,8 +83,8 @@ export function boardOf(view: View, members: Members, countText: (count: number)
   }
   const columns = grouped(names)
   if (names.length <= maxLines) return { rows: columns, columns, hasLines: true }
-  // When a row summarizes this many members, a single member would be invisible. Unreachable
-  // members therefore get their own rows.
+  // In a cluster this large, each row summarizes a whole group, which would hide the failure of a
+  // single member. Unreachable members therefore get their own rows.
   const found = view.verdicts.filter(
     ({ code, members: its }) => troubles.includes(code) && its.length > 0,
   )

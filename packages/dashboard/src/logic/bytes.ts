@@ -23,7 +23,7 @@ function hexOf(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }
 
-/** Formats bytes from the API on one line, as text or in hexadecimal. */
+/** Formats bytes from the API for display: text unchanged, and binary data in hexadecimal. */
 export function shownBytes(bytes: Bytes): string {
   if ('text' in bytes) return bytes.text
   return `0x${hexOf(bytesOfBase64(bytes.base64))}`
@@ -31,7 +31,10 @@ export function shownBytes(bytes: Bytes): string {
 
 const bytesInLine = 16
 
-/** A hex dump: offset, bytes and their letters, sixteen to a line. */
+/**
+ * Formats a hex dump with sixteen bytes per line: the offset, the bytes in hexadecimal, and the
+ * same bytes as ASCII.
+ */
 export function hexDump(bytes: Uint8Array, maxBytes: number): string {
   const lines: string[] = []
   for (let offset = 0; offset < Math.min(bytes.length, maxBytes); offset += bytesInLine) {

@@ -71,7 +71,7 @@ function valueText(value: unknown): string {
   return (typeof value === 'string' ? value : JSON.stringify(value)).slice(0, maxShown)
 }
 
-/** One JSON object per line, as the agent writes them. */
+/** Formats events with one JSON object per line, each exactly as the agent sent it. */
 export function ndjson(events: readonly ListedEvent[]): string {
   return events.map(({ json }) => `${json}\n`).join('')
 }

@@ -5,7 +5,7 @@
 
 const byteUnits = ['B', 'kB', 'MB', 'GB', 'TB']
 
-/** Bytes in decimal units, to three digits. */
+/** Formats a size in bytes with a decimal unit and about three digits, as in `1.23 MB`. */
 export function formatBytes(bytes: number): string {
   let value = bytes
   let unit = 0
@@ -16,7 +16,10 @@ export function formatBytes(bytes: number): string {
   return `${unit === 0 ? Math.round(value) : threeDigits(value)} ${byteUnits[unit]}`
 }
 
-/** A number to three digits: 0.12, 1.23, 12.3, 123, 1234. */
+/**
+ * Formats a number with about three digits: 0.12, 1.23, 12.3, 123, 1234. An integer gets no
+ * decimals.
+ */
 export function threeDigits(value: number): string {
   const size = Math.abs(value)
   const digits = size >= 100 || Number.isInteger(value) ? 0 : size >= 10 ? 1 : 2
@@ -54,7 +57,7 @@ export function formatCountdown(ms: number): string {
   return `${(Math.max(0, ms) / 1_000).toFixed(1)} s`
 }
 
-/** Formats a time of day in the reader's time zone, optionally with milliseconds. */
+/** Formats a time of day in the user's time zone, optionally with milliseconds. */
 export function formatTime(time: string | number, withMs = false): string {
   const date = new Date(time)
   if (Number.isNaN(date.getTime())) return String(time)

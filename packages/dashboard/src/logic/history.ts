@@ -3,7 +3,10 @@ import type { Column, History } from '../api/types.ts'
 /** Both the agent and the page keep 15 minutes of metrics. */
 const keptSeconds = 15 * 60
 
-/** Appends new rows, and drops those that are 15 minutes older than the newest. */
+/**
+ * Appends new rows of metrics, and drops the rows that are at least 15 minutes older than the
+ * newest one.
+ */
 export function mergeHistory(known: History | undefined, more: History): History {
   if (known === undefined || known.intervalMs !== more.intervalMs) return more
   const newest = known.columns.time.at(-1) ?? -Infinity

@@ -5,7 +5,7 @@ const last = '\u{10ffff}'
 
 export interface Folders {
   readonly names: readonly string[]
-  /** Whether the search stopped before the last key. */
+  /** Whether the limit was reached, so that there may be more folders than `names` lists. */
   readonly mayHaveMore: boolean
 }
 
@@ -19,8 +19,8 @@ function folderOf(key: string, prefix: string): string | undefined {
 }
 
 /**
- * Lists the folders below a prefix. Each page of keys starts after the folder in which the previous
- * page ended.
+ * Lists the folders below a prefix, by reading pages of keys. If a page ends inside a folder, the
+ * next page skips the remaining keys of that folder.
  * @param limit the maximum number of folders, and also of pages
  */
 export async function foldersBelow(

@@ -41,8 +41,8 @@ const comparisons: Readonly<Record<MemberColumn, Compare>> = {
   // Sorts the most recently changed member first.
   since: (a, b) => Date.parse(b.since ?? '') - Date.parse(a.since ?? '') || 0,
   meta: (a, b) => collator.compare(shownBytes(a.meta), shownBytes(b.meta)),
-  // Approximate how many peers can reach a member by its state, because few peers can reach a
-  // failed or suspect member.
+  // The column shows how many peers can reach a member. We sort it by the member's state as an
+  // approximation, because few peers can reach a failed or suspect member.
   heard: (a, b) => urgency[a.state] - urgency[b.state],
 }
 
@@ -86,8 +86,8 @@ export function countStates(members: Iterable<Member>): Record<MemberState, numb
 }
 
 /**
- * Whether a member's data from an event is at least as new as the data that we have. After a
- * reconnect, the agent replays old events.
+ * Whether the incoming data about a member is at least as new as the data that we have. It can be
+ * older, for example because the agent replays old events after a reconnect.
  */
 export function isNoOlder(incoming: Member, known: Member): boolean {
   if (incoming.incarnation !== known.incarnation) return incoming.incarnation > known.incarnation

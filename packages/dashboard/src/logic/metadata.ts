@@ -13,8 +13,8 @@ export function metadataLine(meta: Bytes): string {
 }
 
 /**
- * Metadata as pairs, if it has a common form: a flat JSON object, or `name=value` separated by
- * white space, commas or semicolons.
+ * Parses metadata into name/value pairs. Two forms are recognized: a JSON object, and `name=value`
+ * items separated by white space, commas or semicolons. Returns undefined for any other text.
  */
 export function pairsOf(text: string): readonly (readonly [string, string])[] | undefined {
   const fromJson = flatObject(text)

@@ -1,16 +1,20 @@
 // Reconstructs the states of the members over the last hour. An observer is a member that reports
-// how it sees the others. Agents also record each change, whereas other processes report only the
-// present state. A band is a period in which a member's state stayed the same. That state combines
-// the views of all observers; see `kindOf`.
+// how it sees the other members. An observer that is an agent also reports a history of state
+// changes, whereas any other reports only the present state. The result for each member is a list
+// of bands. A band is a period in which the member's state, combined from all observers by
+// `kindOf`, stayed the same.
 import type { Changes, View } from '../api/types.ts'
 
 /**
- * A member's state as one observer saw it. `unknown` means that the observer keeps no history for
- * that time.
+ * A member's state as one observer saw it. `never` means that the observer had not met the member
+ * yet, and `unknown` that the observer keeps no history for that time.
  */
 export type ObservedState = 'alive' | 'suspect' | 'failed' | 'left' | 'never' | 'unknown'
 
-/** A period in which a member had one state, according to the members that currently report. */
+/**
+ * A period in which a member's state stayed the same. The state is combined from the views of the
+ * members that currently report to the agent.
+ */
 export interface Band {
   readonly kind: 'heard' | 'doubted' | 'lost' | 'absent'
   readonly from: number
@@ -60,7 +64,8 @@ export class Past {
     this.now = now
     this.observers = onlyObserver === undefined ? Object.keys(view.sees) : [onlyObserver]
     for (const { by, member, observer, state, time } of changes) {
-      // Skip observers that no longer report, because their old changes would never be corrected.
+      // Skip the changes from an observer that no longer reports its view. We would never learn of
+      // its later changes, such as a member's recovery.
       if (view.sees[observer] === undefined) continue
       this.recorders.add(observer)
       const ofMember = this.steps.get(member) ?? new Map<string, StateChange[]>()
@@ -74,8 +79,9 @@ export class Past {
     const steps = this.steps.get(member)?.get(observer)
     const last = steps?.findLast((step) => step.at <= at)
     if (last !== undefined) return last.state
-    // Infer the state before the first change: unknown to the observer if that change is a join,
-    // and otherwise alive.
+    // `at` is before the first recorded change. If that change made the member alive, we assume
+    // that it was a join, so the observer had not met the member before. Otherwise we assume that
+    // the member was alive.
     if (steps?.[0] !== undefined) return steps[0].state === 'alive' ? 'never' : 'alive'
     const now = this.view.sees[observer]?.[member]
     if (now !== undefined && at >= this.now - now.sinceMs) return now.state
@@ -83,8 +89,9 @@ export class Past {
   }
 
   /**
-   * Whether we know how this member saw the others in the past. If no member has recorded a change,
-   * then nothing has changed, so the past is known for all of them.
+   * Whether we know how this observer saw the other members in the past. If no observer has
+   * recorded any change, we assume that nothing has changed, so that every observer's past is
+   * known.
    */
   remembers(observer: string): boolean {
     return this.recorders.size === 0 || this.recorders.has(observer)
@@ -125,7 +132,9 @@ export class Past {
     const last = this.bands(member, first.at, this.now).findLast(
       ({ kind }) => kind === 'doubted' || kind === 'lost',
     )
-    // A member that was replaced or dismissed never recovers, so the incident ends when it failed.
+    // A failed member that is no longer in the member list, because it was replaced or removed,
+    // will never recover. So the incident ends when the member failed, instead of lasting until
+    // now.
     const isGone = last?.to === this.now && !this.view.members.includes(member)
     return { at: first.at, by: first.by, until: (isGone ? last.from : last?.to) ?? first.at }
   }
@@ -147,14 +156,15 @@ export class Past {
       const now = this.view.sees[observer]?.[member]
       return now === undefined ? [] : [this.now - now.sinceMs]
     })
-    // If no observer has a history, the member's state is known only since the agent started.
+    // If no observer keeps a history, we know the member's state only from the time when the agent
+    // started.
     const first = observers.some((observer) => this.remembers(observer)) ? 0 : this.startedAt
     const moments = [...new Set([first, ...times, ...begun])]
       .filter((at) => at >= first)
       .sort((a, b) => a - b)
     const bands: Band[] = []
     for (const at of moments) {
-      // For the period after the last change, use each observer's current view.
+      // The last period lasts until now, so look up each observer's current view for it.
       const seenAt = at === moments.at(-1) ? Math.max(at, this.now) : at
       const kind = kindOf(observers.map((observer) => this.seen(observer, member, seenAt)))
       const last = bands.at(-1)
@@ -167,10 +177,11 @@ export class Past {
 }
 
 /**
- * Combines the states in which the reporting members see one member. The result is `absent` if any
- * of them has seen the member leave, or none has met it yet. Otherwise it is `lost` if a majority
- * of those that know the member consider it failed, and `doubted` if any considers it failed or
- * suspect.
+ * Combines the states in which the observers see one member. The first rule that applies gives the
+ * result. It is `heard` (healthy) if no observer has data for that time. It is `absent` if any
+ * observer has seen the member leave, or none has met it yet. It is `lost` if a majority of the
+ * observers that know the member consider it failed, and `doubted` if any considers it failed or
+ * suspect. Otherwise it is `heard`.
  */
 function kindOf(seen: readonly ObservedState[]): Band['kind'] {
   const knowing = seen.filter((each) => each !== 'never' && each !== 'unknown')

@@ -1,8 +1,9 @@
 import type { Topics } from '../api/types.ts'
 
 /**
- * Computes each topic's messages per second between two readings. A publisher counts only if it is
- * in both readings, because a reading may omit a member or its quiet topics.
+ * Computes each topic's messages per second from two snapshots of the message counters. A publisher
+ * that is missing from either snapshot is ignored, because a snapshot may omit a member or its
+ * quiet topics.
  */
 export function topicRates(before: Topics, now: Topics, elapsedMs: number): Map<string, number> {
   const earlier = new Map(before.topics.map(({ name, publishers }) => [name, publishers]))

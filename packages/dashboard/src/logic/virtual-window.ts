@@ -9,7 +9,10 @@ export interface WindowInput {
   readonly pinned: number
 }
 
-/** Rows to render, or the height of the gap between them. */
+/**
+ * One piece of the rendered list: either a row, or a spacer that replaces rows that are not
+ * rendered.
+ */
 export type Segment =
   | { readonly kind: 'row'; readonly index: number }
   | { readonly kind: 'gap'; readonly height: number; readonly before: number }

@@ -18,14 +18,17 @@ interface ActionDialogProps {
    * the error.
    */
   readonly run: (form: FormData) => Promise<string>
-  /** Needed only if a view renders the dialog itself, instead of through `openDialog`. */
+  /**
+   * Closes the dialog. The default clears `openDialog`, so only a view that renders the dialog
+   * itself needs to pass this.
+   */
   readonly onClose?: () => void
   readonly children?: ComponentChildren
 }
 
 /**
  * A dialog that asks for confirmation of an action. It stays open until the action has succeeded or
- * the reader cancels.
+ * the user cancels.
  */
 export function ActionDialog(props: ActionDialogProps) {
   const { title, intro, confirm = title, isDangerous, run, onClose = closeDialog, children } = props

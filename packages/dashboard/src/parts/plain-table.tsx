@@ -9,7 +9,9 @@ interface PlainTableProps {
    * The rows. The first cell of each must be a unique string, because it is used as the row's key.
    */
   readonly rows: readonly (readonly ComponentChildren[])[]
-  /** The maximum number of rows to show. Further rows are only counted. */
+  /**
+   * The maximum number of rows to show. If there are more, a line below the table says how many.
+   */
   readonly maxRows?: number
   /** A remark below the table. */
   readonly note?: string | undefined

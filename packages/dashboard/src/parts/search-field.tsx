@@ -6,7 +6,9 @@ interface SearchFieldProps {
   readonly label: string
 }
 
-/** The search field. `/` focuses it. Escape clears it, or leaves it if it is empty. */
+/**
+ * The search field. `/` focuses it. Escape clears it or, if it is already empty, removes the focus.
+ */
 export function SearchField({ value, label }: SearchFieldProps) {
   return (
     <div class="search">

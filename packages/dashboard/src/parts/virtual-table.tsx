@@ -22,8 +22,9 @@ const rowHeight = 32
 const overscan = 8
 
 /**
- * A table of any length that renders only the visible rows. The rows form a single tab stop. The
- * arrow keys, Page Up, Page Down, Home and End move between rows, and Enter opens the focused row.
+ * A table of any length that renders only the rows in and near the viewport, and the focused row.
+ * The rows form a single tab stop. The arrow keys, Page Up, Page Down, Home and End move between
+ * rows, and Enter opens the focused row.
  */
 export function VirtualTable<Row>(props: VirtualTableProps<Row>) {
   const { label, kind, rows, keyOf, columns, selected, onOpen, rowClass } = props

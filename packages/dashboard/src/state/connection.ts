@@ -15,7 +15,7 @@ import { followSpread } from './spread.ts'
 import { pollStats } from './stats.ts'
 
 export const stream = signal<StreamState>({ phase: 'stopped' })
-/** When we last heard from the agent, by this browser's clock. */
+/** When the last event or full member list arrived from the agent, by this browser's clock. */
 export const heardAt = signal(0)
 /** Whether the event stream is connected, so that the page is up to date. */
 export const isLive = computed(() => stream.value.phase === 'open')
@@ -94,8 +94,8 @@ function stopPolling(): void {
 }
 
 /**
- * Reads the full member list. It has the round-trip times, which events lack, and repairs any
- * missed events.
+ * Reads the full member list. It includes the round-trip times, which events lack, and corrects our
+ * list if we have missed an event.
  */
 export async function readAll(signal?: AbortSignal): Promise<void> {
   const response = await client.call('v1/members', { signal, timeoutMs: 5_000 })
@@ -136,8 +136,8 @@ function flush(): void {
 }
 
 /**
- * Handles a failed poll. If it got no response, the event stream is treated as lost too. An HTTP
- * error, such as from an older agent that lacks the route, does not count.
+ * Handles a failed poll. If the poll got no usable response, we treat the event stream as lost too.
+ * We ignore an HTTP error, such as a 404 from an older agent that lacks the route.
  */
 function lost(error: unknown): void {
   const problem = problemOfError(error)

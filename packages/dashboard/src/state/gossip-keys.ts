@@ -20,7 +20,7 @@ export async function readGossipKeys(): Promise<void> {
   }
 }
 
-/** Adds a gossip key or, with `primary`, makes an existing key the one that encrypts. */
+/** Adds a gossip key if it is new. With `primary`, the key also becomes the one that encrypts. */
 export async function putGossipKey(key: string, primary: boolean): Promise<void> {
   await change('POST', { key, primary })
 }

@@ -1,5 +1,6 @@
-// The page polls the keys that it shows. A watch would send it every write of the cluster, and would
-// hold one of the six connections that a browser allows for all tabs together.
+// The page polls the keys that it shows, instead of watching the store for changes. A watch would
+// send the page every write in the cluster. It would also hold one of the six connections that a
+// browser allows to an agent, for all tabs together.
 import { batch, computed, signal } from '@preact/signals'
 import { KeyApi } from '../api/kv.ts'
 import type { KeyEntry } from '../api/types.ts'
@@ -10,7 +11,7 @@ import { followWrite } from './spread.ts'
 const pageSize = 200
 /** The maximum number of keys that the agent lists in one response. */
 const maxPageSize = 1_000
-/** The maximum number of keys in the list. To see further keys, the reader enters a prefix. */
+/** The maximum number of keys in the list. To see further keys, the user enters a prefix. */
 const maxListed = 5_000
 const foldersAtOnce = 50
 
@@ -26,12 +27,12 @@ export const prefix = signal('')
 export const entries = signal<readonly KeyEntry[] | undefined>(undefined)
 /** Whether there are more keys than the list shows. */
 export const hasMore = signal(false)
-/** The folders (key prefixes) that the reader can open when there are too many keys to list. */
+/** The folders (key prefixes) that the user can open when there are too many keys to list. */
 export const folders = signal<Folders | undefined>(undefined)
 /** The keys that changed between the last two reads. They are highlighted. */
 export const changed = signal<ReadonlySet<string>>(new Set())
 
-/** How many keys and folders to show. Both numbers grow when the reader asks for more. */
+/** How many keys and folders to show. Both numbers grow when the user asks for more. */
 const wantedKeys = signal(pageSize)
 const wantedFolders = signal(foldersAtOnce)
 export const canListMore = computed(() => hasMore.value && wantedKeys.value < maxListed)
@@ -54,8 +55,8 @@ export function findMoreFolders(): void {
 export const keysPauseMs = (): number => Math.ceil(wantedKeys.peek() / maxPageSize) * 1_000
 
 /**
- * The size and prefix of the last query. When the query changes, new rows are not highlighted as
- * changed.
+ * The number of keys and the prefix that the last poll asked for. If the next poll asks for
+ * something else, its additional rows are not highlighted as changed.
  */
 let listed = ''
 

@@ -11,8 +11,8 @@ import { client } from './session.ts'
  */
 export const matrix = signal<View | undefined>(undefined)
 /**
- * Minor findings, which may be intended or temporary. They are shown after the serious ones, the
- * verdicts.
+ * The agent's minor findings (notices), which may be intended or temporary. They are shown after
+ * its serious findings (verdicts).
  */
 export const notices = computed(() => matrix.value?.notices ?? [])
 /** When `matrix` was read, by the agent's clock. */
@@ -20,8 +20,9 @@ export const matrixAt = signal(0)
 const changes = signal<Changes | undefined>(undefined)
 
 /**
- * The member that the user has chosen as observer. The board then shows the member states as that
- * member saw them. If it is undefined, the board combines the views of all reporting members.
+ * The member that the user has chosen as observer. The member state chart then shows the states as
+ * that member saw them. If no observer is chosen, the chart combines the views of all reporting
+ * members.
  */
 const chosenObserver = signal<string | undefined>(undefined)
 /**
@@ -46,7 +47,7 @@ export const past = computed(() =>
         activeObserver.value,
       ),
 )
-/** When the agent started to record changes. */
+/** When the agent started to record the members' state changes. */
 export const startedAt = computed(() => Date.parse(changes.value?.startedAt ?? '') || 0)
 
 /** Whether the agent that serves this page is probably cut off from the other members. */
@@ -57,14 +58,14 @@ export const isCutOff = computed(() => {
 })
 
 /**
- * The last view as JSON, without its durations. When it changes, the history of changes is read
- * again.
+ * The member states from the last poll as JSON, without their durations. If a poll returns
+ * different states, we fetch the history of state changes again.
  */
 let known = ''
 let readAt = 0
 /**
- * The history of changes is read at least this often, because a suspicion may begin and end between
- * two polls.
+ * The history of state changes is fetched again after this time even if the states look the same,
+ * because a suspicion may begin and end between two polls.
  */
 const changesAgainMs = 15_000
 

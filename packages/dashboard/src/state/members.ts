@@ -20,13 +20,14 @@ export const stateCounts = computed(() => countStates(allMembers.value))
 export const localMember = computed(() => allMembers.value.find(({ local }) => local))
 export const suspects = computed(() => allMembers.value.filter(({ state }) => state === 'suspect'))
 /**
- * Matches the name of a CLI command that has joined briefly. It holds no data, so its failure is
- * harmless.
+ * Matches the member name of a CLI command that has joined the cluster briefly. Such a member holds
+ * no data, so its failure is harmless.
  */
 const visitorName = /^visitor-[0-9a-f]{8}$/
 /**
- * The members that are suspect or failed, apart from CLI commands (`visitorName`). They may not
- * appear in the agent's diagnosis yet, because the agent first probes a newly failed member's port.
+ * The members that are suspect or failed, apart from CLI commands (`visitorName`). A newly failed
+ * member is listed here before the agent's diagnosis mentions it, because the agent first probes
+ * that member's port.
  */
 export const doubted = computed(() =>
   allMembers.value.filter(
@@ -43,8 +44,8 @@ export function replaceMembers(list: readonly Member[], now: number): void {
 }
 
 /**
- * Merges freshly polled suspect members into the member list. The end of a suspicion is not in that
- * poll, but arrives as an event.
+ * Merges freshly polled suspect members into the member list. A member that is no longer suspect is
+ * missing from that poll. We learn its new state from an event instead.
  */
 export function refreshMembers(list: readonly Member[], now: number): void {
   if (members.value === undefined) return
@@ -73,7 +74,10 @@ export function applyEvents(events: readonly AgentEvent[], now: number): void {
   if (next !== undefined) members.value = next
 }
 
-/** Converts the deadline to this browser's clock, which may differ from the agent's. */
+/**
+ * Adds the deadline of a member's suspicion by this browser's clock, which may differ from the
+ * agent's.
+ */
 function withDeadline(member: Member, now: number): Member {
   const { suspicion } = member
   if (suspicion?.remainingMs === undefined) return member

@@ -39,7 +39,10 @@ export function lookAt(at: number | undefined): void {
   chosen.value = at
 }
 
-/** Whether the agents still have data for this moment. */
+/**
+ * Whether a moment is within the last hour, which is how long agents keep their history of state
+ * changes.
+ */
 export function isKept(at: number): boolean {
   return at > end.value - 3_600_000
 }

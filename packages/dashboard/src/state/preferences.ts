@@ -4,7 +4,7 @@ import { type Language, languageOf } from '../i18n/language.ts'
 export const themes = ['system', 'light', 'dark'] as const
 export type Theme = (typeof themes)[number]
 
-/** The reader's choices, which the browser remembers. */
+/** The user's preferences, which are saved in the browser's local storage. */
 export const theme = signal<Theme>(themes.find((each) => each === read('theme')) ?? 'system')
 export const language = signal<Language>(languageOf([read('language'), ...navigator.languages]))
 /**
@@ -12,7 +12,7 @@ export const language = signal<Language>(languageOf([read('language'), ...naviga
  */
 export const singleKeys = signal(read('keys') !== 'off')
 
-/** Applies the reader's preferences to the page, now and whenever they change. */
+/** Applies the user's preferences to the page, now and whenever they change. */
 export function applyPreferences(): void {
   effect(() => {
     document.documentElement.dataset['theme'] = theme.value

@@ -9,7 +9,7 @@ const tokenKey = 'hearsay.token'
  */
 export type SignIn = 'none' | 'asked' | 'wrong'
 export const signIn = signal<SignIn>('none')
-/** Whether a token is stored, so that the reader can sign out. */
+/** Whether a token is stored, so that the user can sign out. */
 export const hasToken = signal(readToken() !== undefined)
 
 /**
@@ -29,7 +29,7 @@ export function useToken(token: string | undefined): void {
     if (token === undefined) sessionStorage.removeItem(tokenKey)
     else sessionStorage.setItem(tokenKey, token)
   } catch {
-    // Without storage, the reader must sign in again after a reload.
+    // Without storage, the user must sign in again after a reload.
   }
   current = token
   hasToken.value = token !== undefined

@@ -4,11 +4,11 @@ import type { AgentEvent, Spread } from '../api/types.ts'
 import { isSpread, newerSpread } from '../logic/spread.ts'
 import { client } from './session.ts'
 
-/** How many traced writes we remember. */
+/** The maximum number of writes for which we remember which members have received them. */
 const maxSpreads = 20
 /**
- * How long to poll for a write's propagation. Members that do not have it by then are shown as
- * missing.
+ * How long to poll which members have received a write. Members that do not have it by then are
+ * shown as missing.
  */
 const followMs = 30_000
 const askEveryMs = 250

@@ -3,8 +3,8 @@ import type { Overview } from '../api/types.ts'
 import { client } from './session.ts'
 
 /**
- * The maximum number of rows in each list. The search runs in the application's processes, so it
- * also finds rows beyond these.
+ * The maximum number of rows in each list of the Work view. The search runs in the application's
+ * processes, so it also finds rows beyond this limit.
  */
 export const workRows = 100
 

@@ -7,7 +7,10 @@ import { readAll } from '../../state/connection.ts'
 import { allMembers, localMember } from '../../state/members.ts'
 import { client } from '../../state/session.ts'
 
-/** The timeout for these actions, which is longer than the agent's own. */
+/**
+ * The HTTP timeout for joining, leaving and setting the metadata. It is longer than the agent's own
+ * timeout for these actions.
+ */
 const timeoutMs = 15_000
 
 export function JoinDialog() {

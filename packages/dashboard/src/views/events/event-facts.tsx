@@ -7,7 +7,7 @@ import { Fact } from '../../parts/fact.tsx'
 import { localMember } from '../../state/members.ts'
 import { routeHash } from '../../state/route.ts'
 
-/** Lists all fields of an event, with a link to its member. */
+/** Lists the details of an event, with a link to the member that it is about. */
 export function EventFacts({ event }: { readonly event: AgentEvent }) {
   const { event: _, from: __, member, time, ...others } = event
   return (

@@ -5,7 +5,10 @@ import { formatMs } from '../../logic/format.ts'
 import { summarizeSpread } from '../../logic/spread.ts'
 import { MemberName, shortestName } from '../../parts/member-name.tsx'
 
-/** The maximum number of missing members to list by name. The rest are only counted. */
+/**
+ * How many of the members that lack the write are listed by name. For the rest, only their number
+ * is shown.
+ */
 const maxNames = 10
 /** With more members than this, the cells are too narrow to show names. */
 const maxNamed = 12

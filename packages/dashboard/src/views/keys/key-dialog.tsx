@@ -7,7 +7,7 @@ import { prefix, writeKey } from '../../state/keys.ts'
 import { look } from '../../state/route.ts'
 
 /**
- * The dialog for a new key. It overwrites an existing key only if the reader ticks the box for
+ * The dialog for a new key. It overwrites an existing key only if the user ticks the box for
  * that.
  */
 export function KeyDialog({ onClose }: { readonly onClose: () => void }) {

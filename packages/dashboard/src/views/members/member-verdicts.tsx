@@ -20,7 +20,7 @@ export function MemberVerdicts({ name }: { readonly name: string }) {
               </b>{' '}
               {why}
             </p>
-            {/* If several members are affected, the steps may name a different one. */}
+            {/* Hide the advice if several members are affected: it may name another one. */}
             {verdict.members.length === 1 && steps.length > 0 && (
               <Steps title={t('whatToDo')} steps={steps} />
             )}

@@ -26,8 +26,8 @@ interface AxisProps {
 }
 
 /**
- * The board's header: a time axis on which the reader can pick a past moment, and the names of the
- * observing members.
+ * The header of the member state chart: a time axis on which the user can pick a past moment, and
+ * the names of the observing members.
  */
 export function Axis({ columns, hasLines }: AxisProps) {
   const widths = columns.map(({ members }) => `${members.length}fr`).join(' ')
@@ -54,7 +54,7 @@ export function Axis({ columns, hasLines }: AxisProps) {
   )
 }
 
-/** A menu for choosing which member's view the board shows. */
+/** A menu for choosing the member from whose point of view the member state chart is drawn. */
 function ObserverMenu() {
   const names = Object.keys(matrix.value?.sees ?? {}).sort()
   return (

@@ -5,8 +5,8 @@ import { matrix } from '../../state/matrix.ts'
 import { allMembers, localMember } from '../../state/members.ts'
 
 /**
- * Counts the members that do not report their view, such as Go programs. Before the first poll, it
- * counts all members.
+ * Returns the number of members that do not report how they see the other members, such as Go
+ * programs. Before the first poll, it returns the number of all members.
  */
 export function silentCount(): number {
   const { value: view } = matrix

@@ -5,7 +5,10 @@ import type { ObservedState } from '../../logic/past.ts'
 import { matrix, past } from '../../state/matrix.ts'
 import { end, moment } from '../../state/moment.ts'
 
-/** One cell of the board, which shows whether the column's members can reach the row's members. */
+/**
+ * One cell of the member state chart. It shows whether the members of its column can reach the
+ * members of its row.
+ */
 export interface CellContent {
   readonly kind: 'silent' | 'self' | 'heard' | 'never' | 'doubted' | 'lost' | 'one'
   readonly text: string
@@ -31,7 +34,7 @@ export function cellOf(row: BoardRow, column: BoardRow, isLost: boolean): CellCo
   if (row.isMember && row.name === name) return { kind: 'self', text: '', label: t('itself') }
   const count = counter(witnesses, row.members)
   const [lost, doubted] = [count('failed'), count('suspect')]
-  // In a row for a group, add the number of affected members.
+  // If the row stands for a group, show the number of affected members after the sign.
   const text = (sign: string, of: number) => (row.isMember ? sign : `${sign} ${of}`)
   if (lost > 0) {
     const kind = isLost ? 'lost' : 'one'
@@ -54,7 +57,9 @@ export function cellOf(row: BoardRow, column: BoardRow, isLost: boolean): CellCo
 
 /**
  * Returns a function that counts how many of `members` are in a given state according to at least
- * one of the observing members (`witnesses`). Members with no recorded change count as alive.
+ * one of the observing members (`witnesses`). A member is counted as alive if it has no recorded
+ * change and no witness reports another state. Of the remaining members, only the first `maxLooked`
+ * are checked.
  */
 function counter(witnesses: readonly string[], members: readonly string[]) {
   const { value: known } = past

@@ -7,7 +7,7 @@ const perSecond = (value: number): string => `${threeDigits(value)} /s`
 
 /**
  * Charts of this agent's metrics, on the same time axis as the members' timelines. The last four
- * charts are collapsed until the reader opens them.
+ * charts are collapsed until the user opens them.
  */
 export function Charts() {
   const each = 1_000 / (history.value?.intervalMs ?? 1_000)

@@ -1,7 +1,9 @@
 import type { Doubt } from '../../logic/past.ts'
 import { past } from '../../state/matrix.ts'
 
-/** Returns the most recently ended suspicion of the last hour. */
+/**
+ * Returns the suspicion of the last hour that ended most recently, or one that is still going on.
+ */
 export function lastDoubt(): (Doubt & { readonly name: string }) | undefined {
   const doubts = (past.value?.members ?? []).flatMap((name) => {
     const doubt = past.value?.lastDoubt(name)

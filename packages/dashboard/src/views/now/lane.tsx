@@ -15,7 +15,7 @@ const bandTexts: Readonly<Record<string, 'bandFailed' | 'bandHangs' | 'bandCutOf
   split: 'bandCutOff',
 }
 
-/** The states of a row's members over the visible time. */
+/** Returns the periods (bands) that make up a row's timeline in the visible time range. */
 function bandsOf(row: BoardRow): Band[] {
   const { value: known } = past
   if (known === undefined) return []
@@ -33,8 +33,8 @@ function bandsOf(row: BoardRow): Band[] {
 }
 
 /**
- * Returns this agent's timeline for the case that it is cut off from the cluster. The agent is
- * shown as healthy until it began to suspect the other members, and as unreachable from then on.
+ * Returns the timeline of this agent while it is cut off from the cluster. The agent is shown as
+ * healthy until it began to suspect the other members, and as unreachable from then on.
  */
 function ownBands(): Band[] {
   const verdict = matrix.value?.verdicts.find(({ code }) => code === 'cut-off')
@@ -45,7 +45,10 @@ function ownBands(): Band[] {
   ]
 }
 
-/** Describes what is wrong with the members of a row now. */
+/**
+ * Says why members of this row are unreachable, according to the agent's diagnosis. Returns
+ * undefined if the diagnosis names none of them as unreachable.
+ */
 export function troubleOf(row: BoardRow): string | undefined {
   const verdict = matrix.value?.verdicts.find(
     ({ code, members: names }) =>
@@ -89,7 +92,8 @@ function Words({ row, band, isHearsay }: WordsProps) {
     const heard = member?.lastSeen
     return <span>{heard === undefined ? '' : t('lastHeard', { time: momentText(heard) })}</span>
   }
-  // Use the member's own failure time, because the band is clipped to the visible time range.
+  // `band.from` is clipped to the visible time range, so take the time of the failure from the
+  // member's record.
   const since = member?.state === 'failed' ? Date.parse(member.since ?? '') : band.from
   return (
     <>
@@ -103,8 +107,8 @@ function Words({ row, band, isHearsay }: WordsProps) {
  * Labels a suspicion with its time and the member that raised it, if there is room beside the mark.
  */
 function DoubtWords({ row, bands }: { readonly row: BoardRow; readonly bands: readonly Band[] }) {
-  // Skip a suspicion that directly follows a failure. It only means that some members have not yet
-  // seen the recovery, and the failure's band leaves no room.
+  // Do not label a suspicion that directly follows a failure. It only means that some members have
+  // not yet seen the recovery. Besides, the bar of the failure leaves no room for a label.
   const doubt = bands.findLast(
     ({ kind }, index) => kind === 'doubted' && bands[index - 1]?.kind !== 'lost',
   )

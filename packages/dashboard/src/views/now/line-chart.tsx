@@ -12,7 +12,10 @@ interface LineChartProps {
   readonly format: (value: number) => string
 }
 
-/** A line chart on the board's time axis, with the current value and the maximum. */
+/**
+ * A line chart with the current value and the maximum. It shares its time axis with the member
+ * state chart.
+ */
 export function LineChart({ title, about, columns, times = 1, format }: LineChartProps) {
   const kept = history.value?.columns
   if (kept === undefined) return null

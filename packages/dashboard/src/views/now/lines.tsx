@@ -83,12 +83,13 @@ function lostText({ members }: BoardRow, count: number): string {
   return t(count === members.length ? 'allLost' : 'someLost', { count, total: members.length })
 }
 
-/** A label on a block of failed members. */
+/** The label that is drawn over a group's timelines when most of its members have failed. */
 function Plate({ row, lost }: { readonly row: BoardRow; readonly lost: readonly string[] }) {
   const from = Math.min(
     ...lost.map((name) => past.value?.bands(name, 0, end.value).at(-1)?.from ?? end.value),
   )
-  // If the block is too narrow for the label, align the label with its right end.
+  // If the failure is so recent that its bar is too narrow for the label, align the label with the
+  // right edge.
   const part = x(Math.max(from, begin.value)) / 10
   const isNarrow = part > 55
   return (

@@ -66,7 +66,7 @@ function lineHeight({ members: { length } }: View): number {
   return Math.max(2, Math.min(6, Math.floor(420 / length)))
 }
 
-/** Marks when the worst problem began, across all rows. */
+/** A vertical line through all rows that marks when the most serious problem began. */
 function ProblemStart() {
   const since = Date.parse(matrix.value?.verdicts[0]?.since ?? '')
   if (moment.value !== undefined || !(since > begin.value)) return null

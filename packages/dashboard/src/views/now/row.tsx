@@ -16,7 +16,10 @@ interface RowProps {
   readonly columns: readonly BoardRow[]
 }
 
-/** One row of the board: a timeline, followed by one cell for each observer's view. */
+/**
+ * One row of the member state chart: a timeline, followed by one cell for each observing member or
+ * group.
+ */
 export function Row({ row, columns }: RowProps) {
   const trouble = troubleOf(row)
   const member = row.isMember ? members.value?.get(row.name) : undefined

@@ -12,7 +12,7 @@ interface StepsProps {
   readonly steps: Verdict['steps']
 }
 
-/** Lists the recommended steps for a problem, with commands that the reader can copy. */
+/** Lists the recommended steps for a problem, with commands that the user can copy. */
 export function Steps({ title, steps }: StepsProps) {
   return (
     <>
@@ -38,7 +38,7 @@ function Command({ text }: { readonly text: string }) {
       await navigator.clipboard.writeText(text)
       isCopied.value = true
     } catch {
-      // Without HTTPS the browser may deny access to the clipboard. The reader can still select the
+      // Without HTTPS the browser may deny access to the clipboard. The user can still select the
       // text.
     }
   }

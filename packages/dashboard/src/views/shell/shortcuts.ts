@@ -3,7 +3,10 @@ import { singleKeys } from '../../state/preferences.ts'
 import { go, views } from '../../state/route.ts'
 import { openHelp } from './help-dialog.tsx'
 
-/** Shortcuts that work unless the reader is typing. */
+/**
+ * Installs the keyboard shortcuts. None of them works while a dialog is open, and only Escape works
+ * while the user is typing.
+ */
 export function listenToKeys(): void {
   document.addEventListener('keydown', (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented) return

@@ -9,8 +9,8 @@ import { usePolling } from '../../state/polling.ts'
 import { pollTopics, type TopicsRead, topicsRead } from '../../state/topics.ts'
 
 /**
- * A link's send backlog is shown only from this many bytes on, because our own request for this
- * table uses the link too.
+ * A link's send backlog is shown only if it has at least this many bytes. A smaller backlog may
+ * just be our own request for this table, which uses the link too.
  */
 const minShownBytes = 1_000
 
@@ -102,7 +102,8 @@ function OwnerTable({ handlers, singletons }: Owners) {
 }
 
 function LinkTable({ links }: Links) {
-  // Both ends report a connection. We show one row, with the bytes that wait at either end.
+  // Each connection is reported by both of its ends. We show one row, with the sum of the bytes
+  // that wait at the two ends.
   const found = new Map<string, Links['links'][number]>()
   for (const link of links) {
     const key = [link.member, link.peer].sort().join('\n')

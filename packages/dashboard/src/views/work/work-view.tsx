@@ -14,7 +14,7 @@ import { overview, pollWork, workRows, workSearch } from '../../state/work.ts'
 type List = Overview['truncated'][number]
 type Row = readonly ComponentChildren[]
 
-/** Each outcome has a mark of its own, so that colour is not the only difference. */
+/** A symbol for each outcome of a job's run, so that outcomes differ by more than colour. */
 const marks = { done: '✓', running: '…', failed: '✗', lost: '!', undecided: '?' } as const
 
 /** The application's locks, singletons, jobs and objects. */
