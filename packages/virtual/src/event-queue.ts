@@ -17,7 +17,7 @@ const NONE = -1
  * An event is a row in several columns. Heap and lists store row numbers, since the garbage
  * collector would have to track every reference that is moved.
  *
- * The queue holds only the packets in flight, and a few timers for each member.
+ * The queue stays small: it holds mainly the packets in flight, and a few timers for each member.
  */
 export class EventQueue<Item> {
   private times = new Float64Array(INITIAL)

@@ -1,6 +1,6 @@
 import type { Host, NetworkWorld } from './host.ts'
 
-/** The requester gets exactly one of these two calls, unless its process ends first. */
+/** The requester gets exactly one of these two calls, unless its process exits first. */
 export interface ExchangeCallbacks<Answer> {
   readonly answered: (answer: Answer) => void
   readonly failed: () => void

@@ -5,7 +5,8 @@ export interface Host {
   /** The host's number in the network, by which faults and delays refer to it. */
   readonly index: number
   /**
-   * Runs the callback now, or when the process resumes from a pause. It never runs after the exit.
+   * Runs the callback now or, if the process is paused, when it resumes. The callback never runs
+   * after the process has exited.
    */
   whenAwake(run: () => void): void
 }

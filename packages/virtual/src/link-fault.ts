@@ -6,7 +6,10 @@ export interface LinkFault {
   lossOf(from: number, to: number, now: number): number
 }
 
-/** Cuts individual paths between members, each in one direction, so a pair has at most two cuts. */
+/**
+ * A fault that drops all traffic between chosen pairs of members. Each direction is cut separately,
+ * so a pair has at most two entries.
+ */
 export class CutLinks implements LinkFault {
   private readonly ways = new Set<string>()
 

@@ -17,7 +17,10 @@ type Counter = (connection: object, bytes: number) => void
 const LENGTH_BYTES = 4
 const FIRST_FREE_PORT = 32_768
 
-/** The sockets of a `LinkNode` on a virtual machine. Keys are compared, but nothing is encrypted. */
+/**
+ * The sockets of a `LinkNode` on a virtual machine. A connection is accepted only if the listener
+ * has the key that the caller offers, but nothing is encrypted.
+ */
 export class VirtualLinkSockets implements LinkSockets {
   private readonly machine: VirtualMachine
   private readonly thread: Thread

@@ -1,11 +1,11 @@
 import type { NetworkWorld } from './host.ts'
 import { type SocketReader, VirtualSocket } from './socket.ts'
 
-/** Linux sends a SYN again after this time, and doubles it with each attempt. */
+/** Linux retransmits a SYN after this time, and doubles the time with each attempt. */
 const CONNECT_RETRY_MS = 1_000
 
 export interface MachineWorld extends NetworkWorld {
-  /** The machines, by IP address. An address without a machine does not answer. */
+  /** The machines, by address. An address without a machine does not answer. */
   readonly machines: Map<string, VirtualMachine>
 }
 
@@ -14,7 +14,10 @@ export interface Listener {
   readonly reader: SocketReader
   accepted(socket: VirtualSocket): void
   packet?(bytes: Uint8Array, host: string, port: number): void
-  /** Stands in for a handshake: whether a peer with this credential may connect. */
+  /**
+   * Whether a peer with this credential may connect. This check replaces the authentication
+   * handshake of a real connection.
+   */
   admits?(credential: string | undefined): boolean
 }
 
@@ -29,8 +32,9 @@ export interface ConnectRequest {
 export type ConnectOutcome = VirtualSocket | 'refused' | 'rejected' | 'timeout'
 
 /**
- * The simulated network stack under one process. After the process has ended, the machine refuses
- * connections, until it loses power or another machine takes its address.
+ * The simulated network stack of the machine on which one process runs. After the process has
+ * exited, the machine refuses connections, until it loses power or another machine takes its
+ * address.
  */
 export class VirtualMachine {
   readonly index: number
@@ -56,8 +60,9 @@ export class VirtualMachine {
     this.index = index
     this.host = host
     const former = world.machines.get(host)
-    // The new machine takes over the address. Power the former machine on again, so that peers get
-    // a reset on their old connections to it.
+    // The new machine takes over the address. A real machine would answer segments of the former
+    // machine's connections with a reset. To simulate that, power the former machine on again: its
+    // closed sockets then send those resets.
     if (former !== undefined) former.hasPower = true
     world.machines.set(host, this)
   }
@@ -102,7 +107,7 @@ export class VirtualMachine {
     attempt(request.timeoutMs, CONNECT_RETRY_MS)
   }
 
-  /** Ends the process. The kernel then closes its sockets. */
+  /** Simulates the exit of the process, after which the kernel closes its sockets. */
   endProcess(): void {
     this.hasProcess = false
     this.listeners.clear()

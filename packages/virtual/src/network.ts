@@ -20,7 +20,7 @@ export class VirtualNetwork {
   conditions: Network
   /** The active faults. Each stays until the code that injected it removes it, or until `heal`. */
   readonly faults = new Set<LinkFault>()
-  /** The extra delay of each slow member, by its index. */
+  /** By member index, the range of the extra delay that a slow member's traffic gets. */
   readonly slow: (Range | undefined)[] = []
   private readonly healthy: Network
   private readonly bursts: Bursts
@@ -44,7 +44,10 @@ export class VirtualNetwork {
     this.conditions = { ...this.conditions, ...conditions }
   }
 
-  /** Ends all injected faults. The network's normal delay remains. */
+  /**
+   * Ends all faults, including the loss, duplication, reordering and failures that the initial
+   * conditions have. Only the initial delay and jitter remain.
+   */
   heal(): void {
     this.conditions = this.healthy
     this.faults.clear()

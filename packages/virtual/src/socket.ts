@@ -88,7 +88,10 @@ export class VirtualSocket {
     this.send()
   }
 
-  /** Closes the socket as its process ends. Only the bytes in the kernel's buffer still arrive. */
+  /**
+   * Closes the socket because its process has exited. Of the written bytes, the peer receives only
+   * those that were already in the kernel's send buffer.
+   */
   abandon(): void {
     while (this.waitingBytes > 0) this.unsentBytes -= this.unsent.pop()?.length ?? 0
     this.writtenAt.length = this.unsent.length
@@ -138,16 +141,17 @@ export class VirtualSocket {
     this.isSending = true
     const { network, now } = this.world
     this.flightMs = network.delayMs(this.machine.index, this.peer.machine.index)
-    // Bytes that were written while the previous segments were in flight have already travelled
-    // part of the way.
+    // We simulate only one group of segments in flight at a time. Real TCP would have sent these
+    // bytes when they were written, unless the peer's window was full. So subtract the time since
+    // the write from their delay.
     const travelledMs = this.wasWindowFull ? 0 : now - this.writtenAt[0]
     this.wasWindowFull = false
     this.world.after(Math.max(0, this.flightMs - travelledMs), () => this.transmit(RETRY_MS, true))
   }
 
   /**
-   * Delivers the segments in flight, or retries later. If only the acknowledgements are lost, these
-   * segments arrive and the connection then stalls.
+   * Delivers the segments in flight, or retries later if they are lost. If the segments arrive but
+   * the acknowledgement is lost, nothing more is sent until a retry is acknowledged.
    */
   private transmit(retryMs: number, isNewFlight: boolean): void {
     const { peer } = this

@@ -16,7 +16,8 @@ export interface ClockError {
 export class VirtualThread {
   private readonly world: NetworkWorld
   private readonly error: ClockError
-  // After a block, Node.js runs due timers first, then reads sockets, then runs immediates.
+  // The tasks that wait while the thread is blocked. Afterwards they run in the order of Node's
+  // event loop: expired timers, then socket reads, then immediates.
   private readonly timers: Task[] = []
   private readonly reads: Task[] = []
   private readonly immediates: Task[] = []
@@ -81,7 +82,10 @@ export class VirtualThread {
     this.schedule(0, this.reads, task)
   }
 
-  /** Runs the task now, or when the thread is no longer blocked; never once it has ended. */
+  /**
+   * Runs the task now or, if the thread is blocked, when the block ends. The task never runs after
+   * the thread has exited.
+   */
   whenAwake(task: Task): void {
     this.run(this.reads, task)
   }
@@ -98,8 +102,9 @@ export class VirtualThread {
   }
 
   /**
-   * Simulates synchronous work in the running task, which sees the clock advance. Tasks that are
-   * already due belong to the same turn of the event loop, so the thread blocks only after them.
+   * Simulates synchronous work in the running task, which sees the clock advance at once. Other
+   * tasks that are scheduled for the same instant belong to the same turn of the event loop, so
+   * they still run. After them, the thread is blocked until the work ends.
    */
   spend(durationMs: number): void {
     const { world } = this
