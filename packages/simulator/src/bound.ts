@@ -8,8 +8,9 @@ import { pushPullIntervalMs, suspicionTimeoutMs } from '@hearsay/memberlist/engi
 const RECONNECT_BACKOFF = 8
 
 /**
- * SWIM probes each member within 2n - 1 periods. With n members probing, every member is almost
- * surely probed within this many periods.
+ * In SWIM, one member may need 2n - 1 probe intervals to probe a given peer. But all n members
+ * probe at the same time, so it is almost certain that some member probes that peer within this
+ * many intervals.
  */
 const PROBE_PERIODS = 30
 

@@ -3,13 +3,16 @@ import { sameRecord } from './checkers/agreement.ts'
 import type { SimulatedMember } from './world/member.ts'
 import type { World } from './world/world.ts'
 
-/** Whether every running member counts as many live members as are really running. */
+/** Whether every running member sees as many members alive as are really running. */
 export function allKnown({ members }: World): boolean {
   const live = members.filter(({ isLive }) => isLive)
   return live.every(({ running }) => running.statistics().members.alive === live.length)
 }
 
-/** Checks whether all members agree, and caches the result until a view changes. */
+/**
+ * Checks whether all members agree on the membership. The result is cached until a member table
+ * changes, or a process starts or stops.
+ */
 export class AgreementWatch {
   private seen = ''
   private held = false

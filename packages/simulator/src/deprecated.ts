@@ -22,7 +22,10 @@ export const deprecatedRules = [
   'noticedPauses',
 ] as const
 
-/** @deprecated Use `beyondGo`. These have an effect only when all of them are off. */
+/**
+ * @deprecated Use `beyondGo`. Setting all of these switches to false turns `beyondGo` off. Any
+ * other combination has no effect.
+ */
 type DeprecatedRules = { readonly [Name in (typeof deprecatedRules)[number]]?: boolean }
 
 export type ScenarioRules = Rules & DeprecatedRules

@@ -23,7 +23,7 @@ import {
   USER,
 } from '@hearsay/memberlist/wire'
 
-/** A message's type and subject. */
+/** A summary of one message in a packet: its type, and the member that it is about. */
 export interface PacketMessage {
   readonly type: keyof typeof types | 'error'
   readonly sequence?: number

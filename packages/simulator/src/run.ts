@@ -58,8 +58,8 @@ export type RunEvent =
     }
   | { readonly type: 'timer'; readonly at: number; readonly member: number; readonly kind: string }
   /**
-   * A member's engine emitted an event, such as join, update, suspect, alive, fail, leave, forget
-   * or health, or its links reported a gap.
+   * A member's protocol engine emitted an event, such as join, update, suspect, alive, fail, leave,
+   * forget or health. The event `gap` means that the member may have missed messages of a topic.
    */
   | {
       readonly type: 'told'
@@ -114,7 +114,7 @@ export interface RunResult {
   readonly complete: boolean
   readonly violations: readonly Violation[]
   readonly measures: Measures
-  /** One line for each fault. */
+  /** One line for each event of the type `fault`. */
   readonly faults: readonly string[]
 }
 
@@ -127,8 +127,8 @@ export interface Measures {
   readonly topic: TopicMeasure
   readonly traffic: Traffic
   /**
-   * When all members first knew each other, in a scenario with `start: 'bootstrap'`. Undefined if
-   * they never did.
+   * How long after their start all members first knew each other, in a scenario with `start:
+   * 'bootstrap'`. Undefined if they never did.
    */
   readonly bootstrapMs: number | undefined
   /**
@@ -136,7 +136,10 @@ export interface Measures {
    * if they never did.
    */
   readonly convergenceMs: number | undefined
-  /** Joins, failures and leaves that members reported after all first knew each other. */
+  /**
+   * The number of joins, failures and leaves that members reported after all of them first knew
+   * each other.
+   */
   readonly viewChanges: number
   /** For each member, how often it was declared failed although it was alive. */
   readonly wronglyFailed: Uint32Array
@@ -178,7 +181,7 @@ export interface FalsePositives {
 export interface SpreadMeasure {
   readonly sentAt: number
   readonly from: number
-  /** How long the message took to reach each other member, in ascending order. */
+  /** How long the message took to arrive, for each member that it reached, in ascending order. */
   readonly reachedMs: readonly number[]
   /** How many members should have received the message. */
   readonly of: number
@@ -201,7 +204,7 @@ export interface Traffic {
   readonly streamBytesIn: Uint32Array
 }
 
-/** The name of the member with that index. */
+/** Returns the name of the member with the given index, such as `member-00003`. */
 export function memberName(index: number): string {
   return `member-${String(index).padStart(5, '0')}`
 }

@@ -15,9 +15,9 @@ export type Choice =
 export type Time = number | Range
 
 /**
- * The extent of a pause. `process` (the default) stops everything, as a long task or a stopped
- * process does. `traffic` stops only sending and receiving while timeouts go on, as in Lifeguard's
- * experiments, where a thread is stuck in the network.
+ * What a pause stops. `process` (the default) stops everything, as a long task or a stopped process
+ * does. `traffic` stops only sending and receiving, while timeouts still fire. That models
+ * Lifeguard's experiments, in which a thread is blocked on the network.
  */
 export type Standstill = 'process' | 'traffic'
 
@@ -58,7 +58,7 @@ export type Step = { readonly at: Time } & (
       readonly forMs: Time
       readonly stops?: Standstill
     }
-  /** Several pauses, with time to run in between. */
+  /** These members repeatedly pause for `pauseMs` and then run for `runMs`. */
   | {
       readonly do: 'stutter'
       readonly who: Choice
@@ -82,7 +82,8 @@ export type Step = { readonly at: Time } & (
       readonly forMs?: Time
     }
   /**
-   * Packets to or from these members are lost. With `onMs` and `offMs`, the loss comes and goes.
+   * Drops the share `loss` of the packets to or from these members. With `onMs` and `offMs`, the
+   * loss is switched on and off in turn.
    */
   | {
       readonly do: 'lossy'
@@ -106,7 +107,10 @@ export type Step = { readonly at: Time } & (
     }
   /** Changes the network for a while. */
   | { readonly do: 'network'; readonly change: Partial<Network>; readonly forMs?: Time }
-  /** The wall clock jumps. With `monotonic`, the monotonic clock jumps too, but only forward. */
+  /**
+   * The wall clock jumps by `byMs`. With `monotonic`, the monotonic clock jumps instead, and always
+   * forward.
+   */
   | {
       readonly do: 'clock-jump'
       readonly who: Choice
@@ -142,8 +146,8 @@ export type Step = { readonly at: Time } & (
   /** The members leave the cluster, and stop after `stopAfterMs` (default 5,000). */
   | { readonly do: 'leave'; readonly who: Choice; readonly stopAfterMs?: number }
   /**
-   * The members leave one after another, and each restarts after `downMs` with another protocol
-   * version.
+   * The members leave one after another. Each stays down for `downMs`, and then restarts with
+   * `protocolVersion` (default 5).
    */
   | {
       readonly do: 'rolling-upgrade'
@@ -207,7 +211,9 @@ export interface Scenario {
   readonly zones?: number
 }
 
-/** Whether a step publishes. If so, all members open links and subscribe to the topic. */
+/**
+ * Whether any step publishes messages. If so, the run has a topic, to which all members subscribe.
+ */
 export function hasTopic({ steps }: Scenario): boolean {
   return steps.some((step) => step.do === 'publish')
 }

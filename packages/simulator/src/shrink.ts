@@ -77,7 +77,7 @@ class Shrinker {
     return this.runs >= (this.options.maxRuns ?? 400)
   }
 
-  /** Keeps the change if the scenario still fails. */
+  /** Runs the scenario with a change, and keeps the change if the same checker still fails. */
   private attempt(change: Partial<Scenario>): boolean {
     const candidate = { ...this.best, ...change }
     if (this.isSpent || JSON.stringify(candidate) === JSON.stringify(this.best)) return false

@@ -48,7 +48,7 @@ export function simulate(
   return new Run(calls.copy('simulate', scenario), seed, options).run()
 }
 
-/** The length of the liveness phase, in virtual ms. */
+/** How long the members have to agree after the faults end (the liveness phase), in virtual ms. */
 export function livenessMsOf(scenario: Scenario): number {
   const nodes = scenario.nodes + joinersOf(scenario)
   if (scenario.livenessMs !== undefined) return scenario.livenessMs

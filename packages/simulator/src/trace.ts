@@ -58,7 +58,10 @@ function membersIn({ member, text }: Violation): ReadonlySet<number> {
   return new Set(member < 0 ? named : [member, ...named])
 }
 
-/** Whether the event says that one of these members has changed its view of one of them. */
+/**
+ * Whether one member in `members` emitted this event about a member in `members`. Completed pings
+ * are left out, since they change no member's state.
+ */
 function isBelief(event: RunEvent, members: ReadonlySet<number>): boolean {
   return (
     event.type === 'told' &&
@@ -74,7 +77,7 @@ function concerns(event: RunEvent, members: ReadonlySet<number>, timers: boolean
     case 'arrived':
     case 'lost':
     case 'stream':
-      // Packets and streams to any of these members are shown.
+      // Show the packets and streams whose receiver is in `members`.
       return members.has(event.to) || (members.has(event.from) && members.has(event.to))
     case 'told':
     case 'rejected':
@@ -121,7 +124,10 @@ function messagesOf(bytes: Uint8Array): string {
   return messagesIn(bytes).map(describe).join(', ')
 }
 
-/** Formats a message as its type and the member that it is about. */
+/**
+ * Formats a message: its type and, where present, the member that it is about, the incarnation and
+ * the accuser.
+ */
 function describe({ type, node, incarnation, from }: PacketMessage): string {
   const words: string[] = [type]
   if (node !== undefined) words.push(node)

@@ -5,9 +5,9 @@ import { stateText } from '../world/state-text.ts'
 import { type Checked, type Checker, memberFor, stayed } from './checker.ts'
 
 /**
- * Agreement: in the end, all running members see each other as alive, with the incarnation,
- * address, versions and metadata that each one has. Other checkers look for members that are
- * missing or should not be there.
+ * Agreement: at the end of the run, all running members see each other as alive, with the correct
+ * incarnation, address, versions and metadata. Other checkers look for members that are missing or
+ * should not be there.
  */
 export function agreement(world: Checked): Checker {
   return {

@@ -1,8 +1,9 @@
 import type { Checked, Checker } from './checker.ts'
 
 /**
- * How many timers an engine may have for its periodic tasks, its own probe, and the pings that it
- * relays for other members. Timers for suspicions are counted separately.
+ * An engine may have `OWN_TIMERS` pending timers for its periodic tasks, its own probe and the
+ * pings that it relays. It may have `TIMERS_FOR_EACH_MEMBER` more for each member that it knows,
+ * which covers suspicions.
  */
 const OWN_TIMERS = 64
 const TIMERS_FOR_EACH_MEMBER = 8

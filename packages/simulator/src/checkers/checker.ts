@@ -17,11 +17,11 @@ export interface Checker {
   readonly delivered?: TopicWorld['delivered']
   /** Called when a member's process has started or ended. */
   lifeChanged?(member: SimulatedMember): void
-  /** Called from time to time, never during an engine's call. */
+  /** Called once per virtual second, between events, so no engine is in the middle of a call. */
   look?(): void
   /**
-   * Called at the end of the run, after the faults have ended and the cluster has had time to
-   * recover.
+   * Called once the faults have ended and the cluster has had time to recover. If the run continues
+   * beyond that point, this is called again at its end.
    */
   finish?(): void
 }
@@ -47,8 +47,8 @@ export function memberFor(
 }
 
 /**
- * Returns the members that are running and have not left, except stranded ones (see `isStranded`).
- * In the end, all of them should list each other.
+ * Returns the members that should all list each other at the end of the run: those that are running
+ * and have not left. A member that has no way to find the cluster is left out (see `isStranded`).
  */
 export function stayed({ members }: Checked): SimulatedMember[] {
   const live = members.filter((member) => member.isLive && !member.hasLeft)
@@ -56,8 +56,8 @@ export function stayed({ members }: Checked): SimulatedMember[] {
 }
 
 /**
- * Whether a member never met a peer and all its join addresses are gone, so that no other member
- * can know it.
+ * Whether a member has no way to find the cluster: it knows no peer, and no running member has one
+ * of its join addresses.
  */
 function isStranded(member: SimulatedMember, live: readonly SimulatedMember[]): boolean {
   if (live.length === 1 || member.running.size > 1) return false

@@ -15,11 +15,14 @@ interface KnownIncarnation {
  */
 export function incarnationsOnlyGrow(world: Checked): Checker {
   /**
-   * The last incarnation that each observer knew for each name. The size is at most the square of
+   * The last incarnation that each observer knew for each name. The size grows with the square of
    * the number of members.
    */
   const highest = new Map<SimulatedMember, Map<string, KnownIncarnation>>()
-  /** The version of each observer's table at its last full check. Most tables rarely change. */
+  /**
+   * The version of each observer's member table when we last checked the whole table. Most tables
+   * rarely change, so this saves most of the checks.
+   */
   const checkedVersions = new Map<SimulatedMember, number>()
 
   const check = (observer: SimulatedMember, member: KnownMember): void => {

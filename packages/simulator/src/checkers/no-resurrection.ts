@@ -9,9 +9,9 @@ const UNDER_WAY_MS = 60_000
 
 /**
  * No resurrection: once all running members know that a member crashed, and old messages have
- * arrived, no view lists that member again until it restarts. A member that was cut off and missed
- * the crash may convince others that the crashed member is alive, so the check begins only when all
- * members know. A member is exempt if a hostile member has forged messages about it.
+ * arrived, no member lists the crashed one again until it restarts. A member that was cut off and
+ * missed the crash may convince others that the crashed member is alive, so the check begins only
+ * when all members know. A member is exempt if a hostile member has forged messages about it.
  */
 export function noResurrection(world: Checked): Checker {
   /** For each crashed member, the time since which all others agree that it is gone. */

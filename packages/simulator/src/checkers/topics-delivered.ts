@@ -41,8 +41,10 @@ function problemWith(to: TopicRecord, from: TopicRecord, number: number): string
   if (number <= last) return `got message ${number} of ${from.name} after message ${last}`
   const missingAt = from.publishedAt[number - 2]
   if (missingAt < to.subscribedAt || hadGap(to, from, missingAt)) return undefined
-  // Before the first delivery from a publisher, only the publisher's clock shows whether a message
-  // is older than the subscription. If that clock has jumped since, a missing message is excused.
+  // At first contact, the subscriber decides whether it has missed a message from the message's
+  // age, which the publisher measures on its own clock. If that clock has jumped since the
+  // publication, the message can look older than the subscription, so we do not demand a gap
+  // report.
   if (last === 0 && missingAt <= from.jumpedAt) return undefined
   return `missed message ${number - 1} of ${from.name}, and was told of no gap`
 }

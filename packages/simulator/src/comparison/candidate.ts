@@ -28,15 +28,18 @@ export function letterOf(index: number): string {
 }
 
 /**
- * Computes a candidate's results from its runs. Runs that were cut short can mislead, so they count
- * only if no run is complete.
+ * Computes a candidate's results from its runs. Runs that were cut short can mislead, so they are
+ * used only if no run is complete.
  */
 export function outcomeOf(candidate: Candidate, runs: readonly RunSummary[]): Outcome {
   const complete = runs.filter((run) => run.complete)
   return { ...candidate, runs, results: resultsOf(complete.length > 0 ? complete : runs) }
 }
 
-/** The goals that settings trade against each other. Lower is better for each. */
+/**
+ * The three goals by which sets of settings are compared: latency, false positives and bytes sent.
+ * Lower is better for each.
+ */
 export interface Objectives {
   /** The name of the figure that measures latency in this scenario. */
   readonly latency: FigureName | undefined
@@ -45,10 +48,13 @@ export interface Objectives {
 
 export interface Objective {
   readonly latency: Estimate | undefined
-  /** The number of times that any member declared a running member failed. */
+  /** How often a running member was declared failed, as the mean over the runs. */
   readonly falsePositives: Estimate | undefined
   readonly bytes: Estimate | undefined
-  /** Whether no other candidate is at least as good in all three goals, and better in one. */
+  /**
+   * Whether the candidate is Pareto-optimal: no other candidate is at least as good in latency,
+   * false positives and bytes, and better in one of them.
+   */
   readonly isPareto: boolean
 }
 

@@ -10,7 +10,10 @@ type Side = {
   readonly format: (value: number) => string
 }
 
-/** The trade-off in three plots: each pair of latency, false positives and bytes. */
+/**
+ * Plots latency, false positives and bytes against each other, with one chart for each pair.
+ * Latency is left out if the scenario has no figure for it.
+ */
 export function tradeOffCharts(outcomes: readonly Outcome[], objectives: Objectives): Chart[] {
   const { latency } = objectives
   const sides: Side[] = [

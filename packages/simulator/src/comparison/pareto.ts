@@ -1,6 +1,7 @@
 /**
- * Marks the candidates of the Pareto set. A candidate belongs to it unless another is at most as
- * high in every value, and lower in one. A missing value counts as the worst.
+ * Returns for each candidate whether it is Pareto-optimal. Lower values are better. A candidate is
+ * optimal unless another candidate is no worse in any value, and better in at least one. A missing
+ * value is treated as the worst.
  */
 export function paretoSet(candidates: readonly (readonly (number | undefined)[])[]): boolean[] {
   const costs = candidates.map((values) => values.map((value) => value ?? Number.POSITIVE_INFINITY))

@@ -25,7 +25,8 @@ export function comparisonTable(
       const { unit } = figures[name]
       const text = (each: number): string => valueText(each, unit)
       if (!Number.isFinite(high) || high <= low) return text(value)
-      // An interval that was cut off at 0 or 100 % is not symmetric.
+      // A confidence interval that was clamped at 0 or 100 % is not symmetric, so show both ends
+      // instead of ±.
       const isCutOff = low === 0 || (unit === 'share' && high === 1)
       const interval = isCutOff ? `(${text(low)} … ${text(high)})` : `±${text(high - value)}`
       return `${text(value)} ${interval}`

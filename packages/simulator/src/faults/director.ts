@@ -13,9 +13,12 @@ export class Director {
   readonly draws: Generator
   /** Whether the faults have been healed. After that, no new fault begins. */
   isOver = false
-  /** The function that restarts each member that is due to restart, by member index. */
+  /** The pending restarts: by member index, the function that starts the member again. */
   readonly starting = new Map<number, () => void>()
-  /** Actions that run shortly before the final checks. There is at most one for each step. */
+  /**
+   * Actions that run after the faults have ended, shortly before the final checks. Each step of the
+   * scenario adds at most one.
+   */
   readonly afterRecovery: (() => void)[] = []
   private readonly changes = new Set<Partial<Network>>()
   private readonly original: Network

@@ -4,7 +4,9 @@ import type { World } from '../world/world.ts'
 import type { Director, Perform } from './director.ts'
 import { ForgedMessages, spoil } from './forged-messages.ts'
 
-/** How many packets a hostile member remembers, in order to replay or corrupt them. */
+/**
+ * How many of the network's most recent packets are kept for hostile members to replay or corrupt.
+ */
 const OVERHEARD = 64
 
 /**

@@ -16,11 +16,14 @@ import { addressOf, hostOf, PORT, type SimulatedMember } from '../world/member.t
 import type { World } from '../world/world.ts'
 
 /**
- * The number of invented members. It is small, since more would only fill the tables up to their
- * limit.
+ * The number of nonexistent members that forged messages may name. It is small, since more would
+ * only fill the member tables up to their limit.
  */
 const GHOSTS = 8
-/** Invented members get addresses from this index on, which no real member has. */
+/**
+ * Nonexistent members in forged messages get the addresses of this member index and the following
+ * ones, which no real member has.
+ */
 const GHOST_HOSTS_FROM = 60_000
 
 const VERSIONS = Uint8Array.of(1, 5, 2, 0, 0, 0)
@@ -51,8 +54,9 @@ export class ForgedMessages {
   }
 
   /**
-   * Builds a push/pull with false entries about other members. A member may claim anything about
-   * itself, so the forger leaves out its own entry.
+   * Builds a push/pull with false entries about other members. The forger leaves out its own entry:
+   * the protocol lets a member claim anything about itself, so believing such a lie would not be a
+   * bug.
    */
   state(liar: SimulatedMember): Uint8Array {
     const { draws } = this
@@ -114,7 +118,9 @@ export class ForgedMessages {
     }
   }
 
-  /** Picks a random member, which is sometimes an invented one. */
+  /**
+   * Picks the member that a forged message is about. Sometimes it is a member that does not exist.
+   */
   private victim(except?: SimulatedMember): { readonly name: Uint8Array; readonly host: string } {
     const { draws, world } = this
     if (draws.chance(0.15)) {
@@ -126,7 +132,10 @@ export class ForgedMessages {
     return { name: victim.nameBytes, host: victim.host }
   }
 
-  /** Draws an incarnation that is either close to the member's real one or extreme. */
+  /**
+   * Draws a forged incarnation: either the member's known incarnation plus an offset, or a boundary
+   * value.
+   */
   private incarnation(name: Uint8Array): number {
     const { draws, world } = this
     const edges = [0, 1, 2 ** 31 - 1, 2 ** 31, 2 ** 31 + 2 ** 20, 3 * 2 ** 30, 0xffffffff]
@@ -142,7 +151,7 @@ export class ForgedMessages {
   }
 }
 
-/** Damages overheard bytes: cuts them off, flips some bits, or joins two packets. */
+/** Corrupts a recorded packet: truncates it, flips some bits, or appends another packet. */
 export function spoil(bytes: Uint8Array, other: Uint8Array, draws: Generator): Uint8Array {
   const kind = draws.below(4)
   if (kind === 0) return bytes.slice(0, draws.below(bytes.length + 1))

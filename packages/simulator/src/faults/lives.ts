@@ -2,7 +2,10 @@ import { isGone } from '@hearsay/memberlist/engine'
 import { hostOf, type SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 
-/** How many seed members each member's configuration lists as join addresses. */
+/**
+ * The number of seeds. The seeds are the first members of the run, and their addresses serve as
+ * join addresses.
+ */
 export const SEEDS = 3
 
 /** Creates the members of the scenario and starts them. */

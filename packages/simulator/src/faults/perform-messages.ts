@@ -41,7 +41,10 @@ function send(
   else member.running.sendUserMessage(member.now, bytes, { host: to.host, port: to.port })
 }
 
-/** Creates a message whose audience is the processes that are running now and have not left. */
+/**
+ * Creates a user message. It is expected to reach the processes that are running now and have not
+ * left.
+ */
 function newMessage(world: World, from: SimulatedMember, bytes: number): UserMessage {
   const audience = new Int32Array(world.capacity)
   for (const { index, life, isLive, hasLeft } of world.members) {

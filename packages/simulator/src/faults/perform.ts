@@ -54,8 +54,8 @@ export function perform<Kind extends Step['do']>(
 }
 
 /**
- * Ends all faults: connections work again, paused members continue, and members that are due to
- * restart do so now.
+ * Ends all faults: connections work again, paused members continue, and pending restarts happen
+ * now.
  */
 export function endFaults(director: Director): void {
   const { world } = director
@@ -68,8 +68,8 @@ export function endFaults(director: Director): void {
 }
 
 /**
- * If all the seeds are gone for good, members that started later cannot join. An operator would
- * restart a seed, so the simulator does too.
+ * If no seed is running when the faults end, a member that knows only the seeds' addresses can
+ * never join. An operator would restart a seed, so the simulator does too.
  */
 function reviveOneSeed({ world }: Director): void {
   const seeds = world.members.slice(0, SEEDS)

@@ -14,13 +14,16 @@ export interface PoolOptions {
   readonly workers: number
   /** Ends current runs early, and starts no more. Default: none. */
   readonly signal?: AbortSignal | undefined
-  /** Called a few times a second with the share of the work that is done, from 0 to 1. Default: none. */
+  /**
+   * Called whenever a thread reports progress, with the share of the work that is done, from 0 to
+   * 1. Default: none.
+   */
   readonly onProgress?: ((share: number) => void) | undefined
   /** The heap limit of each thread. Default: Node's own limit. */
   readonly heapMegabytes?: number | undefined
 }
 
-/** How long a run may take to stop after an abort. */
+/** How long we wait for a run to stop after an abort, before we terminate its thread. */
 const PATIENCE_MS = 10_000
 
 /**

@@ -11,7 +11,9 @@ import { runCharts } from './run-charts.ts'
 import { settingsSection } from './settings-section.ts'
 import { beliefs, messageKinds, type Timeline } from './timeline.ts'
 
-/** A run with its timeline. */
+/**
+ * The run that the report draws in detail: its timeline, and the results of its set of settings.
+ */
 export interface Picture {
   readonly timeline: Timeline
   readonly outcome: Outcome
@@ -30,7 +32,7 @@ export interface Report {
   readonly replay: (seed: number, outcome: Outcome) => string
   readonly version: string
   readonly picture: Picture | undefined
-  /** Why there are fewer runs than planned. */
+  /** A note for the top of the report that explains why it has fewer runs than planned. */
   readonly note: string | undefined
 }
 
@@ -163,7 +165,7 @@ function script(timeline: Timeline): string {
 <script type="module">${pageScript()}</script>`
 }
 
-/** Joins the page's modules into one script, so imports and exports are not needed. */
+/** Concatenates the page's modules into one inline script, and strips their imports and exports. */
 function pageScript(): string {
   return ['time-space.js', 'time-space-controls.js']
     .map((name) =>

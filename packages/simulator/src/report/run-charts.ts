@@ -45,7 +45,7 @@ function detectionChart(outcomes: readonly Outcome[]): Chart | undefined {
   }
 }
 
-/** The cumulative distribution, as steps. */
+/** Draws the cumulative distribution of the values as a stepped line. */
 function cumulative(name: string, series: number, values: readonly number[]): Mark | undefined {
   if (values.length === 0) return undefined
   const sorted = Float64Array.from(values).sort()

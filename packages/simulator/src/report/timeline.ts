@@ -29,8 +29,8 @@ export interface Timeline {
   readonly isJoined: boolean
   readonly beliefs: readonly (readonly [member: number, atMs: number, belief: number])[]
   /**
-   * The recorded packets. `kind` is an index of `messageKinds`, and `about` is 1 if the packet is
-   * about the subject.
+   * The recorded packets. `kind` is an index of `messageKinds`. `about` is 1 if the packet has a
+   * suspect, alive or dead message about the member `subject`.
    */
   readonly messages: readonly Message[]
   /**
@@ -51,14 +51,17 @@ type Message = readonly [
   isLost: 0 | 1,
 ]
 
-/** The message kinds from this index on, except `user`, carry news about a member. */
+/**
+ * The message kinds from this index on, except `user`, announce a member's state: suspect, alive
+ * and dead.
+ */
 const FIRST_NEWS = messageKinds.indexOf('suspect')
 const MAX_BELIEFS = 100_000
 const MAX_MESSAGES = 40_000
 const MAX_FAULTS = 2_000
 /**
- * The recording of packets starts this long before the recorder's `fromMs`, or before the fault
- * that chooses the subject.
+ * The recording of packets starts this long before the time of interest. That time is the
+ * recorder's `fromMs` or, if no member was chosen in advance, the first fault that hits a member.
  */
 const LEAD_MS = 1_000
 
@@ -150,7 +153,7 @@ export class TimelineRecorder {
     if (this.faults.length >= MAX_FAULTS) return
     const isAbout = this.subject !== undefined && members.includes(this.subject)
     this.faults.push([rounded(at), text, isAbout ? 1 : 0])
-    // A crashed member has no view, so its own row shows it as unknown.
+    // A crashed member has no view of the cluster, so record that it no longer knows its own state.
     const isRunning = !/crash/.test(text)
     if (isAbout && !isRunning) this.beliefs.push([this.subject ?? 0, rounded(at), 0])
   }
@@ -185,8 +188,8 @@ const kindsByType: Readonly<Record<string, (typeof messageKinds)[number]>> = {
 }
 
 /**
- * Classifies a packet by its news about the subject, or by its first message if it has no such
- * news.
+ * Classifies a packet. If it has a suspect, alive or dead message about the member `subject`, that
+ * message decides the kind. Otherwise the packet's first message does.
  */
 function contentOf(bytes: Uint8Array, subject: string): [kind: number, about: 0 | 1] {
   const messages = messagesIn(bytes)

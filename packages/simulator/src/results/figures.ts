@@ -9,9 +9,9 @@ export interface Figure {
 }
 
 /**
- * The figures that are computed once for each run. Only runs are independent, so confidence
- * intervals are taken over runs. A value that is measured many times within a run is first reduced
- * to one number.
+ * The figures that are computed once for each run. Measurements within one run are not independent
+ * of each other, so confidence intervals are computed across runs. A value that is measured many
+ * times within a run is first reduced to one number.
  */
 export const figures = {
   firstDetectionMs: {
@@ -170,8 +170,8 @@ export function valueText(value: number, unit: Unit): string {
 }
 
 /**
- * Formats a number with three significant digits. Digits before the decimal point are never rounded
- * away.
+ * Formats a number with about three digits. Digits before the decimal point are never rounded away,
+ * and an integer gets no decimals.
  */
 function digits(value: number): string {
   const size = Math.abs(value)

@@ -4,19 +4,23 @@ import type { RunSummary } from './run-summary.ts'
 
 export interface Result {
   readonly figure: FigureName
-  /** The mean of the runs, with Student's interval. */
+  /** The mean over the runs, with its confidence interval (Student's t). */
   readonly estimate: Estimate
   readonly least: number
   readonly most: number
 }
 
-/** All figures that the runs have, in the order of the table. */
+/**
+ * Aggregates each figure over the runs, in the order of `figures`. A figure that no run has
+ * measured is left out.
+ */
 export function resultsOf(runs: readonly RunSummary[]): Result[] {
   return figureNames.flatMap((figure) => {
     const values = runs.flatMap((run) => run.figures[figure] ?? [])
     if (values.length === 0) return []
     const estimate = meanEstimate(values)
-    // A figure cannot be below 0 nor a share above 1, even if the interval of a few runs says so.
+    // With few runs, the confidence interval can extend below 0, or above 1 for a share. Such
+    // values are impossible, so clamp it.
     const low = Math.max(0, estimate.low)
     const isShare = figures[figure].unit === 'share' && estimate.count > 1
     const high = isShare ? Math.min(1, estimate.high) : estimate.high

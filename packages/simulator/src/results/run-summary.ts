@@ -12,15 +12,21 @@ export interface RunSummary {
   readonly violations: readonly Violation[]
   readonly faults: readonly string[]
   readonly figures: RunFigures
-  /** For each crash, the time until the first member declared the failure. */
+  /**
+   * For each detected crash, up to 1,000 of them, the time until the first member declared the
+   * failure.
+   */
   readonly firstDetectionsMs: readonly number[]
   readonly detectionsByAllMs: readonly number[]
   /**
-   * How fast broadcasts spread: entry i is the time within which the share i / (length - 1) of all
-   * deliveries happened.
+   * How fast broadcasts spread, as evenly spaced percentiles of the delivery time, from the fastest
+   * delivery to the slowest.
    */
   readonly spreadCurveMs: readonly number[]
-  /** For each second: bytes that a member sent and received, the mean and the maximum. */
+  /**
+   * For each second, the bytes that a member sent and received together: the mean over all members,
+   * and the maximum.
+   */
   readonly bytesBySecond: readonly { readonly mean: number; readonly max: number }[]
 }
 
@@ -33,12 +39,13 @@ const CRASHES_KEPT = 1_000
 const CURVE_POINTS = 101
 
 /**
- * Summarizes a run. Only the traffic during the faults counts, since afterwards the cluster is at
- * rest.
+ * Summarizes a run. The traffic figures cover only the time until the faults end, since afterwards
+ * the cluster is at rest.
  */
 export function summarize(result: RunResult, { safetyMs, steps }: Scenario): RunSummary {
   const { seed, hash, virtualMs, complete, violations, faults, measures } = result
-  // A run that was cut short has measured traffic for less than `safetyMs`.
+  // Traffic is evaluated until the faults end at `safetyMs`, or until the run stopped if that was
+  // earlier.
   const measuredMs = Math.min(safetyMs, virtualMs)
   const traffic = firstWindows(measures.traffic, Math.ceil(measuredMs / measures.traffic.windowMs))
   const reached = Float64Array.from(measures.spreads.flatMap(({ reachedMs }) => reachedMs)).sort()
@@ -68,16 +75,16 @@ export function summarize(result: RunResult, { safetyMs, steps }: Scenario): Run
 }
 
 /**
- * Whether a step crashes members and restarts them. They may return unnoticed, so such a run does
- * not report figures for detection.
+ * Whether a step crashes members and restarts them. A member may be back before its crash is
+ * detected, so a run with such a step does not report detection times.
  */
 function comesBack(step: Step): boolean {
   return step.do === 'restart-all' || (step.do === 'crash' && step.downMs !== undefined)
 }
 
 /**
- * Whether a step can make the views differ, other than by a `crash`, which has figures of its own.
- * Without such a step, convergence is not reported.
+ * Whether a step can make members disagree about the membership. Convergence is reported only for
+ * runs with such a step. A `crash` is excluded, because it has figures of its own.
  */
 function divides({ do: what }: Step): boolean {
   return what !== 'broadcast' && what !== 'send' && what !== 'publish' && what !== 'crash'

@@ -2,7 +2,10 @@ import { settingDefinitions, shown } from '@hearsay/memberlist'
 import type { z } from 'zod'
 import { stepFields } from './steps.ts'
 
-/** The first problem, as one sentence: where it is, what the value is, and what it must be. */
+/**
+ * Describes the first validation error in one sentence: where it is, what the value is, and what it
+ * must be.
+ */
 export function explain(value: unknown, error: z.ZodError): string {
   const issue = error.issues[0]
   if (issue === undefined) return 'it is not valid.'

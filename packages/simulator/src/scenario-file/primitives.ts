@@ -26,7 +26,7 @@ export function oneOf<const Words extends readonly [string, ...string[]]>(words:
   return z.enum(words, { error: `one of ${words.join(', ')}` })
 }
 
-/** A range, both ends included. */
+/** The schema of a range `[from, to]`, in which both ends are included. */
 function range(of: z.ZodNumber, what: string) {
   const error = `[from, to] with from not above to, each ${what}`
   return z
@@ -38,7 +38,7 @@ function range(of: z.ZodNumber, what: string) {
 const millisecondsEach = 'in milliseconds'
 export const durationRange = range(durationMs, millisecondsEach)
 
-/** A time, or a range from which one is drawn. */
+/** The schema of a time in milliseconds, or of a range from which the time is drawn at random. */
 export const time = z
   .union([durationMs, durationRange], {
     error: 'milliseconds, or [from, to] between which they are drawn',

@@ -53,7 +53,10 @@ export function scenarioFrom(value: unknown, source: string, over: Over = {}): S
   return scenario
 }
 
-/** Whether the file defines its own steps. */
+/**
+ * Whether the file defines a scenario with its own steps, instead of varying a named one. Also true
+ * for a value that is not an object, which the schema then rejects.
+ */
 function isOwn(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return true
   return ['name', 'steps', 'safetyMs'].some((field) => field in value)
@@ -106,7 +109,9 @@ function complete(file: ScenarioFile, { forMs, ...over }: Over): Scenario {
   } as Scenario
 }
 
-/** A named scenario with the file's changes. */
+/**
+ * Builds a named scenario, with the values from the file and from `over` in place of its defaults.
+ */
 function vary(file: VariantFile, over: Over): Scenario {
   const { scenario = 'crash', nodes = DEFAULT_NODES, profile = 'lan', rules, ...given } = file
   const named = namedScenarios.find(({ name }) => name === scenario)

@@ -37,7 +37,7 @@ const ruleSwitches = z.strictObject(
 
 const nodes = whole(2, 100_000).describe('Members at the beginning.')
 
-/** Fields that every file may have, and that flags override. */
+/** The fields that both kinds of scenario file may have. Command-line flags override them. */
 const common = {
   $schema: z.string().optional().describe('Where an editor finds this schema.'),
   profile: oneOf(['lan', 'wan', 'local']).optional().describe('Settings to start from.'),
@@ -53,14 +53,14 @@ const common = {
 
 const scenarioNames = namedScenarios.map(({ name }) => name) as [string, ...string[]]
 
-/** A named scenario with other settings. */
+/** The schema of a file that runs a named scenario with different settings. */
 export const variantSchema = z.strictObject({
   ...common,
   scenario: oneOf(scenarioNames).optional().describe('A scenario of the list. Default: crash.'),
   nodes: nodes.optional(),
 })
 
-/** A scenario with its own steps. */
+/** The schema of a file that defines a scenario with its own steps. */
 export const fileSchema = z.strictObject({
   ...common,
   name: text(100).describe('What the reports call it.'),
@@ -97,9 +97,9 @@ export type ScenarioFile = z.infer<typeof fileSchema>
 export type VariantFile = z.infer<typeof variantSchema>
 
 /**
- * Builds the JSON schema for editors, which the package ships as `scenario.schema.json`. A part
- * with an id appears in it only once. Generated ids would be numbers, and would all change with
- * each new setting.
+ * Builds the JSON schema for editors, which the package ships as `scenario.schema.json`. A
+ * sub-schema with an id appears in it only once, however often it is used. We assign those ids
+ * ourselves, because generated ones would be numbers that all change with each new setting.
  */
 export function jsonSchema(): object {
   return z.toJSONSchema(z.union([fileSchema, variantSchema]), {

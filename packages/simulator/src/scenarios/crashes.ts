@@ -12,8 +12,9 @@ export const kill = namedScenario(
   'One process is killed, and its host lives on: how soon do all know?',
   20_000,
   ({ nodes }) => {
-    // Wait until the members have chosen which peers to watch. That takes a probe interval, plus a
-    // millisecond for each member.
+    // Members detect a killed process when an idle connection to it closes, so wait until those
+    // connections are open. A member opens them after up to one probe interval, plus a millisecond
+    // for each member.
     const from = 6_000 + nodes
     return { steps: [{ at: [from, from + 2_000], do: 'crash', who: { draw: 1 }, hostLives: true }] }
   },

@@ -64,7 +64,7 @@ export function namedScenario(
   return { name, answers, forMs, build }
 }
 
-/** The number of members for this share: at least one, but never all. */
+/** Converts a share of the cluster to a number of members: at least one, but never all. */
 export function shareOf(nodes: number, share: number): number {
   return Math.max(1, Math.min(nodes - 1, Math.round(nodes * share)))
 }

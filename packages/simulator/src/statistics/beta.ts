@@ -1,5 +1,5 @@
-// All intervals here rest on one special function: Student's t and the binomial distribution are
-// both values of the regularized incomplete beta function.
+// The regularized incomplete beta function. The confidence intervals need Student's t and the
+// binomial distribution, and both are computed from this function.
 
 const LANCZOS_FIRST = 0.99999999999980993
 const LANCZOS: readonly number[] = [
@@ -21,7 +21,8 @@ export function logGamma(x: number): number {
 export function incompleteBeta(x: number, a: number, b: number): number {
   if (x <= 0) return 0
   if (x >= 1) return 1
-  // The fraction converges fast only on this side, and the function is symmetric.
+  // The continued fraction converges fast only for x below this bound. For a larger x, use the
+  // symmetry I_x(a, b) = 1 - I_(1-x)(b, a).
   if (x > (a + 1) / (a + b + 2)) return 1 - incompleteBeta(1 - x, b, a)
   const logFront =
     logGamma(a + b) - logGamma(a) - logGamma(b) + a * Math.log(x) + b * Math.log1p(-x)
@@ -30,7 +31,10 @@ export function incompleteBeta(x: number, a: number, b: number): number {
 
 const SMALLEST = 1e-300
 const PRECISION = 1e-15
-/** The limit on iterations is generous: the fraction converges in about sqrt(max(a, b)) steps. */
+/**
+ * The limit on iterations is generous: the continued fraction converges in about sqrt(max(a, b))
+ * steps.
+ */
 const MAX_STEPS = 100_000
 
 function continuedFraction(x: number, a: number, b: number): number {

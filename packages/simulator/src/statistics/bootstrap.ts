@@ -4,9 +4,9 @@ const RESAMPLES = 2_000
 
 /**
  * Estimates a figure that is not a plain mean, such as the ratio of two sums. The values are
- * resampled many times, and the figure is computed for each sample. The middle 95 % of the results
- * are the interval (Efron's percentile method). The resampling has a fixed seed, so the same values
- * give the same interval.
+ * resampled many times, and the figure is computed for each sample. The confidence interval is the
+ * middle part of these results, by default 95 % of them (Efron's percentile method). The resampling
+ * has a fixed seed, so the same values give the same interval.
  */
 export function bootstrapEstimate<Value>(
   values: readonly Value[],

@@ -28,7 +28,7 @@ export function binomial(hits: number, of: number, p: number): number {
   return hits >= of ? 1 : incompleteBeta(1 - p, of - hits, hits + 1)
 }
 
-/** Finds where a growing function reaches the target, by bisection. */
+/** Finds the x at which an increasing function reaches the target, by bisection. */
 function solve(growing: (x: number) => number, target: number, low: number, high: number): number {
   while (growing(high) < target && high < 1e12) high *= 2
   for (let step = 0; step < 200 && high - low > 1e-13 * Math.max(1, high); step++) {

@@ -11,7 +11,10 @@ export interface Estimate {
 
 export const CONFIDENCE = 0.95
 
-/** The mean, with Student's interval. For a single value, the interval is unbounded. */
+/**
+ * Estimates the mean, with a confidence interval from Student's t. For a single value, the interval
+ * is unbounded.
+ */
 export function meanEstimate(values: readonly number[], confidence = CONFIDENCE): Estimate {
   const count = values.length
   const value = mean(values)
@@ -51,7 +54,8 @@ export function percentileEstimate(
   const sorted = Float64Array.from(values).sort()
   const count = sorted.length
   const tail = (1 - confidence) / 2
-  // P(the value of rank r is below the percentile) = P(at least r of n are) = 1 - B(r - 1).
+  // The r-th smallest value is below the true percentile exactly if at least r of the values are.
+  // The number of such values is binomially distributed, so the probability is 1 - binomial(r - 1).
   const lowRank = highestRank(count, (rank) => binomial(rank - 1, count, share) <= tail)
   const highRank =
     count + 1 - highestRank(count, (back) => 1 - binomial(count - back, count, share) <= tail)
@@ -63,7 +67,10 @@ export function percentileEstimate(
   }
 }
 
-/** The highest rank that fits, or 0. If one rank fits, so do all below it. */
+/**
+ * Returns the highest rank from 1 to `count` for which `fits` is true, or 0. This is a binary
+ * search, so `fits` must also be true for all lower ranks.
+ */
 function highestRank(count: number, fits: (rank: number) => boolean): number {
   let low = 0
   let high = count

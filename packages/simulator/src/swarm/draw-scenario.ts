@@ -84,8 +84,9 @@ function drawPublishing(seed: number): Step[] {
 }
 
 /**
- * Draws the network's delays. Long-tailed delays make healthy members look failed, so the delays
- * are a step, which ends together with the other faults.
+ * In some runs, draws longer network delays. They can make healthy members look failed, so they
+ * must end together with the other faults. We therefore return them as a step of the scenario,
+ * instead of making them part of its network.
  */
 function drawDelays(draws: Generator): Step[] {
   if (!draws.chance(0.4)) return []

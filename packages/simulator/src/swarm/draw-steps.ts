@@ -3,7 +3,10 @@ import type { Choice, Standstill, Step } from '../scenario.ts'
 
 type UntimedStep = Step extends infer Each ? (Each extends Step ? Omit<Each, 'at'> : never) : never
 
-/** A kind of fault: how likely it is, how often it happens at most, and what it does. */
+/**
+ * A kind of fault. `probability` is the chance that a run has it at all, `most` is the maximum
+ * number of times that it occurs in a run, and `draw` draws one occurrence.
+ */
 interface FaultKind {
   readonly probability: number
   readonly most: number

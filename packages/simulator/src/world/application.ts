@@ -24,19 +24,23 @@ export interface UserMessage {
   readonly from: number
   readonly at: number
   readonly bytes: number
-  /** For each member, the number of the process that was running when the message was sent. */
+  /**
+   * For each member, which of its processes was running when the message was sent. Processes are
+   * numbered from 1, and 0 means that the member was down or had left.
+   */
   readonly audience: Int32Array
   /** When each member first received the message, or NaN if it has not received it yet. */
   readonly reachedAt: Float64Array
 }
 
 /**
- * A typical application of memberlist. memberlist itself guarantees little: only the sender of a
- * broadcast gossips it, a limited number of times. So, as in Serf, each member relays a message
- * that it gets for the first time. And as in the Go example, the next push/pull delivers the
- * messages that a member has missed. Together these reach every member that stays.
+ * A typical application that spreads messages with memberlist. memberlist itself guarantees little:
+ * only the sender of a broadcast gossips it, a limited number of times. So, as in Serf, each member
+ * relays a message that it gets for the first time. And as in the Go example, the next push/pull
+ * delivers the messages that a member has missed. Together, these two mechanisms reach every member
+ * that keeps running.
  *
- * The memory is limited by the number of messages in the scenario.
+ * Memory use is bounded by the number of messages in the scenario.
  */
 export class MessageApplication {
   private readonly world: Spreading
@@ -94,7 +98,7 @@ export class MessageApplication {
   }
 }
 
-/** The message on the wire: kind, id, and padding. */
+/** Encodes a user message for the wire: its kind, its id, and padding up to its size. */
 export function bytesOf(message: UserMessage): Uint8Array {
   const bytes = new Uint8Array(message.bytes)
   bytes[0] = MESSAGE
@@ -117,5 +121,5 @@ function readNumber(bytes: Uint8Array, at: number): number {
 }
 
 function nothing(): void {
-  // The sender ignores the outcome of a broadcast. The checkers look at the receivers instead.
+  // The sender ignores the outcome of a broadcast. The checkers verify delivery at the receivers.
 }

@@ -5,7 +5,7 @@ import type { TimerEvent } from './world-event.ts'
 export class PausedWork {
   /** The packets and streams that other members have sent to the paused process. */
   readonly arrived: SocketBuffer = new SocketBuffer()
-  /** The timers that are late. */
+  /** The timers that expired during the pause and have not fired yet. */
   readonly timers: TimerEvent[] = []
   /**
    * The sends that wait for the end of the pause. There are few, because during a pause only

@@ -68,7 +68,10 @@ export class KeyValueReplica implements ReplicaEffects {
   private readonly member: StoreBase
   private readonly disk: Disk
   private readonly draws: Generator
-  /** The membership changes that arrived during a call of the engine, and are applied after it. */
+  /**
+   * The membership changes that the engine reported in the middle of a call. `act` applies them
+   * after that call has returned.
+   */
   private noted: (() => void)[] = []
   /** When the previous batch will be on disk. Batches are stored in order. */
   private storedAt = 0
@@ -77,8 +80,8 @@ export class KeyValueReplica implements ReplicaEffects {
     this.world = world
     this.member = member
     this.disk = disk
-    // Each process gets its own random sequence, and so draws a new replica id. An id that marks
-    // the origin of writes must never be reused.
+    // Each process gets its own random sequence, so that a new replica does not draw the id of an
+    // earlier one. The id marks the origin of writes, and must never be reused.
     this.draws = new Generator(world.seed, `key-value ${member.life}`, member.index)
     this.replica = disk.open(this.instant, this, (below) => this.draws.below(below))
   }
@@ -116,7 +119,7 @@ export class KeyValueReplica implements ReplicaEffects {
     this.replica.write(this.instant, key, value, { ttlMs: 0, acks: 0, isTraced: false })
   }
 
-  // The effects that the replica requests.
+  // The following methods implement `ReplicaEffects`: they do the I/O that the replica asks for.
 
   send(name: string, bytes: Uint8Array, token?: SendToken): void {
     this.member.sendByLink(name, bytes, () => {

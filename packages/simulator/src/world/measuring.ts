@@ -35,7 +35,10 @@ export class Measuring {
     this.silent(member, at)
   }
 
-  /** Stops waiting for a member to notice crashes, because it has crashed or left itself. */
+  /**
+   * Stops waiting for this member to detect the crashes of others, because it has itself crashed or
+   * left.
+   */
   silent(member: SimulatedMember, at: number): void {
     for (const watch of this.open.values()) {
       watch.excuse(member.index, at)

@@ -2,8 +2,9 @@ import { MessageApplication, type Spreading } from './application.ts'
 import { type Directory, type Disk, KeyValueReplica, type StoreBase } from './key-value.ts'
 
 /**
- * The application of one process of a member: its user messages and, in some scenarios, a store.
- * Input that arrives during a call of the engine is queued, and `act` handles it afterwards.
+ * The simulated application in one process of a member. It handles user messages and, in some
+ * scenarios, runs a key/value store. The engine reports messages and membership changes in the
+ * middle of a call, so they are queued, and `act` handles them after that call has returned.
  */
 export class MemberApplication {
   readonly messages: MessageApplication
@@ -16,11 +17,12 @@ export class MemberApplication {
     if (disk === undefined) return
     const keyValue = new KeyValueReplica(world, member, disk)
     this.keyValue = keyValue
-    // The store starts once the engine runs and has its initial members.
+    // Defer the start of the store, so that the engine is running and has its initial members by
+    // then.
     member.after(0, () => keyValue.start())
   }
 
-  /** Queues a user message, which arrives during a call of the engine. */
+  /** Queues a user message until the next call of `act`. */
   received(bytes: Uint8Array): void {
     this.isNoted = true
     this.messages.received(bytes)

@@ -74,13 +74,17 @@ export interface MemberWorld extends WatchWorld {
  * application.
  */
 export class SimulatedMember implements Effects {
-  // The fields that every event reads come first, so that they are adjacent in memory. With a
-  // thousand members, a member has dropped out of the CPU cache before its next event.
+  // The fields that every event reads come first, so that they are adjacent in memory. That matters
+  // with a thousand members, where a member's object is evicted from the CPU cache between two of
+  // its events.
   private readonly world: MemberWorld
   readonly index: number
   /** The engine of the running process, or undefined while the member is down. */
   engine: Engine | undefined
-  /** The number of the current process. Timers and replies for an earlier process are ignored. */
+  /**
+   * The number of the current process, which grows with each start. Timers and replies for an
+   * earlier process are ignored.
+   */
   life = 0
   isPaused = false
   /** Timers of this process that have not fired. */
@@ -93,7 +97,10 @@ export class SimulatedMember implements Effects {
    * `memory` gets an empty disk.
    */
   disk: Disk | undefined
-  /** The push/pull messages that this member has sent, but whose encoding is still deferred. */
+  /**
+   * The push/pull messages that this member has sent, but that are not encoded yet. See
+   * `StateMessage`, which encodes on demand.
+   */
   private unwritten: Set<StateMessage> | undefined
   readonly host: string
   private readonly draws: Generator
@@ -117,13 +124,15 @@ export class SimulatedMember implements Effects {
   isForgedAbout = false
   /** When this process started. */
   startedAt = Number.NEGATIVE_INFINITY
-  /** The error of this member's wall clock. */
+  /** How far this member's wall clock is ahead of the true time, as a result of clock jumps. */
   wallOffsetMs = 0
-  /** The addresses that this process was told to join. */
+  /** The join addresses that this process was given. */
   joined: readonly string[] = []
   private highestIncarnation = 0
   private backlog = new PausedWork()
-  /** Whether timeouts go on firing during the current pause. */
+  /**
+   * Whether the current pause stops only network traffic, so that the engine's timeouts still fire.
+   */
   private hasTimeouts = false
 
   constructor(world: MemberWorld, index: number, settings: Settings) {
@@ -144,8 +153,8 @@ export class SimulatedMember implements Effects {
   }
 
   /**
-   * The member's monotonic clock, which has its own starting point and runs at a slightly different
-   * speed than those of other members.
+   * The member's monotonic clock, which has its own starting point. If the scenario sets
+   * `clockDrift`, it also runs slightly fast or slow.
    */
   get now(): number {
     return this.world.now * this.clockRate + this.clockOffsetMs
@@ -162,8 +171,9 @@ export class SimulatedMember implements Effects {
   }
 
   /**
-   * Returns the engine for a call that may change its member table. It first encodes the deferred
-   * push/pull messages, which must show the table as it was.
+   * Returns the engine for a call that may change its member table. Push/pull messages are encoded
+   * on demand, but must show the table as it was when they were sent. So this first encodes all
+   * that are still pending.
    */
   beforeChange(): Engine {
     if (this.unwritten !== undefined) for (const state of [...this.unwritten]) state.bytes()
@@ -180,7 +190,7 @@ export class SimulatedMember implements Effects {
     if (this.unwritten?.size === 0) this.unwritten = undefined
   }
 
-  // Starting and stopping the process.
+  // The following methods start and stop the member's process.
 
   start(options: { readonly memory?: boolean } = {}): void {
     const { world } = this
@@ -190,8 +200,9 @@ export class SimulatedMember implements Effects {
     this.startedAt = world.now
     this.joined = []
     this.refuses = false
-    // A crash watch is an idle stream that closes when the peer's process dies. That only works if
-    // the peer's host stays up, so scenarios without such a crash skip the watches.
+    // A crash watch is an idle stream that closes when the peer's process dies. It detects a crash
+    // only if the peer's host stays up, so we simulate watches only in scenarios that have such a
+    // crash.
     const isWatching = world.scenario.steps.some((step) => step.do === 'crash' && step.hostLives)
     this.watches = isWatching ? new SimulatedWatches(world, this) : undefined
     const engine = new Engine({
@@ -241,8 +252,8 @@ export class SimulatedMember implements Effects {
   }
 
   /**
-   * Tries to join all addresses. The engine requests further attempts as long as it knows no other
-   * member.
+   * Tries to join all addresses. If the engine still knows no other member afterwards, it schedules
+   * a retry.
    */
   join(addresses: readonly string[]): void {
     this.remember(addresses)
@@ -264,7 +275,7 @@ export class SimulatedMember implements Effects {
     this.after(this.world.streams.byLink(this, name, bytes), ended)
   }
 
-  /** Runs a function after a virtual delay, unless the current process has ended by then. */
+  /** Runs a function after a virtual delay, unless the current process has exited by then. */
   after(delayMs: number, run: () => void): void {
     const { life } = this
     this.world.after(delayMs, () => {
@@ -272,7 +283,7 @@ export class SimulatedMember implements Effects {
     })
   }
 
-  // The effects that the engine requests.
+  // The following methods implement `Effects`: they do the I/O that the engine asks for.
 
   sendPacket(bytes: Uint8Array, host: string, _port: number): boolean {
     if (!this.isPaused) return this.world.send(this, bytes, host)
@@ -322,7 +333,7 @@ export class SimulatedMember implements Effects {
     this.world.rejected(this, reason, host)
   }
 
-  // Events from the world.
+  // The following methods receive the packets, timers and callbacks that the simulation delivers.
 
   packet(event: PacketEvent, host: string): void {
     if (this.engine === undefined) {
@@ -345,14 +356,17 @@ export class SimulatedMember implements Effects {
     else this.fire(event)
   }
 
-  /** Runs a function now, or at the end of the pause. It never runs if the process ends first. */
+  /**
+   * Runs a function now or, if the process is paused, when it resumes. The function never runs if
+   * the process exits first.
+   */
   whenAwake(run: () => void): void {
     if (this.engine === undefined) return
     if (this.isPaused) this.backlog.arrived.stream(() => this.whenAwake(run))
     else run()
   }
 
-  // Faults.
+  // The following methods simulate pauses and clock jumps.
 
   pause(stops: Standstill = 'process'): void {
     this.isPaused = true
@@ -360,9 +374,10 @@ export class SimulatedMember implements Effects {
   }
 
   /**
-   * Ends a pause. As in a real `Memberlist`, if a timer is late, the sockets are read first, then
-   * the engine learns of the stall, and then the timers fire. With Go's rules, the timers fire
-   * first.
+   * Ends a pause, and handles the timers that expired during it as a real `Memberlist` does. If
+   * they are late enough (see `judgeLateness`), the sockets are read first, since an awaited ack
+   * may be there. If they are later still, the engine is also notified of a stall before they fire.
+   * With Go's rules, the timers always fire first.
    */
   wake(): void {
     if (!this.isPaused || this.engine === undefined) return
@@ -384,7 +399,7 @@ export class SimulatedMember implements Effects {
 
   /**
    * Ends a pause that stopped only the network traffic, and sends the waiting messages. The process
-   * kept running, so the engine is not told of a stall.
+   * kept running, so we do not report a stall to the engine.
    */
   private resumeTraffic(late: readonly TimerEvent[]): void {
     for (const send of this.backlog.sends.splice(0)) send()
@@ -392,7 +407,10 @@ export class SimulatedMember implements Effects {
     for (const event of late) this.fire(event)
   }
 
-  /** Moves the monotonic clock forward. The timers that it skips fire at once, as late timers. */
+  /**
+   * Moves the monotonic clock forward. The timers that expire within the skipped time fire at once,
+   * as if after a pause.
+   */
   jump(byMs: number): void {
     const pending = this.world.takeTimersOf(this)
     this.clockOffsetMs += byMs
@@ -428,7 +446,10 @@ export function hostOf(index: number): string {
   return `10.${(number >> 16) & 0xff}.${(number >> 8) & 0xff}.${number & 0xff}`
 }
 
-/** The timers of the periodic tasks that send messages. All other timers are timeouts. */
+/**
+ * The timers of the periodic tasks that send messages. A pause that stops only network traffic
+ * delays these timers, whereas all others still fire.
+ */
 const loops: ReadonlySet<Timer['kind']> = new Set(['probe', 'probe-again', 'gossip', 'sync'])
 
 export function addressOf(host: string): Uint8Array {

@@ -25,7 +25,8 @@ export class SocketBuffer {
     const length = bytes.length + PACKET_OVERHEAD_BYTES
     if (this.bytes + length > SOCKET_BUFFER_BYTES) return false
     this.bytes += length
-    // The bytes are copied, because a slice would keep its whole chunk alive.
+    // Copy the bytes. A packet is a view of a large shared buffer, which would otherwise stay in
+    // memory for the whole pause.
     const copy = new PacketEvent(id, from, to, bytes.slice())
     this.entries.push(() => to.packet(copy, host))
     return true

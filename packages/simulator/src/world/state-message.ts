@@ -39,13 +39,14 @@ interface StateOwner {
 const SMALL_TABLE = 64
 
 /**
- * One side of a push/pull with the whole member table. Under Go's rules, most push/pulls contain
- * nothing new for the receiver. With ten thousand members, encoding and merging them would be most
- * of the simulation's work. So the message is encoded only if the receiver's table differs. If both
- * tables are equal and all members are alive, a merge would change only counters.
+ * A push/pull request or reply that contains the whole member table, and is encoded only on demand.
+ * Under Go's rules, most push/pulls contain nothing new for the receiver. With ten thousand
+ * members, encoding and merging them would be most of the simulation's work. If both tables are
+ * equal and all members are alive, a merge would change only counters, so the receiver can skip it
+ * (see `isKnownTo`).
  *
- * The message must show the sender's table as it was when the message was created. So it is encoded
- * at the latest before the next call that changes that table.
+ * The message must show the sender's table as it was when the message was created. So if it is
+ * still needed, it is encoded before the next call that may change that table.
  */
 export class StateMessage implements StreamContent {
   readonly userState: Uint8Array
@@ -89,19 +90,19 @@ export class StateMessage implements StreamContent {
   }
 
   /**
-   * A cache key for the encoded size: messages with the same key have the same length. It is
-   * undefined unless all members are alive.
+   * A cache key for the encoded size: messages with the same key are assumed to have the same
+   * length. It is undefined unless all members are alive.
    */
   get sizeKey(): string | undefined {
     return this.isAllAlive ? `${this.digest},${this.size},${this.userState.length}` : undefined
   }
 
-  /** Whether the receiver would learn nothing from this message. */
+  /** Whether the receiver can skip merging this message, because it would learn nothing. */
   isKnownTo({ running }: { readonly running: Engine }): boolean {
     if (this.size <= SMALL_TABLE || !this.isAllAlive) return false
     const { isAllAlive, isQuiet } = tableOf(running)
-    // If the receiver has queued gossip, a merge could show that some of that gossip has already
-    // spread.
+    // Even a merge of equal tables has an effect if the receiver has queued gossip: it can show the
+    // receiver that some of that gossip has already spread. So the queue must be empty too.
     return isAllAlive && isQuiet && this.digest === digestOf(running)
   }
 }

@@ -12,9 +12,9 @@ import { StateMessage, type StreamContent } from './state-message.ts'
 const ALL = Number.MAX_SAFE_INTEGER
 
 /**
- * Messages above this size are compressed and encrypted to measure their size, but the receiver
- * gets the original bytes without decoding. The tests of the wire format show that decoding returns
- * the same message.
+ * To save time, a stream message above this size is not decoded: the receiver gets the original
+ * bytes. The message is still encoded to measure its size on the wire. The tests of the wire format
+ * show that decoding would return the same bytes.
  */
 const OPENED_UP_TO_BYTES = 64 * 1024
 
@@ -30,7 +30,10 @@ export interface Sealing {
   readonly security: PacketSecurity
 }
 
-/** Adds compression and other layers to streams, and removes them. */
+/**
+ * Wraps stream messages in the layers of the wire format, such as compression, and unwraps them at
+ * the receiver.
+ */
 export class StreamLayers {
   private readonly world: Sealing
   private readonly knownSizes = new Map<string, number>()
@@ -40,8 +43,8 @@ export class StreamLayers {
   }
 
   /**
-   * Returns the size of a message on the wire. Push/pulls with the same content count as equally
-   * long, although their compressed size may differ by some bytes with the order of the entries.
+   * Returns the size of a message on the wire. Push/pulls with the same content share one cached
+   * size, although their compressed size may differ by a few bytes with the order of the entries.
    */
   bytesOnWire(content: StreamContent, role: StreamRole): number {
     if (!(content instanceof StateMessage)) return this.sizeOf(content, role)

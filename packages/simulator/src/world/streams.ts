@@ -14,7 +14,10 @@ const ALL = Number.MAX_SAFE_INTEGER
 
 export type StreamKind = 'ping' | 'push-pull' | 'join' | 'user'
 
-/** The answer to a user message, which only confirms that it was read. */
+/**
+ * The placeholder reply to a stream with a user message. It only confirms that the receiver has
+ * read the message.
+ */
 const READ = 'read'
 
 type Answer = StreamContent | typeof READ
@@ -154,7 +157,10 @@ export class SimulatedStreams {
     return wayMs
   }
 
-  /** As in a real `Memberlist` and in Go, the reply is built before the peer's state is merged. */
+  /**
+   * Handles a push/pull request. As in a real `Memberlist` and in Go, the reply is built before the
+   * peer's state is merged.
+   */
   private answerState(to: SimulatedMember, request: StreamContent, host: string): StreamContent {
     if (request instanceof StateMessage && this.isKnown(to, request)) {
       const userState = localStateOf(to)
@@ -244,8 +250,8 @@ export class SimulatedStreams {
   }
 
   /**
-   * Wraps the callbacks of a stream, so that they report to the observer, and are skipped if the
-   * requesting process has ended.
+   * Wraps the callbacks of a stream, so that its outcome is also recorded as an event of the run.
+   * The callbacks are skipped if the requesting process has exited.
    */
   private observed(
     from: SimulatedMember,
@@ -280,7 +286,7 @@ function localStateOf(member: SimulatedMember): Uint8Array {
 
 /**
  * Wraps a push/pull message. A message with the whole member table is encoded only on demand. A
- * message with a filtered table is usually short, and is encoded at once.
+ * message with only part of the table is usually short, and is encoded at once.
  */
 function contentOf(
   member: SimulatedMember,
@@ -292,5 +298,5 @@ function contentOf(
 }
 
 function nothing(): void {
-  // The sender does not wait for the outcome of these streams.
+  // The sender of a user message or a forged push/pull ignores the outcome of its stream.
 }

@@ -15,7 +15,10 @@ export interface TopicWorld extends MachineWorld {
   readonly security: PacketSecurity
   readonly seed: number
   readonly measuring: { readonly topic: TopicMeasure }
-  /** One record for each process that ever ran. */
+  /**
+   * The topic messages that each process has published and received, for all processes that ever
+   * ran.
+   */
   readonly topicRecords: TopicRecord[]
   /** The most recent process of each member, by name. */
   readonly topicMembers: Map<string, TopicMember>
@@ -43,7 +46,7 @@ export class TopicMember {
     this.record = new TopicRecord(name, world.now, world.measuring.topic)
     this.id = world.topicRecords.push(this.record) - 1
     this.draws = new Generator(world.seed, 'links', this.id)
-    // The name serves as the address.
+    // The member's name doubles as the network address of its virtual machine.
     this.machine = new VirtualMachine(world, index, name)
     this.links = this.openLinks(name, threadOf(member))
     this.links.subscribe(TOPIC)
@@ -57,8 +60,8 @@ export class TopicMember {
   memberChanged(name: string, isUp: boolean): void {
     if (name === this.record.name) return
     if (isUp) this.links.present(name, name, LINK_PORT)
-    // Whether the member left or failed matters only to requests, and this process sends no
-    // requests.
+    // The second argument says whether the member left or failed. That affects only requests, and
+    // this process sends none, so any value will do.
     else this.links.absent(name, false)
   }
 
@@ -74,7 +77,7 @@ export class TopicMember {
   }
 
   /**
-   * Ends the process. In half of the cases the machine dies too, so that its connections are never
+   * Kills the process. In half of the cases its machine dies too, so that its connections are never
    * closed.
    */
   end(): void {

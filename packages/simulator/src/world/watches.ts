@@ -2,15 +2,15 @@ import type { Engine, WatchReport, WatchStream, WatchStreams } from '@hearsay/me
 import { Exchange, type Host, type NetworkWorld } from '@hearsay/virtual'
 
 /**
- * The sizes on the wire of a request for a crash watch, without the member's name, and of its
- * reply.
+ * The sizes on the wire of the request that opens a crash-detection stream, without the member's
+ * name, and of its reply.
  */
 const REQUEST_BYTES = 40
 const ANSWER_BYTES = 1
-/** How long Linux goes on retransmitting the last segment of a dead process. */
+/** How long Linux keeps retransmitting the FIN of a connection whose process has died. */
 const ORPHAN_MS = 100_000
 
-/** The part of a member that crash watches depend on. */
+/** The part of a member that its crash-detection streams depend on. */
 export interface WatchedMember extends Host {
   readonly now: number
   readonly settings: { readonly tcpTimeoutMs: number }
@@ -33,8 +33,8 @@ export class SimulatedWatches implements WatchStreams {
   private readonly world: WatchWorld
   private readonly member: WatchedMember
   /**
-   * The watches that this process has opened, each with the peer that holds it once that peer has
-   * accepted.
+   * The crash-detection streams that this process has opened. Each maps to the peer at its other
+   * end, or to undefined until that peer has accepted it.
    */
   private readonly outbound = new Map<WatchStream, SimulatedWatches | undefined>()
   private readonly inbound = new Map<WatchStream, SimulatedWatches>()
@@ -78,8 +78,8 @@ export class SimulatedWatches implements WatchStreams {
   }
 
   /**
-   * Ends the watches of a dead process. If its host is still up, the kernel closes the streams,
-   * which alerts the watchers.
+   * Closes the crash-detection streams that a dead process had opened. If its host is still up, the
+   * kernel also closes the incoming ones, which alerts the members at their other end.
    */
   end(hostLives: boolean): void {
     for (const stream of this.outbound.keys()) this.close(stream)

@@ -7,7 +7,7 @@ export interface PacketEndpoint {
   packet(event: PacketEvent, host: string): void
 }
 
-/** The owner of a timer. */
+/** The member that has set a timer, and is called when the timer expires. */
 export interface TimerOwner {
   timer(event: TimerEvent): void
 }
@@ -34,7 +34,7 @@ export class TimerEvent {
   readonly member: TimerOwner
   readonly life: number
   readonly timer: Timer
-  /** When the timer is due, on the member's own clock. */
+  /** When the timer expires, on the member's own clock. */
   readonly dueAt: number
 
   constructor(member: TimerOwner, life: number, timer: Timer, dueAt: number) {

@@ -73,16 +73,20 @@ export class World implements Checked, MemberWorld, TopicWorld {
   now = 0
   events = 0
   /**
-   * Whether to skip push/pulls that contain nothing new. A test turns this off to show that it
-   * makes no difference.
+   * Whether to skip the merge of push/pulls that contain nothing new. A test turns this off to show
+   * that it makes no difference.
    */
   skipsKnownStates = true
   /**
-   * Whether the steps have begun in a joined cluster, or a bootstrap has finished. Changes of the
-   * members' views are counted only from then on.
+   * Whether the cluster has formed. A cluster that starts joined has formed at virtual time 0, and
+   * any other once all members know each other. Joins, failures and leaves are counted only from
+   * then on.
    */
   isSettled = false
-  /** The most recent packets and the callback that records them, in runs with forged messages. */
+  /**
+   * The most recent packets, which hostile members replay or corrupt, and the callback that records
+   * them. Both are used only in runs with forged messages.
+   */
   heard: Uint8Array[] = []
   overheard: ((bytes: Uint8Array) => void) | undefined
   private readonly observe: Observer | undefined
@@ -127,7 +131,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     return new MemberApplication(this, member, member.disk)
   }
 
-  // Time.
+  // The following methods schedule events and advance virtual time.
 
   schedule(at: number, event: WorldEvent): void {
     this.queue.add(at, event)
@@ -164,7 +168,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     return taken.filter((event) => event instanceof TimerEvent)
   }
 
-  // Packets and streams.
+  // The following methods carry packets, and record what happens to packets and streams.
 
   send(from: SimulatedMember, bytes: Uint8Array, host: string): boolean {
     const { network, hash, now } = this
@@ -218,7 +222,8 @@ export class World implements Checked, MemberWorld, TopicWorld {
     hash.word(to.index)
     hash.kind(kind)
     hash.kind(phase)
-    // The request was already hashed when the stream was opened.
+    // Add the content to the run's hash. A request was already added in the phase `opened`, so skip
+    // it when it arrives.
     if (phase !== 'asked') content?.addTo(hash)
     if (this.observe === undefined) return
     const bytes = content?.bytes().length ?? 0
@@ -229,7 +234,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     this.measuring.traffic.stream(from.index, to.index, this.now, bytes)
   }
 
-  // Reports from the members.
+  // The following methods record the events of the members, the faults and the violations.
 
   timerFired(member: SimulatedMember, timer: Timer): void {
     const { hash, now } = this
@@ -292,7 +297,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     this.observe?.({ type: 'rejected', at: this.now, member: member.index, from, reason })
   }
 
-  /** Records a fault of these members. */
+  /** Records a fault, or another step of the scenario, that affects these members. */
   fault(members: readonly number[], text: string): void {
     const line = `${(this.now / 1_000).toFixed(3)} s: ${text}`
     this.faults.push(line)
@@ -313,7 +318,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
   }
 }
 
-/** Events after which the application sees a member as present or gone. */
+/** The engine events that add a member to the application's member list, or remove one from it. */
 const memberChanges: ReadonlySet<CoreEvent['type']> = new Set(['join', 'fail', 'leave', 'forget'])
 
 const always = (): boolean => true

@@ -6,7 +6,10 @@ export interface Scale {
 
 export type Range = readonly [from: number, to: number]
 
-/** Ticks at 1, 2 or 5 times a power of ten. The range is extended to whole steps. */
+/**
+ * Creates a linear scale. The distance between its ticks is 1, 2 or 5 times a power of ten, and the
+ * range is extended so that it begins and ends on a tick.
+ */
 export function linearScale([from, to]: Range, pixels: Range, wanted = 6): Scale {
   const span = to - from || Math.abs(to) || 1
   const power = 10 ** Math.floor(Math.log10(span / wanted))

@@ -17,7 +17,7 @@ const entities: Readonly<Record<string, string>> = {
   '"': '&quot;',
 }
 
-/** Escapes plain text. */
+/** Escapes plain text for use in SVG or HTML. */
 export function markup(text: string): string {
   return text.replace(/[&<>"]/g, (character) => entities[character] ?? '')
 }
