@@ -15,7 +15,10 @@ export const exitCodes = {
 
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes]
 
-/** An error that the user can fix. It is printed as a sentence, without a stack trace. */
+/**
+ * An error that ends a command with an exit code. Its message and hint are printed, but not its own
+ * stack trace.
+ */
 export class CommandFailure extends Error {
   override readonly name = 'CommandFailure'
   readonly exitCode: ExitCode
@@ -75,8 +78,8 @@ export function failureOf(error: unknown): CommandFailure {
 }
 
 /**
- * Recognizes a `KvError` by its name. Importing the class would load the store, which only agents
- * need, and slow down the start of other commands.
+ * Recognizes a `KvError` by its name. Importing the class would load the whole store, and so slow
+ * down the start of commands that do not need it.
  */
 function isKvError(error: unknown): error is KvError {
   return error instanceof Error && error.name === 'KvError'

@@ -28,7 +28,8 @@ function listenToSignals(): void {
   }
   process.on('SIGINT', onSignal)
   process.on('SIGTERM', onSignal)
-  // Handle SIGHUP only on a terminal, so that it stays ignored under nohup.
+  // SIGHUP means that the terminal was closed. Handle it only if stdin is a terminal, because a
+  // handler would defeat `nohup`, which sets the signal to be ignored.
   if (process.stdin.isTTY) process.on('SIGHUP', () => onSignal('SIGTERM'))
   // The IPC channel closes when the parent exits, so an agent started by `hearsay cluster` always
   // stops with that command.

@@ -182,9 +182,10 @@ async function runCommand(
   const { flags, run, streams } = specification
   const environment = cleanEnvironment(surroundings.environment)
   const path = commandLine['config']?.at(-1) ?? environment['HEARSAY_CONFIG'] ?? ''
-  // A variable or setting that this command does not know may belong to another command. Loading
-  // all commands is slow, so we do it only to validate a configuration file, or when `agent` has to
-  // warn about unknown variables.
+  // Environment variables and the configuration file are shared by all commands, so a name that
+  // this command does not know may be another command's flag. Loading all commands is slow, so we
+  // do it only to validate a configuration file, or when `agent` has to warn about unknown
+  // variables.
   const own = flagNames([specification])
   const hasUnknownVariables = unknownVariableWarnings(environment, own.keys()).length > 0
   const isAgent = specification.name === 'agent'

@@ -79,9 +79,9 @@ async function resolveHost(address: GivenAddress, label: string): Promise<GivenA
 }
 
 /**
- * Returns whether this member will advertise an IPv6 address. The Docker image binds 0.0.0.0,
- * because `::` fails on kernels without IPv6. In an IPv6-only pod, the agent therefore has to
- * replace 0.0.0.0 with `::`.
+ * Returns whether this member will advertise an IPv6 address. If so, the caller replaces a bind
+ * address of 0.0.0.0 with `::`, because 0.0.0.0 accepts only IPv4. An IPv6-only pod needs that: our
+ * Docker image binds 0.0.0.0 by default, since `::` fails on kernels without IPv6.
  */
 function needsIPv6(advertise: GivenAddress | undefined): boolean {
   return isIP(advertise?.host ?? advertiseHost('0.0.0.0') ?? advertiseHost('::') ?? '') === 6
@@ -107,8 +107,8 @@ function checkAdvertise(advertise: GivenAddress | undefined, bind: GivenAddress,
 
 /**
  * Refuses to listen beyond loopback without protection. Gossip needs a key, and the HTTP API needs
- * a token. TLS can replace the key only with `--no-links`, because it does not protect links.
- * `--insecure` skips this check.
+ * a token. TLS can replace the key only with `--no-links`, because it does not cover links, the TCP
+ * connections for topics, requests and the store. `--insecure` skips this check.
  */
 function checkExposure({ values, origins }: ResolvedFlags, bind: GivenAddress, http: GivenAddress) {
   if (values.insecure) return

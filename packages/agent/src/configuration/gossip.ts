@@ -11,7 +11,10 @@ import { tagsFromMetadata } from './tags.ts'
 
 type ResolvedFlags = Resolved<typeof agentFlags>
 
-/** The configuration that is derived from the flags for the transport, Serf and links. */
+/**
+ * The values that are derived from several flags: the protocol settings, TLS, Serf, and the
+ * protocol of the key/value store.
+ */
 export interface GossipConfiguration extends Pick<Values<typeof agentFlags>, 'kv'> {
   readonly settings: Settings
   readonly tls: TlsOptions | undefined

@@ -104,7 +104,10 @@ function readOrRefuse(flag: Flag<unknown>, texts: readonly string[], origin: Ori
   return readGiven(origin.label, read, quoted)
 }
 
-/** Matches the variables that Kubernetes sets for a Service whose name begins with `hearsay`. */
+/**
+ * Matches the names of the variables that Kubernetes sets for each Service. For a Service whose
+ * name begins with `hearsay`, they look like our own variables.
+ */
 const serviceLink = /_SERVICE_(HOST|PORT)(_|$)|_PORT(_|$)/
 
 /**

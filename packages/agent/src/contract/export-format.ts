@@ -19,7 +19,10 @@ const VERSION = 1
 /** Long enough for the largest value in base64, plus the longest key with every byte escaped. */
 const MAX_LINE_LENGTH = Math.ceil(kvLimits.valueBytes / 3) * 4 + 8 * kvLimits.keyBytes
 const GZIP_FIRST_BYTE = 0x1f
-/** Matches the progress and notes that get into an export if a terminal merges stderr into it. */
+/**
+ * Matches the progress lines and messages of `kv export`. They end up in the exported file if a
+ * terminal merges stderr into stdout, as with `docker exec -it`.
+ */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: progress begins by clearing the line
 const TERMINAL_TEXT = /^(?:\r?\u001b\[K[^{]*|(?:Cluster "|Warning: this agent |Exported \d+ key).*)/
 
@@ -179,7 +182,8 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<strin
   let decoder: InstanceType<typeof TextDecoder> | undefined
   let rest = ''
   for await (const chunk of chunks) {
-    // Windows PowerShell redirects into UTF-16, with a byte order mark.
+    // Detect the encoding from the byte order mark, because Windows PowerShell converts redirected
+    // output to UTF-16.
     decoder ??= new TextDecoder(encodingOf(chunk))
     const lines = decoder.decode(chunk, { stream: true }).split('\n')
     lines[0] = rest + (lines[0] ?? '')

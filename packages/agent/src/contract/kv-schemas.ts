@@ -52,9 +52,15 @@ export const kvPageEndSchema = z.object({
   next: text.optional(),
   /** Why the agent may lack keys, or false if it has all. Release 0.7 omits this field. */
   incomplete: z.union([text, z.literal(false)]).optional(),
-  /** Advice for an incomplete export, if there is no other agent to export from. */
+  /**
+   * What the operator should do about the missing keys. It is set only if the agent is alone, so
+   * that exporting from another agent may be impossible.
+   */
   remedy: text.optional(),
-  /** Set if this agent runs alone on a copied data directory: the name of the original agent. */
+  /**
+   * Set if this agent runs alone on a copy of another agent's data directory: the name and address
+   * of that other agent.
+   */
   copyOf: text.optional(),
 })
 export type KvPageEndJson = z.infer<typeof kvPageEndSchema>
@@ -65,7 +71,8 @@ export const kvImportSchema = object('KvImport', {
       z.object({
         key,
         base64: text.describe('The value'),
-        // The checksum covers this text, so a generated client must not parse and reformat it.
+        // The checksum covers this exact string. We omit the date format from the schema, so that a
+        // generated client does not parse and reformat it.
         expiresAt: instant.meta({ format: undefined }).optional(),
         crc32: z
           .int()

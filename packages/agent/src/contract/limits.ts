@@ -3,7 +3,10 @@ const MiB = 1_024 * KiB
 
 /** Limits for clients of the HTTP API. `npm run docs` copies them into the documents. */
 export const httpLimits = {
-  /** Maximum open connections. Beyond it, a new one replaces the one that has been idle longest. */
+  /**
+   * Maximum open connections. Beyond it, a new connection replaces the one that has waited longest
+   * for its client.
+   */
   connections: 4_096,
   headerBytes: 16 * KiB,
   headersMs: 10_000,
@@ -37,11 +40,14 @@ export const httpLimits = {
   /** Maximum simultaneous watchers of keys. Event streams do not count towards `connections`. */
   watchers: 10_000,
   /**
-   * Maximum total of unsent bytes for all clients of one kind of stream. It applies when there are
-   * more than `streamReaders` clients.
+   * Maximum total of unsent bytes for all clients of one kind of event stream. It matters only with
+   * more than `streamReaders` clients, because fewer cannot exceed it under `behindBytes`.
    */
   allBehindBytes: 64 * MiB,
-  /** How long after its start an agent delays requests because it is still copying keys. */
+  /**
+   * The longest time after its start for which an agent delays requests while it copies the other
+   * members' keys.
+   */
   firstCopyMs: 10_000,
   /** Maximum requests that wait while an agent loads its store from disk. More are refused. */
   heldAtStart: 1_024,
@@ -61,9 +67,9 @@ export const httpLimits = {
   /** The interval between heartbeats on an event stream. */
   heartbeatMs: 5_000,
   /**
-   * A client of a stream is disconnected at the next event once it has this many unsent bytes, and
-   * can resume the stream. A topic's subscriber stays connected and misses messages instead, and a
-   * watcher of keys is sent changes only as fast as it reads them.
+   * How many unsent bytes a client of an event stream may have. Beyond that, the next event ends
+   * the stream, and the client can resume it. A topic's subscriber stays connected and misses
+   * messages instead. A watcher of keys is sent changes only as fast as it reads them.
    */
   behindBytes: MiB,
 } as const

@@ -1,7 +1,10 @@
 import { z } from 'zod'
 import { count, instant, named, object, text } from './basic-schemas.ts'
 
-/** The schemas in this file serve the dashboard: the metric history, and the spread of a write. */
+/**
+ * The schemas in this file serve the dashboard: the metric history, and how far a write has
+ * replicated (its spread).
+ */
 const counts = z.array(count)
 const counted = (what: string) => counts.describe(`${what}, in the interval`)
 

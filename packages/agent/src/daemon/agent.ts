@@ -50,8 +50,9 @@ export interface AgentParts {
   readonly isVisitor?: boolean
   readonly serf?: Serf | undefined
   /**
-   * Whether Serf's own messages are left out of the events. This is set only with `--serf`, so that
-   * an agent with the flags of an earlier release keeps that release's output.
+   * Whether Serf's protocol messages are left out of the agent's events. Only `--serf` sets this.
+   * An agent that joins a Serf cluster through `--set`, as earlier releases did, still emits them,
+   * so that its output does not change.
    */
   readonly hidesSerfMessages?: boolean
   readonly forgetFailedMs: number
@@ -136,7 +137,8 @@ export class Agent implements AgentServices, Disposable {
     this.followSerf()
     this.warnOfCopy()
     this.list.on('event', (event) => {
-      // `left` must be the last event, although other members may still send messages.
+      // Other members may still send us messages after we have left. Drop those events, because
+      // `left` must be the last one.
       if (this.hasLeft) return
       if (event.type === 'message' && this.isInternal(event.bytes)) return
       // Skip the `forget` event of a failed member that the agent still lists, even though the
@@ -186,9 +188,9 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Removes a failed member, or one that has not returned since this agent restarted, from the
-   * lists of this agent and all other agents. Resolves with undefined if the member is still in the
-   * cluster, or if no agent lists it.
+   * Removes a failed member, or a saved member that has not returned since this agent restarted.
+   * The other agents are asked to remove it too. Resolves with undefined if the member is still in
+   * the cluster, or if no agent that answers lists it.
    */
   async dismiss(name: string): Promise<DismissedJson | undefined> {
     if (this.list.members.some((member) => member.name === name)) return undefined
@@ -225,8 +227,8 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Whether a message belongs to the store or to Serf, and so must not become an event. Some of
-   * Serf's messages contain gossip keys.
+   * Whether a message is part of the Go example's store protocol or of Serf's, and so must not
+   * become an event. Some of Serf's messages contain gossip keys.
    */
   private isInternal(message: Uint8Array): boolean {
     if (this.parts.hidesSerfMessages) return isSerfMessage(message)
@@ -275,8 +277,8 @@ export class Agent implements AgentServices, Disposable {
     })
     this.store.on('warning', ({ code, text }) => {
       if (code === 'damaged') this.completeness.damaged()
-      // Skip two warnings that would be duplicates: a full store has an event of its own, and a
-      // blocked link is already reported as a memberlist warning.
+      // Skip two warnings that would be duplicates: a full store emits `kv-full`, and memberlist
+      // itself warns about a blocked connection to a member.
       if (code !== 'full' && code !== 'links-blocked') this.warn(`kv-${code}`, text)
     })
   }
@@ -350,8 +352,8 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Called when our data directory turns out to be a copy, because the agent that wrote it is still
-   * running.
+   * Called when our data directory turns out to be a copy. We know that because the agent that
+   * wrote the directory is still running elsewhere.
    */
   foundCopy(original: string): void {
     this.narrator.isCopy = true
@@ -384,9 +386,9 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Records the outcome of a join. The agent counts as still looking for its cluster (`isSeeking`)
-   * if all addresses other than its own failed. It does not if every address was its own, or if its
-   * name is taken.
+   * Records the outcome of a join. If no address was joined and at least one failed, the agent is
+   * still looking for its cluster (`isSeeking`). The agent's own address does not count as a
+   * failure. A name conflict does not count as looking either, because the cluster did answer.
    */
   private joined(result: Omit<JoinResult, 'errors'>): void {
     const { reached, errors } = joinedJson(result)
@@ -397,8 +399,8 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Hands this agent's keys and ownership records (claims) over to other members, and leaves the
-   * cluster. It is called on a signal, or at a client's request.
+   * Hands this agent's keys over to other members, and leaves the cluster. It is called on a
+   * signal, or at a client's request.
    */
   async leave(timeoutMs: number, forget: boolean): Promise<void> {
     if (this.isLeaving) return
@@ -409,8 +411,8 @@ export class Agent implements AgentServices, Disposable {
     this.readiness.firstCopy[Symbol.dispose]()
     try {
       const isFirstCopy = await this.successors.run()
-      // The agent stores ownership records (claims) for other processes. Hand them over now, while
-      // those processes still see this agent as a member.
+      // Run the toolkit's own shutdown steps, such as waiting for running requests, while the other
+      // processes still see this agent as a member.
       await this.parts.node?.drain(handOverMs)
       await handOverKeys(this.store, handOverKeysMs)
       await this.warnOfLastCopy()
@@ -449,13 +451,14 @@ const dismissal = 'hearsay:dismiss'
 const dismissalMs = 3_000
 const handOverMs = 1_000
 /**
- * The time limit for handing over the keys. It leaves time for the other steps of leaving within
- * the 30 s that supervisors usually allow. Only `firstCopyLeaveMs` goes far beyond that.
+ * The time limit for handing over the keys. Supervisors usually allow 30 s for a shutdown, and this
+ * leaves some of that for the other steps. With `firstCopyLeaveMs`, a shutdown can still take much
+ * longer.
  */
 const handOverKeysMs = 24_000
 /**
- * The time limit for leaving if the member that takes over our keys has only just been found. That
- * member needs every key, not only the last few writes.
+ * The time limit for leaving if the member that takes over our keys has joined only during the
+ * shutdown. That member needs every key, not only the last few writes.
  */
 const firstCopyLeaveMs = 40_000
 
@@ -470,8 +473,8 @@ async function attempt(
     const isOutcome = error instanceof MemberlistError && outcomeCodes.has(error.code)
     if (!isOutcome) throw error
     const outcomes = error.data['outcomes'] as JoinResult['outcomes']
-    // An address that answered has no error of its own. The join failed there because another
-    // process has our name.
+    // An outcome without an error means that the address answered, but the join still failed
+    // because another process has our name. Give such outcomes that error.
     const all = outcomes.map((outcome) => ({ ...outcome, error: outcome.error ?? error }))
     return { joined: 0, outcomes: all }
   }

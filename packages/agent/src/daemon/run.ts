@@ -62,7 +62,8 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
       agent.readiness.isAboutToLeave = true
       await server.serveDuringDelay(configuration.shutdownDelay, aborted(asked.signal))
     }
-    // A client may have made the agent leave during the delay.
+    // If a client called `POST /v1/leave` during the delay, wait for that leave to finish instead
+    // of starting another.
     await (agent.isLeaving ? aborted(asked.signal) : agent.leave(leaveTimeoutMs, false))
   }).finally(stopWriting)
 }
@@ -73,8 +74,8 @@ export async function joinFirst(
   { coordinator, joinTimeout: timeoutMs, requireJoin }: StartOptions['configuration'],
 ): Promise<void> {
   const giveUp = (text: string, hint: string): CommandFailure => {
-    // The HTTP server still answers while it closes, and a single 200 from `/readyz` would let a
-    // rolling restart continue.
+    // Become unready before we exit. The HTTP server still answers while it closes, and a single
+    // 200 from `/readyz` would let a rolling restart go on to the next agent.
     agent.readiness.isAboutToLeave = true
     return new CommandFailure(exitCodes.unreachable, 'ERR_JOIN', text, hint)
   }

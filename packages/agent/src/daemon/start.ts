@@ -21,8 +21,9 @@ import { place } from './network/ports.ts'
 
 const defaultHttpPort = 4_001
 /**
- * How long a starting agent waits for other members to contact it. The members of a running cluster
- * try to reconnect to a lost seed twice a second.
+ * How long a starting agent waits for other members to contact it, in case it is a restarted seed.
+ * For the first minute after a seed has gone down, a running cluster tries to reconnect to it twice
+ * a second.
  */
 const seedGraceMs = 900
 
@@ -54,11 +55,12 @@ export async function withAgent(
     const data = dataDir === undefined ? undefined : await DataDirectory.open(dataDir)
     closes.push(() => data?.release())
     const starting = new StartingApp(configuration.token, configuration.corsOrigin)
-    // Loading a large store from disk can take longer than a liveness probe waits.
+    // With a data directory, open the HTTP port first, so that health checks are answered. Loading
+    // a large store can take longer than a liveness probe allows.
     const early = data && (await openHttp(starting, configuration, log))
     closes.push(() => early?.[Symbol.asyncDispose]())
-    // Open the store before the keyring. If the store rejects data in a newer format, the keyring
-    // file must stay unchanged.
+    // Open the store before the keyring, because opening the keyring may write its file. If the
+    // store rejects the directory as written by a newer release, nothing in it must have changed.
     const store = await openStore(configuration, data, (share) => {
       starting.loaded = share
     })
@@ -108,8 +110,9 @@ export async function withAgent(
     if (store.stats().keys === 0 && !configuration.requireJoin) {
       agent.readiness.joinRefusal.begin([...configuration.join, ...listed], seedGraceMs)
     }
-    // With `--require-join` the join is not retried, so the addresses are added as seeds here.
-    // Otherwise the member would not look for a restarted seed.
+    // A join that retries also registers its addresses as seeds, to which the member reconnects
+    // when the process there restarts. With `--require-join` the join is not retried, so register
+    // them here.
     if (configuration.requireJoin && toJoin.length > 0) {
       list.internal.resolve(toJoin).then(
         (found) => list.internal.addSeeds(found, Number.POSITIVE_INFINITY),

@@ -35,8 +35,9 @@ import { peersOf } from './network/links.ts'
 /** A temporary agent that runs for the duration of one command. */
 export interface Visitor {
   readonly name: string
-  /** The name of the cluster, and the address of one of its members. */
+  /** The name of the cluster. */
   readonly label: string
+  /** The address of one member of the cluster. */
   readonly contact: string
   /**
    * The base URL of the visitor's HTTP API on loopback, and its token, which only this process
@@ -44,7 +45,10 @@ export interface Visitor {
    */
   readonly http: string
   readonly token: string
-  /** Resolves when the links to all members that answer are open, by default within two seconds. */
+  /**
+   * Opens connections to all members. Resolves when each has answered or `waitMs` has passed, which
+   * is two seconds by default.
+   */
   connected(waitMs?: number): Promise<unknown>
 }
 
@@ -56,8 +60,8 @@ const leaveMs = 2_000
  */
 const maxGreeted = 64
 /**
- * How long a temporary agent (visitor) reports a failed process. Only a permanent agent can dismiss
- * a failure, so without one `doctor` reports only recent failures.
+ * How long the temporary agent of a CLI command reports a failed process. In a cluster without a
+ * permanent agent, an operator cannot dismiss a failure. So `doctor` reports only recent ones.
  */
 const recentFailuresMs = 600_000
 
@@ -117,7 +121,7 @@ export async function visit<Result>(
       contact,
       http: `http://127.0.0.1:${server.bound.port}`,
       token,
-      // Any request opens a link, even a request that has no handler.
+      // Any request opens a connection to the member, even if the member has no handler for it.
       connected: (waitMs = connectMs) =>
         Promise.all(peers.names.map((name) => peers.ask(name, 'hearsay:hello', null, waitMs))),
     }
@@ -190,8 +194,8 @@ async function join(
   )
   closes.push(() => Promise.allSettled(sources.map(async (source) => await source.withdraw?.())))
   const problems = await Promise.race([met, Promise.all(rounds)])
-  // The join reply that told us of the first member also lists the other members, so wait until the
-  // whole reply has been merged.
+  // We were woken by the first member in a join reply, but the reply lists more members. Wait until
+  // all of it has been merged.
   await new Promise((resolve) => setImmediate(resolve))
   if (list.members.length > 1) return true
   const why = (problems ?? []).flat().slice(0, 2)
@@ -205,8 +209,9 @@ async function lookUp(
   appPort: number | undefined,
   signal: AbortSignal,
 ): Promise<string[]> {
-  // A source with `withdraw` is a registry, which records `port` as the caller's own port. Other
-  // sources assume that every process they find listens on `port`.
+  // `port` means different things to different discovery sources. A registry, which we recognize by
+  // its `withdraw` method, records it as our own port. Other sources assume that every process they
+  // find listens on it.
   const port = source.withdraw === undefined ? (appPort ?? DEFAULT_PORT) : ownPort
   const addresses = await source.lookup({ name, host, port, signal })
   await source.withdraw?.()
@@ -218,8 +223,9 @@ async function lookUp(
 }
 
 /**
- * Joins up to `maxGreeted` members directly. A member accepts links only from members that it
- * knows, and gossip would take a moment to announce the visitor.
+ * Joins up to `maxGreeted` members directly, so that they know this temporary agent at once. A
+ * member accepts connections for requests only from members that it knows, and gossip would take a
+ * moment to announce us.
  * @returns the addresses of the members that were contacted
  */
 function greet(list: Memberlist): string[] {

@@ -20,8 +20,8 @@ const gap = 2
 const readable = 8
 const more = ' …'
 /**
- * The headings of columns with names. Names often differ only near their end, so they are not
- * simply cut off there.
+ * The headings of the columns that hold names. Names such as those of pods often differ only near
+ * their end, so these columns are shortened with `shortNames` instead of being cut off.
  */
 const nameHeadings = ['NAME', 'MEMBER', 'HOLDER', 'FROM', 'RUNS AT']
 

@@ -54,7 +54,8 @@ export async function* readEntries(
   prefix: string | undefined,
   check: (caveats: Caveats) => void,
 ): AsyncGenerator<ExportPart> {
-  // Agents of 0.7 and earlier report missing keys only in a response header.
+  // Agents of 0.7 and earlier warn that they may lack keys only in a response header, not in the
+  // body.
   let byHeader: string | false = false
   client.onIncomplete = () => {
     byHeader = 'it has not caught up with the other members'
@@ -104,8 +105,9 @@ export async function writeEntries(
     ? [batchKeys, batchBytes]
     : [MAX_CALLS, kvLimits.valueBytes]
   for await (const lines of groups(parts, maxLines, maxBytes, (line) => Buffer.byteLength(line))) {
-    // Only the last line of a group can make the body too large for a proxy, because the lines
-    // before it fit into `batchBytes`. In that case the last line is sent separately.
+    // A proxy may reject a body above `PROXY_BODY_BYTES`. A group ends as soon as it reaches
+    // `batchBytes`, so only its last line can push it over that limit. That line is then sent in a
+    // request of its own.
     const bodyBytes = lines.reduce(
       (sum, line) => sum + Buffer.byteLength(line) + 1,
       bodyOf([]).length,
@@ -197,8 +199,9 @@ async function writeBatch(client: ApiClient, lines: string[], totals: ImportTota
 async function readEntry(client: ApiClient, head: Listed): Promise<ExportEntry | undefined> {
   const { key } = head
   try {
-    // Keys that do not fit into a path are read with `/get`. This includes keys with a line break,
-    // for which the first release finds no route.
+    // Some keys cannot be sent in a URL path, so they are read with `/get?key=`. The same goes for
+    // keys with a line break, because the router of hearsay's first release matches no path that
+    // contains one.
     if (!fitsPath(key) || /[\n\r\u2028\u2029]/.test(key)) {
       const { value } = await exchange(client, { path: `/get${queryText({ key })}` })
       // `/get` returns an empty body if the key has been deleted since it was listed.
@@ -223,8 +226,8 @@ async function writeEntry(
   const put = (query: Query): Promise<unknown> =>
     exchangeKey(client, key, query, { method: 'PUT', bytes: value })
   try {
-    // An empty key exists only with `--kv go-example`, and only that example's `/add` route accepts
-    // it.
+    // The empty key is valid only with `--kv go-example`. `PUT /v1/kv` rejects it, so it is written
+    // with `/add`.
     if (key === '') await exchange(client, { path: `/add${queryText({ val: value.toString() })}` })
     else await put({ expires: expiresAt })
   } catch (error) {
@@ -244,9 +247,9 @@ async function exchange(client: ApiClient, call: Call): Promise<Omit<ExportEntry
 type Query = Parameters<typeof queryText>[0]
 
 /**
- * Sends a request for one key. A proxy may normalize the path and so turn a key such as `a//b` into
- * another key. Such keys are therefore sent in the query string. If that fails, the key is sent in
- * the path, which is the only form that the first release accepts.
+ * Sends a request for one key. A proxy may normalize the path, which would turn a key such as
+ * `a//b` into another key. Such keys are therefore sent in the query string. If the agent rejects
+ * that form, as hearsay's first release does, the key is sent in the path after all.
  */
 async function exchangeKey(
   client: ApiClient,

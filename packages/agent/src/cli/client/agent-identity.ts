@@ -41,7 +41,8 @@ export class AgentIdentity {
   }
 
   /**
-   * Describes how the agent contradicts the cluster variables. Undefined if it matches them.
+   * Compares the agent with the environment variables that select a cluster, such as
+   * `HEARSAY_LABEL`. Returns a description of the first mismatch, or undefined if there is none.
    * @throws CommandFailure
    */
   async mismatch(variables: ClusterVariables): Promise<string | undefined> {
@@ -89,7 +90,8 @@ export class AgentIdentity {
 
   private async knowsAnyOf(texts: readonly string[]): Promise<boolean> {
     const addresses = texts.flatMap((text) => cleanJoinAddress(text) ?? [])
-    // A load balancer's address belongs to no member, but the agent may have joined through it.
+    // Check the agent's own `--join` addresses first. They may include a load balancer's address,
+    // which would match no member below.
     const joined = [this.values.get('join')].flat()
     if (addresses.some((address) => joined.includes(address))) return true
     const [members, resolved] = await Promise.all([
@@ -97,7 +99,8 @@ export class AgentIdentity {
       Promise.all(addresses.map((address) => within(systemClock, lookupMs, resolve(address)))),
     ])
     const ownHost = members.find(({ local }) => local)?.host
-    // A member on this machine may listen on all addresses, and advertise only its external one.
+    // A member that listens on all interfaces advertises only its external address. So a loopback
+    // address also matches any member on the agent's host.
     const isKnown = ({ host, port }: Endpoint): boolean =>
       members.some(
         (member) =>

@@ -22,7 +22,7 @@ export interface Call {
   readonly bytes?: Uint8Array
   readonly headers?: Readonly<Record<string, string>>
   readonly onSent?: (bytes: number) => void
-  /** How long the agent itself may take for this call. It is added to `--timeout`. */
+  /** The extra time that the agent may need to process this request. It is added to `--timeout`. */
   readonly takesMs?: number
   /** Reuses connections. A command with many calls would otherwise run out of ports. */
   readonly keepAlive?: boolean
@@ -98,7 +98,8 @@ export class ApiClient {
       timer.refresh()
       onSent?.(sent)
     }
-    // Once the response has begun, its reader receives any error.
+    // Prevent an unhandled 'error' event. Before the response begins, `once` below reports the
+    // error. Afterwards, the code that reads the response gets it.
     outgoing.on('error', () => {})
     Readable.from(partsOf(bytes ?? new Uint8Array(0), partBytes, moved)).pipe(outgoing)
     const answered = once(outgoing, 'response').finally(() => clearTimeout(timer))
@@ -182,8 +183,8 @@ const reasons: Readonly<Record<string, string>> = {
 }
 
 /**
- * Whether the name can be a path segment. URLs collapse empty segments, `.` and `..`, so the
- * request would go to another route.
+ * Whether the name can be a segment of a URL path. URL parsers remove `.` and `..`, and an empty
+ * name leaves no segment, so the request would reach a different route.
  */
 export function fitsPath(name: string): boolean {
   return !['', '.', '..'].includes(name)

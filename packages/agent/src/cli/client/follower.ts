@@ -105,7 +105,8 @@ export async function* readEvents(
       if (error.type === 'max-buffer-size-exceeded') throw error
     },
   })
-  // The parser reports an id only together with data, so we give the first block an empty data line.
+  // The stream's first block has an id but no data, and the parser emits no event for such a block.
+  // Feeding it an empty data line first makes it report that id.
   parser.feed('data:\n')
   incoming.setEncoding('utf8')
   incoming.setTimeout(silenceMs, () => incoming.destroy())

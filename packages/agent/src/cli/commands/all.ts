@@ -120,8 +120,8 @@ interface Group {
   readonly summary: string
   readonly examples: AnyCommand['examples']
   /**
-   * The read-only subcommand to suggest if the user left out the subcommand. The first item applies
-   * to one operand, the second to two.
+   * The read-only subcommand to suggest if the user left it out, as in `hearsay kv greeting`. The
+   * first item is the suggestion for a command line with one operand, and the second for two.
    */
   readonly guesses?: readonly ('get' | 'list' | undefined)[]
 }

@@ -88,8 +88,8 @@ export function clusterCommand<Own extends Flags, Input = undefined>(
 
 /**
  * Returns the reason why the agent at the default address must not be used, or undefined if it may
- * be used. If that agent's cluster is uncertain, it is not used, because joining the cluster
- * directly is safer.
+ * be used. An agent is also rejected if we cannot verify which cluster it belongs to. The command
+ * then joins the application's cluster itself, which is safer.
  */
 async function whyNotDefaultAgent({
   surroundings: { environment, interrupted },

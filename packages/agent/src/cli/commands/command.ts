@@ -57,8 +57,8 @@ export interface ClientSpecification<Own extends Flags>
   extends Omit<CommandSpecification<ClientFlags<Own>, ClientInvocation<Own>>, 'flags'> {
   readonly flags?: Own
   /**
-   * An environment variable that is not compared with the agent's configuration, because this
-   * command changes that part of the configuration.
+   * An environment variable to skip when checking that the agent belongs to the user's cluster. For
+   * example, `keys add` changes the agent's keys, so they need not match `HEARSAY_KEY` yet.
    */
   readonly changes?: ClusterVariable
   /**
@@ -72,8 +72,8 @@ const incompleteWarning =
   'Warning: this agent has not copied the keys of the others yet, so some may be missing or out of date.'
 
 /**
- * The timeout for identifying an agent. It is short, because a running agent on loopback answers
- * immediately.
+ * The timeout for requests that only look for an agent or ask for its name. It is short, because
+ * the command can continue without an answer.
  */
 export const probeMs = 2_000
 

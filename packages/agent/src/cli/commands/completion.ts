@@ -7,8 +7,8 @@ import { zshScript } from '../completion/zsh.ts'
 import { command, type NamedCommand } from './command.ts'
 
 /**
- * Creates the `completion` command. The list of all commands is passed in, because that list
- * includes this command.
+ * Creates the `completion` command. The commands to complete are passed in, because `all.ts`
+ * imports this file, and importing it back would create a cycle.
  */
 export const completionOf = (
   loadCommands: () => Promise<readonly NamedCommand[]>,

@@ -23,9 +23,11 @@ export const doctor = clusterCommand({
   ],
   run: async (invocation) => {
     const { client, output, resolved, values, visitor } = invocation
-    // If a busy member is trying to connect to us through a firewall, it accepts our connection
-    // only after its own attempt has ended. We wait that long only if the user sets `--timeout`,
-    // because a long default would delay the report whenever a member is frozen.
+    // A command that runs its own temporary agent (`visitor`) first waits for the connections to
+    // all members. That can be slow if a firewall blocks incoming connections: a member that is
+    // trying to connect to us accepts our connection only after its own attempt has failed. We wait
+    // that long only if the user sets `--timeout`, because a long default would delay the report
+    // whenever a member is frozen.
     const hasTimeout = resolved.origins.timeout.source !== 'default'
     await visitor?.connected(hasTimeout ? values.timeout : undefined)
     const whole = await viewOf(client)
@@ -109,8 +111,9 @@ function withoutVisitor(view: ViewJson, visitor: string): ViewJson {
 type Singleton = Pick<OwnersJson['singletons'][number], 'name' | 'runsAt'>
 
 /**
- * Lists the singletons and where they run. A regular agent reads them from its copy of the member
- * state. A temporary agent (visitor) has no such copy, so it queries the processes.
+ * Lists the singletons and where they run. Every process announces its singletons to the cluster,
+ * so a regular agent already knows them. A command's temporary agent (visitor) does not replicate
+ * those announcements, so it has to query the processes.
  */
 async function singletonsOf(client: ApiClient, isVisitor: boolean): Promise<Singleton[]> {
   if (!isVisitor)

@@ -59,8 +59,8 @@ function tooLarge(source: string, maxBytes: number): CommandFailure {
 }
 
 /**
- * Reads a message from a shell: JSON, or plain text without quotes. Text that begins like JSON must
- * be valid JSON. Otherwise a missing bracket would silently turn an object into a string.
+ * Parses a message that the user typed: JSON, or plain text without quotes. Text that begins like
+ * JSON must be valid JSON. Otherwise a missing bracket would silently turn an object into a string.
  * @throws CommandFailure with exit code 2
  */
 export function readJson(text: string, isText: boolean, where = ''): unknown {
@@ -73,7 +73,10 @@ export function readJson(text: string, isText: boolean, where = ''): unknown {
   }
 }
 
-/** The maximum length of a line, so that input without line breaks cannot exhaust the memory. */
+/**
+ * How much of an unfinished line is buffered, so that input without line breaks cannot exhaust the
+ * memory.
+ */
 const maxLineBytes = 1_048_576
 
 /**

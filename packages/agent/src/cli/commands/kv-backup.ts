@@ -107,8 +107,9 @@ export const kvImport = clientCommand({
     if (file === '-' && stdin.isTTY === true) {
       throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
     }
-    // An import uses the prefix only if it comes from the `--prefix` flag. A script may have set
-    // `HEARSAY_PREFIX` for its exports, and imports in earlier releases ignored that variable.
+    // Only the `--prefix` flag limits an import, not the environment or the configuration file. A
+    // script may have set `HEARSAY_PREFIX` for its exports. Earlier releases ignored that variable
+    // on import, so honouring it would make such a script restore only some of its keys.
     const { source, label } = resolved.origins.prefix
     const prefix = source === 'flag' ? values.prefix : undefined
     if (prefix !== values.prefix) output.narrate(`${label} does not limit an import. Use --prefix.`)
@@ -144,7 +145,8 @@ export const kvImport = clientCommand({
         totals.keys === 0
           ? 'Nothing was imported.'
           : `The import stopped after ${totalsText(totals)}.`
-      // After a signal the program prints no error, so report here how far the import got.
+      // `main` does not print the abort error that a signal causes, so report here how far the
+      // import got.
       if (interrupted.aborted)
         output.narrate(
           `Interrupted after at least ${totalsText(totals)}. You can repeat the import.`,

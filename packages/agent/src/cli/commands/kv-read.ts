@@ -84,8 +84,9 @@ export const kvWatch = clientCommand({
     }
     const query = { prefix, watch: '' }
     const path = key === undefined ? `/v1/kv${queryText(query)}` : keyPath(key, query)
-    // Agents before 0.10 send no position when the stream opens. If the connection breaks before
-    // their first event, resuming from id 0 replays the whole state.
+    // Agents before 0.10 send no event id when the stream opens. If the connection breaks before
+    // the first event, we have no id to resume from. We then use id 0, which replays all keys, so
+    // that no change is lost.
     const followed = { path, lastId: since ?? (replay ? '0' : undefined), idAfterwards: '0' }
     let shown = 0
     for await (const { data, id } of follow(client, followed, reconnect, interrupted)) {

@@ -106,8 +106,8 @@ export const sub = clientCommand({
     const followed = {
       path: `/v1/topics/${namePath(topic)}`,
       lastId: undefined,
-      // Resuming with any id makes the agent send a `gap` event after a reconnect, because messages
-      // may have been missed.
+      // Messages that are published while we reconnect are lost. Sending any Last-Event-ID makes
+      // the agent report that with a `gap` event.
       idAfterwards: '0',
       opened: () => output.narrate(`Subscribed to ${printable(topic)}.`),
     }

@@ -34,7 +34,9 @@ async function readOverview(
   return overview
 }
 
-/** Like `output.list`, but prints the sentence `none` instead of an empty table. */
+/**
+ * Like `output.list`, but prints the sentence in the parameter `none` instead of an empty table.
+ */
 function listOr<Row>(
   output: Output,
   none: string,

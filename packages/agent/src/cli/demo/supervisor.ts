@@ -103,9 +103,9 @@ export class Supervisor implements AsyncDisposable {
   }
 
   /**
-   * Stops all agents gracefully, and kills any that have not exited after `stopTimeoutMs`. One
-   * agent is stopped last, because a leaving member waits until it has told another member, and
-   * would wait in vain if all left at once.
+   * Stops all agents gracefully, and kills any that have not exited after `stopTimeoutMs`. A
+   * leaving member waits until it has announced its departure to another member. So one agent keeps
+   * running until the rest have exited.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.isStopping = true

@@ -3,8 +3,9 @@ import * as wire from '@hearsay/memberlist/wire'
 import { read, Undecodable } from './undecodable.ts'
 
 // Converts decoded messages into plain objects, for display and for JSON. The objects have the
-// fields of Go's structs, with the same names and in the same order. A missing field has its zero
-// value.
+// fields of Go's structs, with the same names and in the same order. The exception is a push/pull,
+// which shows its members and user state instead of their count and length. A missing field has its
+// zero value.
 //
 // Strings become text. A byte that is not valid UTF-8 becomes a lone surrogate from U+DC80 to
 // U+DCFF, which JSON writes as "\udc80" to "\udcff", so no byte is lost and different names stay

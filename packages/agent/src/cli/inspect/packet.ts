@@ -46,8 +46,9 @@ export function inspectPacket(
     walk(bytes, position, bytes.length, wire.MAX_NESTED_LAYERS)
     return
   }
-  // The outermost compression does not count against the nesting limit, or against the size limit
-  // that the inner compressed layers share.
+  // The whole packet is compressed. This outer layer does not count towards the nesting limit. Its
+  // decompressed size is also not deducted from `allowance`, the budget for compressed messages
+  // inside it.
   const content = peelCompression(context, bytes, position + 1, bytes.length, allowance)
   walk(content, 0, content.length, wire.MAX_NESTED_LAYERS)
 }

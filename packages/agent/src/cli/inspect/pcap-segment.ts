@@ -15,7 +15,7 @@ export type SkipReason =
   /** The frame uses an unsupported link type, network protocol or transport protocol. */
   | 'other-protocol'
   | 'fragment'
-  /** The frame was truncated during the capture, or its headers are inconsistent. */
+  /** The frame's IP or transport header is cut off or inconsistent. */
   | 'malformed'
 
 const UDP = 17

@@ -9,7 +9,10 @@ export { isCapture } from './pcap-file.ts'
 export interface CapturedInput {
   readonly channel: Channel
   readonly bytes: Uint8Array
-  /** The capture time of the input's first frame, in milliseconds since the Unix epoch. */
+  /**
+   * The capture time of the first frame that has bytes of this input, in milliseconds since the
+   * Unix epoch.
+   */
   readonly timeMs: number
   readonly source: Endpoint
   readonly destination: Endpoint
@@ -63,7 +66,8 @@ function isWanted({ source, destination }: Segment, ports?: readonly number[]): 
 const SYN = 2
 const ACK = 16
 /**
- * The lowest ephemeral port that Linux assigns to clients. Servers rarely listen on a higher port.
+ * The start of Linux's default range of ephemeral (client) ports. Servers rarely listen on a higher
+ * port.
  */
 const FIRST_EPHEMERAL = 32_768
 

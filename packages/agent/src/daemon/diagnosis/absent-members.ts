@@ -44,10 +44,11 @@ export class AbsentMembers {
   }
 
   /**
-   * Stops tracking the members that, according to a peer's report, have left or were dismissed. A
-   * peer that has been running since our member list was saved knows what became of each member,
-   * and would report a missing one as failed. Releases up to 0.9 report no uptime, so we assume
-   * that they have been running long enough.
+   * Uses a peer's report to stop tracking members that are not really missing. A peer that was
+   * already running when we saved our member list has seen what became of each member. If it
+   * reports a member as neither suspect nor failed, that member is alive, has left or was
+   * dismissed. Releases up to 0.9 report no uptime, so we assume that they have been running long
+   * enough.
    */
   learnFrom({ sees, uptimeMs = Number.POSITIVE_INFINITY }: Report): void {
     if (Date.now() - uptimeMs > this.savedAt) return

@@ -15,7 +15,8 @@ function operand(text: string): string {
 /** Returns a command line that runs `command` on the member's machine. */
 function onMachine({ host }: Place, command: string): string {
   if (isLoopback(host)) return command
-  // The shell at the other end parses the command again.
+  // ssh passes the command to a remote shell, which parses it again. So a command with quotes needs
+  // a second level of quoting.
   return `ssh ${host} ${command.includes("'") ? shellQuote(command) : command}`
 }
 
@@ -84,7 +85,8 @@ function commandFor(task: Task, place: Place): string | undefined {
 }
 
 function step(text: string, command?: string): Step {
-  // A shell cuts an argument off at a null byte, so the command would act on a different name.
+  // Omit a command that contains an escaped null byte. A shell would cut the argument off there,
+  // and the command would act on a different name.
   return command === undefined || command.includes('\\x00') ? { text } : { text, command }
 }
 

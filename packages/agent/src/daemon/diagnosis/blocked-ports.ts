@@ -14,8 +14,8 @@ const LOST_LINK_MS = 10_000
 
 /**
  * Finds the members that are alive in gossip, although this agent cannot connect to one of their
- * TCP ports. A warning about a port does not say when the fault has ended, so this class checks the
- * current state instead.
+ * TCP ports. memberlist warns when a connection fails, but does not announce when it works again.
+ * So this class checks the current state instead of relying on the warnings.
  */
 export class BlockedPorts implements Disposable {
   private readonly list: Pick<AgentMemberlist, 'member' | 'members'>
@@ -64,8 +64,8 @@ export class BlockedPorts implements Disposable {
   }
 
   /**
-   * Returns a problem for each blocked port. Call it regularly, because a lost link is timed from
-   * the first call that sees it.
+   * Returns a problem for each blocked port. Call it regularly, because the duration of a lost
+   * connection is measured from the first call that notices it.
    */
   problems(): Problem[] {
     const now = performance.now()

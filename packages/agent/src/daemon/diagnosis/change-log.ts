@@ -7,15 +7,16 @@ import type { Report } from './report.ts'
 const keptMs = 3_600_000
 const maxChanges = 1_000
 /**
- * A member flaps if it is suspected `flappingSuspicions` times, or fails `flappingFailures` times,
- * within this period.
+ * A member is reported as flapping (repeatedly going down and coming back) if, within this period,
+ * it is suspected `flappingSuspicions` times or fails `flappingFailures` times.
  */
 const flappingMs = 600_000
 const flappingSuspicions = 5
 const flappingFailures = 2
 /**
- * A failure must last longer than this to count as flapping. A shorter failure is usually caused by
- * an outdated report from a member that was itself cut off.
+ * A member must stay failed for longer than this for the failure to count towards flapping. A
+ * shorter failure is usually false: another member was cut off, and spreads its outdated view when
+ * it returns.
  */
 const awayMs = 3_000
 /**

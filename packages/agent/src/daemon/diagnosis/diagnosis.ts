@@ -17,7 +17,10 @@ const requests = { report: 'hearsay:sees', changes: 'hearsay:changes' } as const
  * How long to wait for a member's report. Members answer within a few ms, unless they are frozen.
  */
 const answerMs = 1_000
-/** How long a failed member has to answer when its port is open. */
+/**
+ * How long an unresponsive member has to answer our join attempt, once its port has accepted a
+ * connection.
+ */
 const handshakeMs = 1_500
 /** How long the diagnosed view of the cluster is cached. */
 const freshMs = 1_000
@@ -79,8 +82,8 @@ interface CachedView {
 }
 
 /**
- * Collects a report from every member, probes the ports of members that do not answer, and derives
- * verdicts. A verdict describes one fault in the cluster, such as a hung member.
+ * Asks the other members for their reports, probes the ports of suspect and failed members, and
+ * derives verdicts. A verdict describes one fault in the cluster, such as a hung member.
  */
 export class Diagnosis implements Disposable {
   private readonly parts: DiagnosisParts
@@ -89,7 +92,7 @@ export class Diagnosis implements Disposable {
   private readonly startedAt = new Date()
   /**
    * Each member's HTTP address and launch details from its last report, kept for when it stops
-   * answering. Bound: one entry per member.
+   * answering. Each call of `snapshot` removes the members that this agent no longer knows.
    */
   private readonly processes = new Map<string, Pick<MemberInfo, 'http' | 'launch'>>()
   private readonly timer: NodeJS.Timeout
@@ -110,10 +113,11 @@ export class Diagnosis implements Disposable {
     parts.peers.answer(requests.changes, anything, () => this.reporter.changes.report())
     parts.list.on('event', (event) => {
       if (parts.list.members.length > maxObservers) return
-      // Refresh the view, because agents that started earlier know of failures that this agent has
-      // missed.
+      // Collect the other agents' reports now. Agents that started before this one may know of
+      // failures that it has missed.
       if (event.type === 'joined' || event.type === 'fail') void this.view()
-      // Ask a new member at once how it was started, because it cannot answer once it hangs.
+      // Ask a new member at once how it was started (by systemd, in a container and so on). The
+      // advice for a hung member needs that, and by then the member cannot answer.
       if (event.type === 'join' && !isVisitor(event.member.name))
         void this.learnFrom(event.member.name)
     })
@@ -178,8 +182,9 @@ export class Diagnosis implements Disposable {
   /** Finds out whether probes fail because of their targets or because of our own network. */
   private async checkIsolation(): Promise<void> {
     const isAnswered = await this.isAnyPeerAnswering()
-    // An agent that loses its only peer must stay ready. So we start to count unanswered checks
-    // only if there are at least two peers.
+    // Unanswered checks eventually make this agent unready. If its only peer is gone, it must stay
+    // ready, because no other agent could serve the clients. So we start to count only if there are
+    // at least two peers.
     const hasPeers = this.parts.peers.names.length > (this.silentChecks > 0 ? 0 : 1)
     const isSilent = !isAnswered && hasPeers && this.parts.failures.hearsNobody
     this.silentChecks = isSilent ? this.silentChecks + 1 : 0
@@ -242,8 +247,8 @@ export class Diagnosis implements Disposable {
     ])
     const report = this.reporter.report()
     const suspects = isSilence ? silentMembers(report, reach) : []
-    // A temporary agent (visitor) has only just started, and the startup delays its timers. That
-    // delay must not count as overload.
+    // The temporary agent of a CLI command has only just started, and the startup delays its
+    // timers. That delay must not be reported as overload.
     const overloadMs = this.parts.isVisitor === true ? undefined : report.overloadMs
     const own: ReceivedReport = {
       report: { ...report, overloadMs, sees: [...report.sees, ...suspects] },
@@ -269,7 +274,7 @@ export class Diagnosis implements Disposable {
 
   private async troubledWork(): Promise<Overview | undefined> {
     const filter = { lists: ['locks', 'singletons', 'objects', 'jobs'], troubled: true } as const
-    // Reading the overview rejects only while this agent is leaving.
+    // The error can be ignored, because `read` rejects only while this agent is leaving.
     return await this.parts.overviews?.read({ timeoutMs: answerMs }, filter).catch(() => undefined)
   }
 
@@ -305,9 +310,9 @@ export class Diagnosis implements Disposable {
         heardMs === undefined ? undefined : { by: member.lastSeenBy ?? name, at: now - heardMs }
       this.parts.failures.adopt(member, now - sinceMs, lastSeen)
     }
-    // Only a temporary agent (visitor) adopts failures from the application's processes. Those
-    // processes do not learn that a member was dismissed, so a long-running agent would list
-    // dismissed members again.
+    // The application's processes also report failed members, but they never learn that an operator
+    // has dismissed one. A long-running agent that adopted their reports would list dismissed
+    // members again. So only the temporary agent of a CLI command adopts them.
     if (this.parts.isVisitor !== true) return
     for (const { name: failed, at, sinceMs } of sees) {
       if (at === undefined) continue

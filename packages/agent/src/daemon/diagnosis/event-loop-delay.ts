@@ -34,8 +34,8 @@ export class EventLoopDelay implements Disposable {
    */
   get overloadMs(): number | undefined {
     const sorted = this.ticks.toSorted((a, b) => a - b)
-    // The median is counted from the longest delay down, so that ticks that a new process has not
-    // recorded yet count as on time.
+    // Take the 20th longest delay, which is the median of a full window. In a new process the
+    // window is not full yet, and the missing ticks then count as on time.
     const median = sorted.at(-maxTicks / 2) ?? 0
     return median >= overloadedMs ? Math.round(median) : undefined
   }

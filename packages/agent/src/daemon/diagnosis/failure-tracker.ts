@@ -5,7 +5,7 @@ import type { MemberJson } from '../../contract/schemas.ts'
 import { memberJson } from '../events/member-json.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 
-/** Beyond this many failed members, the oldest failure is forgotten. */
+/** Beyond this many failed members, the one that was recorded first is forgotten. */
 const maxFailures = 1_000
 
 export interface LastSeen {
@@ -46,7 +46,7 @@ export interface FailureTrackerOptions {
 export class FailureTracker implements Disposable {
   private readonly options: FailureTrackerOptions
   private readonly now: () => number
-  /** The failed members by name, in the order in which they failed. Bound: `maxFailures`. */
+  /** The failed members by name, in the order in which they were recorded. Bound: `maxFailures`. */
   private readonly failures = new Map<string, Failure>()
   /**
    * When each member was dismissed, so that other agents' reports do not bring it back. Bound:
@@ -59,8 +59,9 @@ export class FailureTracker implements Disposable {
    */
   private readonly heard = new Map<string, number>()
   /**
-   * The members that we have suspected since our last successful probe. Bound: each entry takes a
-   * failed probe, and the next successful probe clears the set.
+   * The members against which this agent has raised a suspicion since the last ack to one of its
+   * direct probes. Only the next such ack clears the set. Until then, a name stays even if the
+   * member is forgotten.
    */
   private readonly silent = new Set<string>()
 
@@ -82,7 +83,10 @@ export class FailureTracker implements Disposable {
     return this.heard.get(name)
   }
 
-  /** True if a probe has failed and none has succeeded since, so our own network may be down. */
+  /**
+   * True if this agent has raised a suspicion, and none of its direct probes has been acked since.
+   * The agent's own network may then be down.
+   */
   get hearsNobody(): boolean {
     return this.silent.size > 0
   }
@@ -125,7 +129,7 @@ export class FailureTracker implements Disposable {
     return this.forget(name)
   }
 
-  /** Takes over a failure that another agent reports, unless our own knowledge contradicts it. */
+  /** Records a failure that another member reports, unless our own knowledge contradicts it. */
   adopt(member: MemberJson, since: number, seen: LastSeen | undefined): void {
     const { name } = member
     const known = this.options.list.member(name)
@@ -171,8 +175,8 @@ export class FailureTracker implements Disposable {
   }
 
   /**
-   * Whether a failed member really existed. With a gossip key no name is forged, so a member counts
-   * even if it crashed before it answered a probe.
+   * Whether a failed member really existed, as opposed to a forged name. With a gossip key, names
+   * cannot be forged. Without a key, some member must have seen it answer.
    */
   private isReal(name: string): boolean {
     return this.options.list.keyring !== undefined || this.failures.get(name)?.seen !== undefined

@@ -2,8 +2,8 @@ import type { Reachability } from './port-probe.ts'
 import { observationOf, type Snapshot } from './snapshot.ts'
 
 /**
- * Failures within this time of each other are assumed to have one cause. A suspicion can take this
- * long to time out.
+ * Failures within this time of each other are assumed to have one cause. Members that go silent at
+ * the same moment can be declared failed this far apart, because their suspicion timeouts differ.
  */
 const togetherMs = 30_000
 
@@ -19,8 +19,9 @@ export interface MissingMember {
 }
 
 /**
- * Returns the missing members. Most suspicions are refuted, so a member that is only suspected
- * counts only if its host and at least one other missing member's host do not answer.
+ * Returns the members that most of the reporting members consider failed. A member that is only
+ * suspected is normally left out, because most suspicions are refuted. It is included if neither
+ * its host nor the host of another missing member answers, which suggests a network fault.
  */
 export function missingMembers(snapshot: Snapshot): MissingMember[] {
   const missing = unheardMembers(snapshot)

@@ -84,8 +84,8 @@ export class OwnProblems implements Disposable {
       (each) => each.host === host && (each.port === port || each.speaks?.links?.port === port),
     )
     if (member !== undefined) {
-      // Our own unreachable address and a lost link are reported from the current state, so their
-      // warnings are skipped.
+      // Skip the warnings that `report` covers from the current state: that our own address is
+      // unreachable, or that the connection to a member is down.
       const isCovered = code === 'links-blocked' && this.blockedPorts.isLinkLost(member.name)
       if (member.local || isCovered || isVisitor(member.name)) return
       if (code === 'exchange-failed') this.blockedPorts.exchangeFailed(member)

@@ -7,7 +7,7 @@ import { MemberlistError } from '@hearsay/memberlist'
  * - `open`: the port accepts connections, but no member answers there.
  * - `expired`: the port presents a TLS certificate that has expired.
  * - `silent`: not even the host answers.
- * - `answers`: the member answers, so it is about to rejoin.
+ * - `answers`: the port accepts connections, and the `Handshake` has succeeded.
  */
 export type Reachability = 'refused' | 'open' | 'expired' | 'silent' | 'answers'
 
@@ -51,8 +51,8 @@ export class PortProbe implements Disposable {
   }
 
   /**
-   * Waits for the results of new targets, and returns the latest known result for the other
-   * targets.
+   * Probes the targets, and returns the results by name. It waits only for targets that have no
+   * result yet. For the others it returns the previous result, even if a new attempt is running.
    */
   async probe(targets: readonly Target[]): Promise<ReadonlyMap<string, Reachability>> {
     const wanted = new Map(targets.map((target) => [targetKey(target), target]))
@@ -101,8 +101,8 @@ export class PortProbe implements Disposable {
       }
       const socket = connect({ host, port })
       const timer = setTimeout(() => {
-        // If this process is overloaded, the connection may have opened unnoticed, so let the event
-        // loop poll the socket first.
+        // In an overloaded process, this timer may fire although the connection has already opened.
+        // So let the event loop poll the socket once more before we give up.
         setImmediate(() => {
           if (!socket.connecting) return
           socket.destroy()

@@ -69,8 +69,9 @@ export function problemVerdicts(
 }
 
 /**
- * Whether a problem still applies. A member that was reported as absent must still be unknown to
- * us. For other problems, the reporting agent must see the affected member as alive.
+ * Whether a problem still applies. A problem that is not about another member always does. An
+ * `absent-member` problem applies while this agent does not know that member. Any other problem
+ * about a member applies while the reporting agent sees that member as alive.
  */
 function isCurrent(
   { members, reports }: Snapshot,

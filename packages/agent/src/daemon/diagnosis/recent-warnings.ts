@@ -4,7 +4,10 @@ import { type Problem, warningLastsMs } from './report.ts'
 
 type Code = WarningCode | `kv-${KvWarning['code'] | 'wire'}` | 'data-copy'
 
-/** Every warning is reported, unless it is listed here. */
+/**
+ * The warning codes that are left out of the agent's own problems. `doctor` shows all other
+ * warnings.
+ */
 const unreported: ReadonlySet<string> = new Set<Code>([
   // These warnings are diagnosed separately.
   ...(['undecryptable', 'no-key', 'plaintext'] as const),
@@ -16,8 +19,8 @@ const unreported: ReadonlySet<string> = new Set<Code>([
   ...(['stalled', 'unknown-type', 'metadata-record'] as const),
 ])
 /**
- * These warnings always mean that a member cannot take part in the cluster. Other warnings may be
- * intended or temporary.
+ * The warning codes that `doctor` treats as definite faults, because they mean that a member cannot
+ * take part in the cluster. Other warnings may be intended or temporary.
  */
 const certain: ReadonlySet<string> = new Set<Code>(['version'])
 
@@ -31,8 +34,8 @@ export interface Warning {
 }
 
 /**
- * Keeps each warning for as long as it is repeated, because the repetition shows that its cause
- * persists.
+ * Remembers the warnings that still apply. memberlist repeats a warning while its cause persists,
+ * so a warning expires `warningLastsMs` after it was last seen.
  */
 export class RecentWarnings {
   /** The warnings, by code and member. Bound: `MAX_WARNINGS`. */

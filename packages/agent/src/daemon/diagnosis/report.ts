@@ -18,8 +18,8 @@ export const maxProblems = 64
 export const maxProblemText = 1_024
 
 /**
- * How long a warning is assumed to hold. memberlist repeats a warning every 30 s while its cause
- * lasts.
+ * How long after a warning we assume that its cause persists. memberlist repeats a warning at most
+ * every 30 s.
  */
 export const warningLastsMs = 75_000
 
@@ -27,8 +27,8 @@ const name = z.string().max(1_024)
 const age = z.number().nonnegative()
 
 /**
- * A problem that an agent reports about itself: a reason why it is unready, or a warning that still
- * applies.
+ * A problem that an agent reports about itself, such as a reason why it is unready, a recent
+ * warning, or a port that it cannot reach.
  */
 const problemSchema = z.object({
   /**
@@ -40,7 +40,10 @@ const problemSchema = z.object({
   /** The other member that the problem is about, if there is one. */
   member: name.optional(),
   sinceMs: age.optional(),
-  /** False if the situation may be intended, or usually ends by itself. */
+  /**
+   * Whether this is definitely a fault. It is false if the situation may be intended, or usually
+   * ends by itself.
+   */
   isCertain: z.boolean(),
   isUnready: z.boolean().optional(),
 })
@@ -94,7 +97,7 @@ export const reportSchema = z.object({
   isDataGone: z.boolean().optional(),
   /**
    * Set if the sender runs on a copy of another agent's data directory, and has had no peer since.
-   * It holds the name of the original agent.
+   * It holds the name and address of that other agent.
    */
   copyOf: z.string().max(2_048).optional(),
   /** Why the sender's store refuses writes: its disk refuses them, or the store is full. */
@@ -118,7 +121,7 @@ export const reportSchema = z.object({
   /** Whether the sender has a gossip key, but sends or accepts unencrypted traffic. */
   allowsPlaintext: z.boolean().optional(),
   isCertificateExpired: z.boolean().optional(),
-  /** The members whose store the sender cannot read, because they run the first release. */
+  /** The members whose keys the sender cannot read, because they run hearsay's first release. */
   unreadable: z.array(name).max(64).optional(),
   /** The members that write keys with the Go example's protocol, which the sender ignores. */
   goExampleWriters: z.array(name).max(maxGoExampleWriters).optional(),

@@ -6,14 +6,14 @@ import type { Report } from './report.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'
 
 /**
- * A member whose clock is off by more than this, beyond the error of the measurement, is reported
- * as a fault. A smaller offset is tolerated.
+ * A member's clock is reported as wrong if it differs from the median of all clocks by more than
+ * this, plus the error of the measurement.
  */
 const clockMs = 5_000
 
 /**
- * Returns the verdicts on faults that members report directly, about themselves or about others,
- * such as a name conflict, a wrong clock or a full store.
+ * Returns the verdicts (diagnosed faults) that follow directly from the members' reports, such as a
+ * name conflict, a wrong clock or a full store.
  */
 export function selfReports(snapshot: Snapshot): VerdictJson[] {
   return [
@@ -71,8 +71,8 @@ function membersAt({ members }: Snapshot, { host, ports }: Mismatch): string[] {
 }
 
 /**
- * Returns the members with a different key or label. They answer no probe, but must not be reported
- * as hanging.
+ * Returns the members that use a different gossip key or label. They cannot answer our probes, but
+ * must not be reported as hung.
  */
 export function unreadableMembers(snapshot: Snapshot): ReadonlySet<string> {
   const reported = [...snapshot.reports.values()].flatMap(({ strangers }) => strangers)
@@ -127,8 +127,8 @@ function withoutUdp(snapshot: Snapshot): VerdictJson[] {
     tcpOnly.map(({ name, sinceMs }) => ({ pair: [observer, name], name, sinceMs })),
   )
   const all = [...new Set(reported.map(({ name }) => name))].sort()
-  // If UDP to one member is blocked, that member also reports all others, because it misses their
-  // acks. So if exactly one member is involved in every report, blame only that member.
+  // A member whose UDP is blocked gets no acks over UDP, so it reports all other members as
+  // TCP-only too. So if exactly one member is involved in every report, blame only that member.
   const inAll = all.filter((name) => reported.every(({ pair }) => pair.includes(name)))
   const members = inAll.length === 1 ? inAll : all
   const [first] = members

@@ -48,11 +48,17 @@ export interface Snapshot {
    * The report of each observer, by name. An observer is a member that has answered, or this agent.
    */
   readonly reports: ReadonlyMap<string, Report>
-  /** The results of probing the ports of suspect and failed members. */
+  /**
+   * The results of probing the gossip ports of suspect and failed members. If several peers were
+   * asked for a report and none answered, their ports are probed too.
+   */
   readonly reach: ReadonlyMap<string, Reachability>
   /** The locks, singletons, objects and jobs of the application that may be in trouble. */
   readonly work?: Overview | undefined
-  /** Each observer's clock offset, and the error of that measurement. */
+  /**
+   * How far the clock of each reporting member is ahead of this agent's, and the error of that
+   * measurement.
+   */
   readonly clocks: ReadonlyMap<string, { readonly aheadMs: number; readonly errorMs: number }>
 }
 
@@ -96,7 +102,7 @@ export interface NamedMemberInfo extends MemberInfo {
 }
 
 /**
- * Returns all members that this agent knows, including failed ones. Temporary agents of CLI
+ * Returns the alive, suspect and failed members that this agent knows. Temporary agents of CLI
  * commands (visitors) are left out, except for this agent itself.
  */
 export function knownMembers(

@@ -3,8 +3,9 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { type Report, warningLastsMs } from './report.ts'
 
 /**
- * In a large cluster, a warning stays valid for this long multiplied by the number of members. A
- * round of probes takes about one second per member, so this allows for two rounds.
+ * In a large cluster, a `udp-blocked` warning stays valid for this long multiplied by the number of
+ * members. The warning recurs only when the member is probed again. Probing all members takes about
+ * a second each, so this allows for two rounds.
  */
 const perMemberMs = 2_000
 const maxReported = 64
@@ -14,7 +15,8 @@ export class TcpOnly {
   private readonly list: Pick<AgentMemberlist, 'members' | 'on'>
   private readonly now: () => number
   /**
-   * The times of the first and the latest warning about each address. Bound: one entry per member.
+   * The times of the first and the latest warning about each address. `report` removes the entries
+   * that have expired or belong to no member.
    */
   private readonly known = new Map<string, { readonly since: number; readonly lastAt: number }>()
 

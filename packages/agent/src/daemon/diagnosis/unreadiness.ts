@@ -6,7 +6,9 @@ import type { Problem } from './report.ts'
  * Every start and every stop passes through these states, so they never count as a definite fault.
  */
 const passingCodes: ReadonlySet<string> = new Set(['joining', 'leaving'])
-/** A store that is behind, and receives nothing for this long, is not going to catch up by itself. */
+/**
+ * A store that is behind, and has received nothing for this long, is reported as a definite fault.
+ */
 const STALLED_MS = 15_000
 
 /** Turns the reasons of `/readyz` into problems, and measures how long each has lasted. */

@@ -24,9 +24,9 @@ export function findingsOf(snapshot: Snapshot): Findings {
 }
 
 /**
- * Returns the faults (verdicts) that are diagnosed for the members, worst first. A suspicion alone
- * gives no verdict, because most suspicions are refuted. `missingMembers` makes an exception if
- * several hosts do not answer.
+ * Returns the faults (verdicts) that are diagnosed for the members, worst first. A member that is
+ * only suspected normally gets no verdict, because most suspicions are refuted. See
+ * `missingMembers` for the exception.
  */
 export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
   const unreadable = unreadableMembers(snapshot)
@@ -38,7 +38,8 @@ export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
       name !== snapshot.self &&
       (snapshot.reports.has(name) || !(hasLinks || missing.some((one) => one.name === name))),
   )
-  // With only one other member, there is no way to tell which of the two is cut off.
+  // If no member is left and several went silent together, this agent is probably the one that is
+  // cut off. If only one went silent, the fault could equally be on either side.
   const isAlone = present.length === 0 && latest.length > 1
   const apart = isAlone ? unreachable.slice(1) : unreachable
   const overloaded = overloadedMembers(snapshot)
@@ -47,8 +48,8 @@ export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
   const isExplained = ({ members }: VerdictJson) => members.some((name) => overloaded.has(name))
   // If this agent is overloaded, its other verdicts are unreliable, so the overload is shown first.
   const isFirst = overloaded.has(snapshot.self)
-  // No member answers an agent whose certificate has expired. In that case, a missing answer does
-  // not mean that the member hangs.
+  // If our own certificate has expired, all members refuse our connections. Their ports are then
+  // open without an answer, which must not be diagnosed as a hang.
   const isRefused = snapshot.reports.get(snapshot.self)?.isCertificateExpired === true
   return [
     ...(isFirst ? overload(snapshot) : []),

@@ -6,16 +6,20 @@ import { steps } from './advice.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'
 
 /**
- * How long a failed run is reported. A job that was removed from the application never runs again,
- * so its last failure has to expire.
+ * How long a job's failed run is reported, unless a later run replaces it. A job that was removed
+ * from the application never runs again, so its last failure has to expire.
  */
 const failureCountsMs = 7 * 86_400_000
 /**
- * A singleton is reported as a fault after this many failed starts. One or two may be caused by a
- * dependency that is also still starting. The third start comes after 3 s.
+ * A singleton is reported as a fault after this many failed starts in a row. One or two failures
+ * are tolerated, because a dependency may still be starting. The third attempt comes about 3 s
+ * after the first.
  */
 const minFailedStarts = 3
-/** The maximum number of verdicts of one kind. Commands such as `hearsay locks` list all cases. */
+/**
+ * The maximum number of faults that are reported for one kind of subject, such as locks. Commands
+ * such as `hearsay locks` list the rest.
+ */
 const maxOfKind = 5
 
 /** The reason codes of `health()` that get a verdict of their own in this file. */

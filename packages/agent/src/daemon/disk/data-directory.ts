@@ -42,8 +42,8 @@ export class DataDirectory {
   readonly path: string
   readonly membersPath: string
   /**
-   * If this directory was copied from another agent, the name of that agent. It is saved in
-   * `members.json`.
+   * If this directory was copied from another agent, the name and address of that agent. It is
+   * saved in `members.json`.
    */
   copyOf: string | undefined
   private readonly lockPath: string
@@ -86,8 +86,8 @@ export class DataDirectory {
       makeDirectory(path)
       this.lock(path)
     } catch (error) {
-      // If the disk refuses writes, the agent runs without the lock. That is safe, because no other
-      // process can write there either.
+      // If the disk refuses writes, the agent runs without writing `agent.pid`. That is safe,
+      // because no other process can write there either.
       if (diskRefuses(error)) return
       if (error instanceof CommandFailure) throw error
       throw unusable(path, error)
@@ -129,7 +129,7 @@ export class DataDirectory {
   }
 
   /**
-   * Returns the saved members as join addresses (`NAME/HOST:PORT`), or an empty list if the file
+   * Returns the saved members as join addresses (see `joinText`), or an empty list if the file
    * cannot be read.
    */
   knownMembers(): string[] {
@@ -206,8 +206,8 @@ export class DataDirectory {
   }
 
   /**
-   * Releases both locks. A failure to remove `agent.pid` is harmless, because the next start sees
-   * that its owner has exited.
+   * Removes `agent.pid` and releases the kernel lock. A failure to remove the file is harmless,
+   * because the next start sees that the process in it has exited.
    */
   async release(): Promise<void> {
     try {
@@ -295,8 +295,8 @@ function startOf(pid: number): number | undefined {
     // Split after the last `)`, because the second field is the program's name in parentheses and
     // may contain any character.
     const [state, ...fields] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    // A zombie process has exited and no longer uses the directory. 0 matches no recorded start
-    // time.
+    // A zombie process has exited and no longer uses the directory. Return 0, which differs from
+    // any real start time, so that `isRunning` sees a mismatch.
     if (state === 'Z' || state === 'X') return 0
     const start = Number(fields[18])
     return Number.isSafeInteger(start) ? start : undefined

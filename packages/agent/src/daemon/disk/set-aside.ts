@@ -15,8 +15,8 @@ import { reasonOf } from '../../failure.ts'
 import type { Log } from '../logging/log.ts'
 
 /**
- * The approximate size of the values in one write. Each write is built as a single string, which
- * limits its size, and costs an fsync, which favours large writes.
+ * The approximate size of the values in one write. A write must not be huge, because it is built as
+ * a single string. It should not be small either, because each write costs an fsync.
  */
 const PART_BYTES = 4 * 2 ** 20
 
@@ -28,9 +28,9 @@ interface ExportFile {
 }
 
 /**
- * Saves a backup of the keys that the store drops because another member reports them as deleted
- * long ago. `hearsay kv import` can restore the file. Writes are synchronous, so that the backup is
- * on disk before the keys are removed from it.
+ * Backs up the keys that the store drops because another member reports them as deleted long ago.
+ * If that report was wrong, `hearsay kv import` can restore them from the file. Writes are
+ * synchronous, so that the backup is complete before the store's own files lose the keys.
  */
 export class SetAside {
   private readonly folder: string | undefined

@@ -10,8 +10,8 @@ import { joinedJson } from './event-json.ts'
 /** Writes cluster events to the log as sentences for operators. */
 export class Narrator {
   /**
-   * Whether the data directory is a copy of another agent's. Such an agent skips its saved
-   * addresses, so it must not log that no member was found there.
+   * Whether the data directory is a copy of another agent's. The agent then does not try its saved
+   * addresses, so the log line "No other member was found" would be misleading.
    */
   isCopy = false
   private readonly log: Log

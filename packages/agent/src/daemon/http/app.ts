@@ -129,7 +129,8 @@ export class App {
     if (reply instanceof StreamReply) {
       exchange.tookEffect()
       if (method === 'HEAD') write(outgoing, new Reply('', reply.headers), more)
-      // A stream that is opened after its client has left would never be closed.
+      // Do not open a stream if the client has already disconnected, because no 'close' event would
+      // ever clean it up.
       else if (!outgoing.destroyed) reply.open(outgoing, more)
       return
     }
@@ -140,8 +141,8 @@ export class App {
       return
     }
     if (outgoing.socket === null && !outgoing.destroyed) {
-      // An earlier response on this connection is still being sent. Wait for it before reserving
-      // memory, which would sit unused until then.
+      // An earlier pipelined response is still being sent on this connection. Wait until it has
+      // finished, because memory that we reserved now would sit unused until then.
       outgoing.once('socket', () => this.turns.run(() => this.serve(exchange, found, given)))
       return
     }
@@ -152,7 +153,8 @@ export class App {
       write(outgoing, reply, more, claim)
       return
     }
-    // We drop the response and build it again once memory is free, so that waiting costs no memory.
+    // There is not enough memory for this response. Drop it, and run the handler again once there
+    // is, so that a waiting request holds no memory.
     this.room
       .wait(length, cutOff, exchange.gone)
       .then((later) => {
@@ -172,7 +174,8 @@ export class App {
         'A request failed.',
       )
     }
-    // A missing token is not logged: the dashboard sends such a request to learn that it needs one.
+    // Log wrong tokens, but not missing ones. The dashboard sends a request without a token to find
+    // out whether it needs one.
     if (problem.code === 'ERR_UNAUTHORIZED' && exchange.header('authorization') !== undefined) {
       this.logWrongToken(`A request from ${exchange.address} was refused for its wrong token.`)
     }

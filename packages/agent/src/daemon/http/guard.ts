@@ -7,7 +7,10 @@ import { Reply } from './server/reply.ts'
 /** The access rules of the requested route. */
 interface RouteAccess {
   readonly open: boolean
-  /** Whether a GET changes data here. Browsers send a GET for any link or image. */
+  /**
+   * Whether a GET of this route changes data. That needs extra checks, because browsers send a GET
+   * for any link or image.
+   */
   readonly writes: boolean
 }
 
@@ -85,7 +88,10 @@ function refuseForeignPages(head: RequestHead, host: string, isWrite: boolean): 
   throw new HttpProblem('ERR_FOREIGN_ORIGIN', `A page of ${page} may not use this API.`)
 }
 
-/** Refuses a writing GET that is a prefetch, or comes from a browser without Sec-Fetch-Site. */
+/**
+ * Protects a GET route that changes data. It refuses prefetches, and requests from browsers that do
+ * not send Sec-Fetch-Site, because we cannot tell which page caused those.
+ */
 function refuseAutomaticWrite(head: RequestHead): void {
   const purpose = head.header('sec-purpose') ?? head.header('purpose')
   if (purpose !== undefined) {

@@ -58,7 +58,8 @@ export class StartingApp {
     }
     if (this.waiting.size >= httpLimits.heldAtStart) throw new HttpProblem('ERR_OVERLOAD', text)
     this.waiting.set(incoming, outgoing)
-    // A write whose client has given up must not take effect much later.
+    // Drop the request if its client disconnects. Otherwise a write could take effect long after
+    // the client has given up.
     incoming.once('close', () => this.waiting.delete(incoming))
     return undefined
   }

@@ -7,18 +7,21 @@ import type { Lack } from './lack.ts'
 
 const CHECK_MS = 5_000
 /**
- * The time within which the store notices that it lacks a write that it refused earlier. It notices
- * when it compares its keys with a peer's, and comparisons are up to 30 s apart.
+ * How long the store may need to notice that it lacks a replicated write that it refused for lack
+ * of space. It notices when it next compares its keys with a peer's, and comparisons are up to 30 s
+ * apart.
  */
 const COMPARED_MS = 45_000
 const POLL_MS = 20
 
 /**
- * Why the store is known to have lost keys. A loss lasts even if all other members go away.
- * - `damaged`, `full`: the loss ends when the store has caught up with a member.
+ * Why the store is known to have lost keys. Unlike a lag behind other members, a loss is remembered
+ * even if all those members go away.
+ * - `damaged`: its files were damaged. This ends when the store has caught up with its peers.
+ * - `full`: it had no room for some keys. This ends in the same way.
  * - `full-source-gone`: a member went away while the state was `full`. The remaining members may
- *   have had no room for the same keys, so the state returns to `full` only when the store has room
- *   again.
+ *   have had no room for the same keys, so catching up with them proves nothing. The state returns
+ *   to `full` only when the store has room again.
  */
 type Loss = 'none' | 'damaged' | 'full' | 'full-source-gone'
 
@@ -50,10 +53,12 @@ export class Completeness implements Disposable {
     this.store = store
     this.copy = copy
     this.wasLast = wasLast && store.stats().keys > 0
-    // The Go example's store loads only the keys that fit into its size limit.
+    // With `--kv go-example`, the store loads only as many keys from disk as fit into its size
+    // limit. If it starts full, it may have skipped some.
     if (store.wire === 'go-example' && store.stats().full) this.lose('full')
-    // Treat every member that leaves or fails as a lost source of keys. The store itself reports
-    // such a loss only if a comparison has shown that the member had newer data.
+    // Any member that leaves or fails may have had keys for which we had no room. We cannot rely on
+    // the store's `onSourceLost` alone, because it fires only if the store already knows that the
+    // member had newer data.
     list.on('event', ({ type }) => {
       if (type === 'leave' || type === 'fail') this.sourceLost()
     })
@@ -102,8 +107,9 @@ export class Completeness implements Disposable {
   }
 
   /**
-   * Whether the store is really behind. While large values keep being written, some are always in
-   * transit, and that lag does not count.
+   * Whether the store is behind its peers by more than the usual replication lag. While large
+   * values keep being written, some are always in transit. That does not count if the store has
+   * room, has caught up with each peer at least once, and is still receiving writes.
    */
   private isBehind(replicatedBefore: number): boolean {
     const { full: isFull, peersAhead, replicated } = this.store.stats()
@@ -114,7 +120,8 @@ export class Completeness implements Disposable {
   private check(): void {
     const { full: isFull, peers, peersAhead, refused } = this.store.stats()
     if (this.loss === 'full-source-gone' && !isFull) this.loss = 'full'
-    // The Go example's protocol does not compare stores.
+    // A full store is trusted again only after it has had time to compare its keys with a peer's.
+    // The Go example's protocol has no such comparison.
     const isCompared = this.store.wire === 'native' && performance.now() >= this.comparedAt
     const isBehind = peersAhead > 0 || (isFull && !isCompared)
     if (refused.full > this.refusals) {

@@ -5,9 +5,10 @@ const POLL_MS = 20
 const LATE_POLL_MS = 250
 
 /**
- * How far a starting agent is with copying the other members' keys.
+ * The progress of a starting agent in copying the other members' keys.
  * - `awaited`: keys may be arriving, and requests wait for them.
- * - `stored`: no member has answered so far. Reads get the keys from disk, but writes still wait.
+ * - `stored`: no member has answered so far. Reads are served from the keys that were loaded from
+ *   disk, but writes still wait.
  * - `incomplete`: keys may be missing, but requests do not wait.
  * - `complete`: there is no sign of missing keys.
  */
@@ -45,8 +46,8 @@ export class FirstCopy implements Disposable {
   }
 
   /**
-   * Starts waiting for the copy.
-   * @param graceMs how long a lone agent delays reads, in case another member appears
+   * Starts delaying requests until the other members' keys have been copied.
+   * @param graceMs how long an agent without peers delays reads, in case another member appears
    */
   begin(graceMs: number): void {
     const now = performance.now()
@@ -57,7 +58,11 @@ export class FirstCopy implements Disposable {
     this.update()
   }
 
-  /** Whether this agent may be a restarted seed, which the other members are about to contact. */
+  /**
+   * Whether other members may be about to contact this agent. That holds for a short time after a
+   * start with an empty store and no peers: the agent may be a restarted seed, to which the cluster
+   * will reconnect.
+   */
   get expectsCallers(): boolean {
     if (this.isSettled || !this.beganEmpty) return false
     return performance.now() < this.graceUntil && this.store.stats().peers === 0
@@ -101,8 +106,9 @@ export class FirstCopy implements Disposable {
     } else if (peers === 0 && (isSeeking || this.hasLostSource)) this.enter('incomplete')
     else {
       this.enter('complete')
-      // An agent that was alone for the whole wait is the cluster's first member. Its state becomes
-      // final, so that members that join later do not delay its requests.
+      // The state becomes final once the agent has caught up with a peer, or has been alone for the
+      // whole wait. In the second case it is the cluster's first member, and members that join
+      // later must not delay its requests.
       this.isSettled = peers > 0 || isLate
     }
     if (this.isSettled) return

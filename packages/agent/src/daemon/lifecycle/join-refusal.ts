@@ -11,8 +11,8 @@ const MAX_ASKED = 16
  * The state of the agent's first join.
  * - `checking`: the first join has not ended, or the reason for its failure is not known yet.
  * - `refused`: a member at a join address has a different key or label.
- * - `over`: this state is final, so that a misconfigured newcomer cannot take a running agent out
- *   of service.
+ * - `over`: the check has ended, and is never repeated. Otherwise a misconfigured member that
+ *   appears later could make a working agent unready.
  */
 type State =
   | { readonly is: 'checking' | 'over' }
@@ -40,8 +40,8 @@ export class JoinRefusal {
    * has no join addresses.
    * @param addresses the join addresses. Addresses saved in the last run are excluded, because they
    * may belong to another cluster by now
-   * @param graceMs how long to wait for other members to contact this agent, which reveals their
-   * label
+   * @param graceMs how long to wait for other members to connect to this agent. We can prove that a
+   * member has a different label only if we know that label, and its connection reveals it
    */
   begin(addresses: readonly string[], graceMs: number): void {
     this.addresses = addresses

@@ -4,7 +4,10 @@ import { namesText } from '../../output/names-text.ts'
 export type Lack = 'alone' | 'behind' | 'damaged' | 'full' | 'unreadable'
 
 export interface Whereabouts {
-  /** The saved members and the join addresses that this agent has not reached. */
+  /**
+   * All members that are saved in the data directory, followed by the other addresses that the
+   * latest join failed to reach.
+   */
   readonly missing: readonly string[]
   readonly membersPath: string | undefined
 }

@@ -12,9 +12,10 @@ export const dataGone =
   'Restart it while other members run, so that it can copy their keys.'
 
 /**
- * How long to wait for the first store message (the greeting) from an agent of the first release.
- * Until it arrives, such an agent looks like a Go program. It greets a new member three times in
- * 1.5 s. If it has missed a member's restart, it greets that member only every 5 s.
+ * How long to wait before assuming that no member runs hearsay's first release, whose keys we
+ * cannot read. Such an agent looks like a Go program until it sends us its first store message, the
+ * greeting. It greets a member with a new name three times in 1.5 s. If it has not noticed that a
+ * known member restarted, it greets that member only every 5 s.
  */
 const greetingMs = { newName: 1_500, knownName: 6_000 }
 
@@ -41,9 +42,9 @@ const texts = {
 }
 
 /**
- * Decides whether this agent is ready for clients, and gives the reasons if it is not. A lone agent
- * is ready if it is the first member or its only peer has crashed, because no other agent could
- * serve the clients.
+ * Decides whether this agent is ready for clients, and gives the reasons if it is not. An agent
+ * that is alone is still ready if it is the cluster's first member, or if its only peer has
+ * crashed. In both cases no other agent could serve the clients.
  */
 export class Readiness {
   readonly firstCopy: FirstCopy
@@ -56,7 +57,9 @@ export class Readiness {
   isAboutToLeave = false
   /** True while the first attempt of a join is running. */
   isJoining = false
-  /** True if the agent has addresses to join, and none of them has answered yet. */
+  /**
+   * True if the latest join reached no member, so that the agent is still looking for its cluster.
+   */
   isSeeking = false
   /** True once the data directory has been deleted. */
   isDataGone = false
@@ -67,14 +70,15 @@ export class Readiness {
   private readonly list: AgentMemberlist
   private readonly store: KeyValueStore
   /**
-   * The members that have failed and not come back. When the gossip protocol forgets such a member,
-   * it is removed from this set only if this agent still has peers.
+   * The members that have failed and not come back. An agent that is alone counts as cut off if
+   * there are at least two. So while it is alone, it keeps a member here even after the gossip
+   * protocol has forgotten that member.
    */
   private readonly failed = new Set<string>()
   /**
-   * Whether the store has caught up with the members that were present when this agent joined.
-   * While this is true, a lag of the store does not make the agent unready, because it is normally
-   * short. Being cut off resets it.
+   * Whether the store has caught up with the other members once. From then on, falling behind does
+   * not make the agent unready, because such a lag is normally short. It is reset if the agent is
+   * cut off, or if a member appears before the first copy of the keys is final.
    */
   private hasCaughtUp = false
   /** When the first other member appeared while this agent was joining. */
@@ -93,8 +97,8 @@ export class Readiness {
   }
 
   /**
-   * Records whether all members have stopped answering this agent. This is known long before the
-   * gossip protocol declares them failed.
+   * Records whether all members have stopped answering this agent. `Diagnosis` detects that long
+   * before the gossip protocol declares them failed.
    */
   foundCutOff(isCutOff: boolean): void {
     this.isUnheard = isCutOff
@@ -130,8 +134,9 @@ export class Readiness {
     if (this.joinedAt === undefined || this.store.unreadableMembers === undefined) return false
     const waitedMs = performance.now() - this.joinedAt
     if (waitedMs >= greetingMs.knownName) return false
-    // If this agent has not had to refute any gossip about itself, the other members remember no
-    // earlier process with its name. They treat it as new, so the shorter wait is enough.
+    // The longer wait is needed only if the other members remember an earlier process with our
+    // name. In that case we would have had to refute their gossip about that process. So without a
+    // refutation, the shorter wait is enough.
     if (waitedMs >= greetingMs.newName && this.list.stats().protocol.refutations === 0) return false
     return this.list.members.some(
       (member) => !member.local && member.speaks === undefined && !isSerf(member),
@@ -147,9 +152,10 @@ export class Readiness {
   }
 
   /**
-   * Whether `--ready-when-cut-off` keeps this agent ready. The last surviving agent cannot tell
-   * whether the others have failed or it is cut off from them. It also stays ready when the others
-   * return, because they are not ready until they have caught up with it.
+   * Whether `--ready-when-cut-off` keeps this agent ready. An agent that has lost all its peers
+   * cannot tell whether they have failed or it is cut off itself, so the operator chooses with this
+   * flag. The agent must also stay ready while its peers return. They are unready until they have
+   * caught up, so no agent would be ready otherwise.
    */
   private get keepsServing(): boolean {
     return this.readyWhenCutOff && this.firstCopy.isSettled && this.firstCopy.state === 'complete'
@@ -158,8 +164,8 @@ export class Readiness {
   private get membersAhead(): number {
     if (this.hasCaughtUp || this.keepsServing) return 0
     const { full, peersAhead } = this.store.stats()
-    // A full store cannot catch up, so it does not make the agent unready. It is reported
-    // separately.
+    // A full store can never catch up, so being behind does not make the agent unready in that
+    // case. The full store is reported separately.
     if (peersAhead > 0 && !full) return peersAhead
     this.hasCaughtUp = !this.isJoining && !this.isSeeking && !this.isCutOff
     return 0
@@ -167,7 +173,8 @@ export class Readiness {
 
   private onEvent(event: MemberlistEvent): void {
     if ((event.type === 'join' || event.type === 'update') && !this.firstCopy.isSettled) {
-      // An agent that was alone at its start has not caught up with a member that appears now.
+      // An agent counts as caught up while it is alone. A member that appears now may have keys
+      // that we lack, so check again.
       this.hasCaughtUp = false
       this.firstCopy.update()
     }

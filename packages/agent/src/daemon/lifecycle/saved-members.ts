@@ -29,16 +29,17 @@ export class SavedMembers implements Disposable {
   }
 
   /**
-   * The name of the agent from which our data directory was copied, if any. It is cleared when the
-   * first peer joins, not counting temporary agents of CLI commands.
+   * The name and address of the agent from which our data directory was copied, if any. It is
+   * cleared when the first peer joins, not counting temporary agents of CLI commands.
    */
   get copyOf(): string | undefined {
     return this.parts.data?.copyOf
   }
 
   /**
-   * Marks the data directory as a copy. This also forgets the saved members, because the original
-   * may be down when the copy starts again.
+   * Marks the data directory as a copy of another agent's, and forgets the saved members. We can
+   * detect a copy only while the original agent runs. If it were down at our next start, we would
+   * otherwise join its cluster.
    */
   markAsCopyOf(original: string): void {
     this.change((data) => {

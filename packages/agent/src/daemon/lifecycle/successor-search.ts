@@ -10,7 +10,7 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
  */
 const STAYS = 'hearsay:map-stays'
 const STAYS_TIMEOUT_MS = 300
-/** The maximum number of members that are asked whether they will keep running. */
+/** The maximum number of members that are asked at once whether they will keep running. */
 const MAX_MEMBERS = 16
 
 interface Parts {
@@ -21,8 +21,9 @@ interface Parts {
 }
 
 /**
- * Looks for a member that can take over the keys, before their last holder leaves. A holder is a
- * member with a replica of the store.
+ * Runs when this agent leaves. If no other member with a replica of the store will keep running,
+ * the keys would be lost with this agent. This class then looks for a member that can take them
+ * over.
  */
 export class SuccessorSearch {
   private readonly parts: Parts
@@ -66,7 +67,8 @@ export class SuccessorSearch {
     const { peers, store } = this.parts
     if (store.stats().peers === 0) return true
     if (store.wire === 'go-example') return false
-    // Do not ask a member again if it did not reply earlier, because that would delay the shutdown.
+    // A member in `mayStay` has said that it stays, or did not reply. Do not ask again, because
+    // waiting for another timeout would delay the shutdown.
     if (this.holders().some(({ name }) => this.mayStay.has(name))) return false
     const answers = this.holders()
       .slice(0, MAX_MEMBERS)

@@ -1,5 +1,5 @@
-// These metrics are from the first release. They are kept so that dashboards built on them still
-// work.
+// These metrics are from hearsay's first release. They are kept so that dashboards built on them
+// still work.
 import type { KvStats } from '@hearsay/kv'
 
 export const deprecatedMetrics: Record<string, [help: string, value: (stats: KvStats) => number]> =

@@ -6,8 +6,8 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 
 const spreadIntervalMs = 200
 /**
- * The maximum number of writes that get a `spread` event in one interval. Clients can query the
- * HTTP API for the other writes.
+ * The maximum number of traced writes whose replication progress is emitted as a `spread` event in
+ * one interval. Clients can query `GET /v1/spread` for the other writes.
  */
 const maxFollowed = 16
 
@@ -47,8 +47,8 @@ export interface SpreadEventsOptions extends Replicas {
 export class SpreadEvents implements Disposable {
   private readonly options: SpreadEventsOptions
   /**
-   * The latest replication state of each write that has not been reported yet, by version. It has
-   * at most `maxFollowed` entries.
+   * The replication progress that the next `spread` events will report, by the version of the
+   * write. It has at most `maxFollowed` entries.
    */
   private readonly pending = new Map<string, Spread>()
   private timer: NodeJS.Timeout | undefined

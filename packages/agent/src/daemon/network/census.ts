@@ -71,7 +71,8 @@ export class Census {
 
   /**
    * Lists the members that handle each request name, and that run or wait for each singleton. No
-   * request is needed, because every member announces this in its member state.
+   * request is needed, because every process announces this to the cluster, and the agent keeps a
+   * copy.
    */
   owners(): OwnersJson {
     const handlers = new Map<string, string[]>()

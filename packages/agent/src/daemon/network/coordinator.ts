@@ -61,14 +61,16 @@ export class CoordinatorSearch {
   }
 
   /**
-   * Joins newly listed addresses periodically until `close` is called, because a deploy can replace
-   * all processes at once.
+   * Periodically joins the new addresses that the coordinator lists, until `close` is called. A
+   * deploy can replace all processes at once, and then no known member is left to tell us of the
+   * new ones.
    */
   async follow(list: Memberlist): Promise<void> {
     const { signal } = this.closing
     while (await delay(LOOKUP_INTERVAL_MS, true, { signal }).catch(() => false)) {
       const addresses = await this.newAddresses(list)
-      // Join errors are ignored, because a crashed process stays listed for a while.
+      // Join errors are expected and ignored, because the coordinator keeps listing a crashed
+      // process for a while.
       if (addresses.length > 0) list.internal.joinListed(addresses).catch(() => undefined)
     }
   }

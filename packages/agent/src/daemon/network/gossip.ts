@@ -29,8 +29,8 @@ export async function openGossip(
   const options: MemberlistOptions = {
     ...settings,
     bind,
-    // Memberlist uses `bind.port` as the default port of join addresses. Set it explicitly, because
-    // it would otherwise use the transport's port, which may be random.
+    // Memberlist uses `bind.port` for join addresses that have no port. Without it, memberlist
+    // would use the port of our transport, which may have been chosen at random.
     ...(transport !== undefined && { transport, bind: { port: bind.port || defaultGossipPort } }),
     ...(name !== undefined && { name }),
     ...(label !== undefined && { label }),

@@ -21,8 +21,8 @@ export interface AgentNode extends Pick<ClusterNode, 'drain' | 'isLost'> {
 /** Sends and handles the agent's internal requests to and from other members. */
 export interface Peers {
   /**
-   * The names of the other current members that support links. Temporary agents of CLI commands
-   * (visitors) are excluded.
+   * The names of the other current members that accept links, the TCP connections that carry
+   * requests. Temporary agents of CLI commands (visitors) are excluded.
    */
   readonly names: readonly string[]
   /**
@@ -53,8 +53,8 @@ export function askAll(
 }
 
 /**
- * Opens links on the agent's member, so that it can use topics and requests like an application's
- * process.
+ * Starts accepting and opening links, the direct TCP connections between members. The agent can
+ * then use topics and requests like an application's process.
  * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND
  */
 export async function openCluster(

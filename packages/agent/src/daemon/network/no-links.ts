@@ -9,8 +9,9 @@ export const noPeers: Peers = {
 }
 
 /**
- * Returns a service that needs links.
- * @throws HttpProblem if the service is missing because the agent runs with `--no-links`
+ * Returns `part`, a service that exists only if the agent has links (direct TCP connections to
+ * other members).
+ * @throws HttpProblem if it is missing because the agent runs with `--no-links`
  */
 export function requireLinks<Part>(part: Part | undefined): Part {
   if (part !== undefined) return part

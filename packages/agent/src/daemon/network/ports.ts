@@ -3,8 +3,8 @@ import { MemberlistError } from '@hearsay/memberlist'
 const attempts = 64
 
 /**
- * Calls `open` with the given port. If no port is given, it tries `first` and the following ports
- * until one is free, and finally lets the system choose.
+ * Calls `open` with the given port. If no port is given, it tries up to `attempts` ports from
+ * `first` upwards. If all are in use, it lets the system choose.
  */
 export async function place<Thing>(
   given: number | undefined,

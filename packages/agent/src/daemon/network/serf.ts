@@ -8,7 +8,10 @@ export function serfTags(member: Member): Tags | undefined {
   return hasSerfVersions(member) ? decodeTags(member.meta) : undefined
 }
 
-/** Whether this is a Serf member without links, such as an agent of Serf or Consul. */
+/**
+ * Whether the member runs Serf and announces none of hearsay's capabilities, like an agent of
+ * HashiCorp's Serf or Consul.
+ */
 export function isSerf(member: Member): boolean {
   return hasSerfVersions(member) && member.meta[0] === TAGS_MARKER && member.speaks === undefined
 }

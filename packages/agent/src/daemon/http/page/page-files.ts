@@ -88,7 +88,7 @@ function reply(path: string, file: PageFile, head: Pick<RequestHead, 'header'>):
   })
 }
 
-/** Whether `Accept-Encoding` has that encoding, with a weight that is not 0. */
+/** Whether the `Accept-Encoding` header lists the encoding with a weight above 0. */
 function accepts(header: string, encoding: string): boolean {
   return header.split(',').some((each) => {
     const [name = '', ...parameters] = each.split(';').map((part) => part.trim().toLowerCase())

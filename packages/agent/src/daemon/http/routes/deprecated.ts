@@ -1,4 +1,4 @@
-// A route of the first release, kept so that its clients still work.
+// A route of hearsay's first release, kept so that its clients still work.
 import type { Channel } from 'node:diagnostics_channel'
 import { channels, type Endpoint, type PacketKind } from '@hearsay/memberlist'
 import { z } from 'zod'
@@ -62,7 +62,10 @@ export function deprecatedRoutes(list: AgentMemberlist): Route[] {
   ]
 }
 
-/** Sends what the diagnostics channels report, in batches, until the returned function is called. */
+/**
+ * Collects this member's packets, probes and streams from memberlist's diagnostics channels, and
+ * sends them in batches until the returned function is called.
+ */
 function watchActivity(list: AgentMemberlist, send: (json: string) => void): () => void {
   const empty = (): Batch => ({ pings: [], gossip: [], received: [], exchanges: [], leftOut: 0 })
   let batch = empty()

@@ -10,15 +10,15 @@ import { checkNotLeaving } from './kv-routes.ts'
 const nothing = { description: 'Done. The body is empty', contentType: null }
 const empty = new Reply('', { 'cache-control': 'no-store' })
 /**
- * Values are always sent as plain text. Go guesses the type, which would let a value be rendered as
- * a web page with the agent's origin.
+ * Values are always sent as plain text. The Go example lets its server guess the content type, but
+ * a browser could then render a stored value as a web page with the agent's origin.
  */
 const textHeaders = { ...empty.headers, 'content-type': 'text/plain; charset=utf-8' }
 
 /**
- * The three routes of the well-known Go example, with its status codes and texts. As in Go, no
- * response says whether the key existed. Unlike Go, `/add` refuses keys that the store cannot hold,
- * such as the empty key in the native store.
+ * The three routes of the Go example program asim/memberlist, with its status codes and texts. As
+ * in that program, no response says whether the key existed. Unlike there, `/add` refuses keys that
+ * the store cannot hold, such as the empty key in the native store.
  */
 export function exampleRoutes(agent: AgentServices): Route[] {
   const { store } = agent

@@ -37,8 +37,8 @@ export function afterFirstCopy(copy: FirstCopy, routes: readonly Route[]): Route
 }
 
 /**
- * Whether the request depends on existing keys. An unconditional put or an import does not, but a
- * delete does.
+ * Whether the result of the request depends on the existing keys. That is true for reads, deletes
+ * and conditional puts, but not for unconditional puts and imports.
  */
 function readsStore({ method, path }: Route, head: RequestHead): boolean {
   return method === 'PUT' ? isConditional(head) : path !== '/add' && path !== '/v1/import'

@@ -81,7 +81,8 @@ export function watchStream(
 ): StreamReply {
   return streams.reply((reader) => {
     const gone = new AbortController()
-    // The header that a browser's EventSource sends overrides the query.
+    // Last-Event-ID overrides `?since`, because a browser's EventSource reconnects with the
+    // original URL and puts its newer position into that header.
     const since = client.header('last-event-id') ?? query.since
     const from = since === undefined ? {} : { since }
     const watched = store.watch({ ...what, ...from, signal: gone.signal })

@@ -216,9 +216,9 @@ function writeOptions(agent: AgentServices, key: string, input: WriteInput): Opt
 }
 
 /**
- * Whether the store is full, has not finished copying the other members' keys since its start, and
- * has this key. A full store cannot catch up, so a conditional write may be checked against the
- * local version.
+ * Whether the store has this key, but is full and has not finished copying the other members' keys.
+ * A conditional write is normally refused until that copy is complete. A full store cannot complete
+ * it, so the condition is checked against the local version instead.
  */
 function hasKeyInFullStore({ readiness, store }: AgentServices, key: string): boolean {
   return !readiness.firstCopy.isSettled && store.stats().full && store.get(key) !== undefined

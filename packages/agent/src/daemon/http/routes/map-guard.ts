@@ -10,8 +10,8 @@ const askMs = 1_000
  * write that misses the map because the name is not encoded, and a write that erases an entry
  * because the new value is not JSON.
  *
- * @param answers caches whether each map is in use, for all writes of a batch. If every write asked
- * the application, some of those requests would go unanswered
+ * @param answers caches whether each map is in use, for all writes of a batch. One request per
+ * write could overload the application, and a map whose request gets no answer counts as unused
  * @returns undefined instead of a promise if the write is harmless, so that such writes are neither
  * delayed nor reordered
  * @throws HttpProblem 409, as the rejection of the promise

@@ -71,8 +71,9 @@ export function readData(client: Client, bytes: Uint8Array): unknown {
 }
 
 /**
- * The maximum size of an NDJSON line. A message of this size is within the memory budget even with
- * the smallest heap, so a request publishes either all of its lines or none.
+ * The maximum size of an NDJSON line. The limit for a message depends on the heap size, but is
+ * never below this. So no line can be rejected as too large after earlier lines have been
+ * published.
  */
 const LINE_BYTES = 1024 * 1024
 

@@ -35,7 +35,10 @@ type BodyDefinition<Body> =
   | { readonly json: Body; readonly maxBytes?: number }
   | {
       readonly maxBytes: number
-      /** Whether the handler itself parses the bytes as any JSON value. */
+      /**
+       * Whether the body is arbitrary JSON that the handler parses itself. This affects only the
+       * OpenAPI document.
+       */
       readonly isAnyJson?: boolean
       readonly isOptional?: boolean
     }
@@ -58,7 +61,10 @@ export interface RouteInput<Query, Body> {
   >
   /** The values of the path's `{placeholders}`, percent-decoded by `decodePart`. */
   readonly parameters: Readonly<Record<string, string>>
-  /** Requests with the same query may share this object. */
+  /**
+   * The parsed query. Do not modify it, because requests with the same query string may share this
+   * object.
+   */
   readonly query: Readonly<Query>
   readonly json: Body
   readonly bytes: Uint8Array

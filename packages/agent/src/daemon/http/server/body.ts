@@ -13,7 +13,8 @@ export interface HeldBody {
 const nothing: HeldBody = { bytes: new Uint8Array(0), release: () => {} }
 
 /**
- * Buffers below this size may share their memory with other buffers, so `free` leaves them alone.
+ * The size from which a body counts as large. Smaller buffers may share their memory with other
+ * buffers, so `free` leaves them alone.
  */
 const largeBytes = 65_536
 
@@ -71,7 +72,8 @@ function received(
   claim: Claim,
 ): Promise<Uint8Array> {
   const { incoming } = exchange
-  // The client disconnected while the request was queued, so no more events will be emitted.
+  // If the client disconnected while the request was queued, the stream emits no more events, and
+  // we would wait for ever.
   if (incoming.destroyed) return Promise.reject(brokenOff())
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
@@ -103,8 +105,8 @@ const discardMs = 2_000
  * have sent the whole request.
  */
 function discard({ incoming, outgoing }: HttpExchange): void {
-  // Keep the connection alive. If the client asked for `Connection: close`, Node would otherwise
-  // close it before the client has read the response.
+  // Keep the connection open, even if the client sent `Connection: close`. Node would otherwise
+  // close it while the client is still sending, before the client has read our response.
   outgoing.shouldKeepAlive = true
   const timer = setTimeout(() => incoming.socket.destroy(), discardMs).unref()
   incoming.once('close', () => clearTimeout(timer)).resume()

@@ -34,7 +34,10 @@ export class EventStreams {
   private sweeper: NodeJS.Timeout | undefined
   private warnedAt = Number.NEGATIVE_INFINITY
 
-  /** @param what names this kind of stream in errors, after "readers of", such as `the events` */
+  /**
+   * @param what the name of this kind of stream in error messages. `the events` gives "64 readers
+   * of the events are connected already."
+   */
   constructor(what: string, options: StreamOptions = {}) {
     this.what = what
     this.options = options
@@ -77,8 +80,9 @@ export class EventStreams {
   }
 
   /**
-   * Disconnects stalled clients until their unsent bytes fit the total limit. Each client may
-   * exceed its share of that limit by one event, and with thousands of clients the excess adds up.
+   * Disconnects stalled clients until their unsent bytes together fit into `allBehindBytes`.
+   * Backpressure alone does not guarantee that: each client may exceed its share by one event,
+   * which adds up with thousands of clients.
    */
   private sweep(): void {
     if (this.readers.size <= httpLimits.streamReaders) {

@@ -19,7 +19,10 @@ export class HttpExchange implements RequestHead {
   /** The path exactly as it was sent: nothing is decoded, and no `..` is resolved. */
   readonly path: string
   readonly search: string
-  /** Set while later requests of the connection have to wait for this one. */
+  /**
+   * The connection's request queue. It is set until this request has taken effect, and later
+   * requests on the connection wait until then.
+   */
   pipeline: Pipeline | undefined
   private aborter: AbortController | undefined
 
@@ -69,8 +72,9 @@ export class HttpExchange implements RequestHead {
   }
 
   /**
-   * Aborts when the connection closes. All its requests share this signal, which makes it much
-   * cheaper than `gone`. Use it only for calls that remove their listener when they end.
+   * Aborts when the connection closes. All requests on a connection share this signal, so it is
+   * much cheaper than the per-request signal `gone`. Pass it only to calls that remove their
+   * listener when they finish, or listeners would pile up on a long-lived connection.
    */
   get connectionClosed(): AbortSignal {
     const { socket } = this.incoming

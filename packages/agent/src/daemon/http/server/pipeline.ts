@@ -18,7 +18,7 @@ export class Pipeline {
   constructor(socket: Socket, turns: Turns) {
     this.socket = socket
     this.turns = turns
-    // Node resumes the socket after each request.
+    // Node resumes the socket after each request, so pause it again if the queue is still full.
     socket.on('resume', this.pauseIfFull)
   }
 

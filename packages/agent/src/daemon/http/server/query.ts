@@ -1,4 +1,7 @@
-/** A prototype without inherited properties. V8 is faster with it than with a null prototype. */
+/**
+ * The prototype of parsed queries. It has no properties, so a parameter such as `constructor` finds
+ * nothing inherited. V8 handles such objects faster than objects whose prototype is null.
+ */
 const noNames = Object.create(null) as object
 /** Matches queries that need decoding. Those go to `URLSearchParams`, which is slower. */
 const encoded = /^\?|[%+\u0080-\uffff]/

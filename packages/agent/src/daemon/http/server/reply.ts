@@ -51,7 +51,11 @@ export function jsonReply(value: unknown, status = 200, headers: Headers = {}): 
   return new Reply(`${jsonText(value)}\n`, all, status)
 }
 
-/** @param value bytes, or a Latin-1 string of bytes, as `getPacked` returns them */
+/**
+ * Builds the response for a stored value.
+ * @param value the bytes, or a Latin-1 string with one character per byte, as `getPacked` returns
+ * them
+ */
 export function valueReply(value: Uint8Array | string, headers: Headers): Reply {
   return new Reply(typeof value === 'string' ? new PackedBytes(value) : value, headers)
 }
@@ -62,8 +66,8 @@ export function entityTag(version: string): string {
 }
 
 /**
- * Whether the header, a list of entity tags or `*`, matches that version. A tag may lack its quotes,
- * because our JSON responses give versions without them.
+ * Whether the header, which is a list of entity tags or `*`, matches the version. A tag may lack
+ * its quotes, because our JSON responses give versions without them.
  */
 export function hasTag(
   header: string | undefined,

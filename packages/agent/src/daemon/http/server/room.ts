@@ -6,7 +6,10 @@ import { httpLimits } from '../../../contract/limits.ts'
  */
 export interface Claim {
   readonly moved: (bytes: number) => void
-  /** Marks the request as fully received, so that its client is no longer disconnected as slow. */
+  /**
+   * Marks the request as fully received. From then on its client is exempt from the check for slow
+   * clients.
+   */
   readonly settle: () => void
   readonly release: () => void
 }
@@ -23,10 +26,10 @@ interface WaitingRequest {
 }
 
 /**
- * Shares a fixed amount of memory among request bodies and large responses. One body may take at
+ * Shares a fixed amount of memory among request bodies and large responses. One body may use at
  * most half of the free memory, so that large bodies leave room for small ones. If a body does not
- * fit, its request waits, and its bytes stay in the network. While any request waits, very slow
- * clients are disconnected.
+ * fit, its request waits, and we do not read the body from the socket meanwhile. While any request
+ * waits, very slow clients are disconnected.
  */
 export class Room {
   private readonly held = new Set<Reservation>()
@@ -84,9 +87,11 @@ export class Room {
 
   private admitWaiting(): void {
     let free = this.free
-    // The newest request goes first: an old one is likely to be slow, or part of a flood.
+    // Admit the newest request first. A request that has waited long is more likely to come from a
+    // slow client, or to be part of a flood.
     for (const waiting of [...this.waiting].reverse()) {
-      // Stop at the first request that does not fit. Otherwise small ones would always overtake it.
+      // Stop at the first request that does not fit. Otherwise a stream of small requests could
+      // starve a large one.
       if (waiting.bytes > free / 2) return
       free -= waiting.bytes
       this.waiting.delete(waiting)

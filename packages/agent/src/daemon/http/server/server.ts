@@ -31,8 +31,8 @@ export class HttpServer implements AsyncDisposable {
     const server = createServer({
       headersTimeout: bounds.headersMs,
       requestTimeout: bounds.requestMs,
-      // The timeout listener below keeps idle connections open, so a keep-alive timeout would only
-      // cost two timers per request.
+      // Turn off the keep-alive timeout. Our timeout listener below never closes an idle
+      // connection, so that timeout would have no effect except to cost two timers per request.
       keepAliveTimeout: 0,
       connectionsCheckingInterval: bounds.checkIntervalMs,
       maxHeaderSize: httpLimits.headerBytes,
@@ -62,8 +62,8 @@ export class HttpServer implements AsyncDisposable {
   }
 
   /**
-   * Keeps serving requests until the shutdown delay has passed or `cutShort` resolves. An
-   * application's process uses the same delay mechanism.
+   * Keeps serving requests until `--shutdown-delay` has passed or `cutShort` resolves. It uses the
+   * same code as the shutdown delay of an application's process.
    */
   async serveDuringDelay(delayMs: number, cutShort: Promise<unknown>): Promise<void> {
     // We track requests only from now on, because tracking costs time on each request.
@@ -96,7 +96,8 @@ function parseErrorListener(server: Server, connections: Connections) {
     // retry, so that a later chunk is never mistaken for a new request.
     const isFirstError = !failed.has(socket)
     failed.add(socket)
-    // Two parsers must not write their responses to one socket at the same time.
+    // Retry with a new parser only if no earlier response is still being written. Otherwise two
+    // responses could be interleaved on the socket.
     const isIdle = connections.latest(socket)?.writableFinished !== false
     const encoded = isFirstError && isIdle ? EncodedConnection.takeOver(socket, error) : undefined
     if (encoded === undefined) {

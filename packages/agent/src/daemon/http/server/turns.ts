@@ -5,8 +5,8 @@ const maxMs = 10
  * then answering many costs far less CPU than alternating between the two.
  *
  * After `maxMs` of work, the remaining requests wait for the next turn of the event loop, so that
- * many expensive requests delay neither health checks nor gossip. The newest then go first, because
- * clients that have waited long may have given up.
+ * many expensive requests delay neither health checks nor gossip. While there is such a backlog,
+ * the newest requests are handled first, because clients that have waited long may have given up.
  */
 export class Turns {
   private readonly waiting: (() => void)[] = []

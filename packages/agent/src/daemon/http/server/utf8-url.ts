@@ -22,10 +22,16 @@ interface ParseError extends Error {
  */
 const beforeNonAscii = /^(?:GET|HEAD|PUT|POST|DELETE) [!-~]+(?=[\x80-\xff])/
 
-/** Stands in for a socket, and percent-encodes the UTF-8 in its first line. It serves one request. */
+/**
+ * Wraps a socket for Node's HTTP server, and percent-encodes the non-ASCII characters in the
+ * request line. The connection serves only one request.
+ */
 export class EncodedConnection extends Duplex {
   private readonly socket: Socket
-  /** The part of the request line that is not passed on yet. Undefined after that line. */
+  /**
+   * The buffered part of the request line, which the parser has not received yet. It is undefined
+   * once the whole line has been passed on.
+   */
   private line: Buffer | undefined = Buffer.alloc(0)
 
   /**
