@@ -194,7 +194,7 @@ export class Link {
     if (frame.type !== 'ping') this.lastUsedAt = now
     const bytes = encodeFrame(frame)
     const large = this.lanes.write(bytes)
-    this.count(now, bytes)
+    this.probeIfFirstVersion(now, bytes)
     return large
   }
 
@@ -214,7 +214,7 @@ export class Link {
     this.lastUsedAt = now
     this.givenBytes += frame.length - 4
     this.lanes.writeInOrder(frame)
-    this.count(now, frame)
+    this.probeIfFirstVersion(now, frame)
   }
 
   /**
@@ -287,7 +287,7 @@ export class Link {
    * Inserts liveness probes into our outgoing data if the peer uses version 1. Such a peer sends no
    * pings while it reads, so only its replies to these probes show that it is alive.
    */
-  private count(now: number, frame: Uint8Array): void {
+  private probeIfFirstVersion(now: number, frame: Uint8Array): void {
     if (this.version >= 2) return
     this.bytesSinceProbe += frame.length
     if (this.bytesSinceProbe >= this.limits.acknowledgeBytes) this.probe(now)

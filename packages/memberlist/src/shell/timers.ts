@@ -54,14 +54,14 @@ export class Timers {
   }
 
   private wait(pending: Pending, delayMs: number): void {
-    pending.cancel = this.options.clock.after(delayMs, () => this.passed(pending), true)
+    pending.cancel = this.options.clock.after(delayMs, () => this.onTimeout(pending), true)
   }
 
   /**
    * Handles a Node timer that has fired. If the deadline has not been reached, it waits again:
    * Node's timers may fire a little early, and cannot wait longer than `LONGEST_TIMEOUT_MS`.
    */
-  private readonly passed = (pending: Pending): void => {
+  private readonly onTimeout = (pending: Pending): void => {
     const latenessMs = this.options.clock.now() - pending.dueAt
     if (latenessMs <= -1) {
       this.wait(pending, -latenessMs)

@@ -180,7 +180,7 @@ export class LinkPort implements LinkSockets {
       counters.strangers++
       socket.destroy()
     })
-    this.wait(unproven, limits.unproven, socket)
+    this.addBounded(unproven, limits.unproven, socket)
   }
 
   /**
@@ -198,7 +198,7 @@ export class LinkPort implements LinkSockets {
     }
     const asked = { lowest: handshake, highest: handshake }
     if (commonHandshake(OWN_HANDSHAKES, asked) === undefined) return false
-    this.wait(handshakes, limits.handshakes, socket)
+    this.addBounded(handshakes, limits.handshakes, socket)
     const cancel = systemClock.after(limits.slowGreetingMs, () => socket.destroy())
     socket.once('close', cancel)
     try {
@@ -215,7 +215,7 @@ export class LinkPort implements LinkSockets {
   }
 
   /** Adds the socket to the set, and closes the oldest one if there are too many. */
-  private wait(others: Set<Socket>, most: number, socket: Socket): void {
+  private addBounded(others: Set<Socket>, most: number, socket: Socket): void {
     others.add(socket)
     socket.once('close', () => others.delete(socket))
     if (others.size <= most) return
