@@ -42,7 +42,7 @@ export class SocketStream implements StreamConnection {
   }
 
   async read(): Promise<Uint8Array | undefined> {
-    if (this.isReading) throw new Error('A stream takes one read at a time.')
+    if (this.isReading) throw new Error('Only one read may be pending on a stream.')
     this.isReading = true
     try {
       while (this.closing === undefined) {

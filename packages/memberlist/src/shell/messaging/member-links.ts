@@ -188,7 +188,7 @@ function isSendable(data: unknown, call: string, list: Memberlist): boolean {
   if (data instanceof Uint8Array || /array$/i.test(kindOf(data))) return true
   if (typeof data === 'string' && parseArray(Buffer.from(`[${data}]`), 0, 1)) return true
   calls.warn(
-    `${call}: Nothing was sent. Give { form: 1, data } with bytes, and no promise.`,
+    `${call}: Nothing was sent. The content must be { form: 1, data } with bytes as data, and must not be a promise.`,
     list.internal.mistakes,
   )
   return false

@@ -107,7 +107,7 @@ export class Messages {
     if (outcome !== 'lost') return outcome === 'value'
     throw new MemberlistError(
       'ERR_UNREACHABLE',
-      `The connection to ${member} broke before it confirmed the message. It may have it or not.`,
+      `The connection to ${member} broke before it confirmed the message. The message may or may not have arrived.`,
       { data: { name: member } },
     )
   }

@@ -62,7 +62,7 @@ export class UserStreams {
     // to one peer then leaves room for the other peers.
     const isRefused = unfinished >= 2 * limits.userStreams - this.queues.size
     peer.window.offered(unfinished, isRefused)
-    if (isRefused) throw overloaded(`${this.queues.size} messages by stream`)
+    if (isRefused) throw overloaded(`${this.queues.size} reliable messages`)
     this.peers.set(address, peer)
     const queued = this.queues.add(address, () => peer.window.widthFor(length))
     const sent = untilAborted(queued.turn, signal, `Sending to ${address}`).then((isTurn) => {
