@@ -158,7 +158,7 @@ export class Checker {
     }
     member.log(`writes ${name}${ttlMs === undefined ? '' : ` for ${ttlMs / 1_000} s`}`)
     const version = versionOf(write)
-    const isAlone = process.driver?.replica.peers.speakers.length === 0
+    const isAlone = process.driver?.replica.peers.all.length === 0
     const isBehindAlone =
       member.clockAheadMs < 0 && (isAlone || this.accountOf(member).clockChangedIn !== process)
     if (before !== undefined && version <= versionOf(before)) {
@@ -319,7 +319,7 @@ export class Checker {
     const { trueTime } = this.world
     return replicas.flatMap(({ peers, state }) => {
       const { name } = state.self
-      if (!state.isFull && peers.speakers.some(({ isCaughtUpWith }) => !isCaughtUpWith))
+      if (!state.isFull && peers.all.some(({ isCaughtUpWith }) => !isCaughtUpWith))
         return `${name} has neither caught up nor says that it is full`
       const isStale = (key: string): boolean =>
         replicas.some((other) => {
@@ -438,7 +438,7 @@ export class Checker {
     return (
       member.clockAheadMs < 0 &&
       this.now < this.accountOf(member).metFirstPeerAt + CLOCK_READ_AFTER_MS &&
-      driver?.replica.peers.speakers.every(({ clockLead }) => clockLead === undefined) === true
+      driver?.replica.peers.all.every(({ clockLead }) => clockLead === undefined) === true
     )
   }
 

@@ -106,7 +106,7 @@ export class Network {
         const isThere = this.isConnected(observer, subject)
         if (isThere === (driver.replica.peers.get(subject.name) !== undefined)) return
         observer.log(`sees ${subject.name} ${isThere ? 'come' : 'go'}`)
-        if (driver.replica.peers.speakers.length === 0) this.checker.metFirstPeer(observer)
+        if (driver.replica.peers.all.length === 0) this.checker.metFirstPeer(observer)
         if (isThere) driver.present(subject.name)
         else driver.absent(subject.name)
       })

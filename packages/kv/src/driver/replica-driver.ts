@@ -19,7 +19,7 @@ import { type CancelTimer, type KvRuntime, systemRuntime } from './runtime.ts'
 import { type BatchSource, Saver } from './saver.ts'
 
 interface Listener {
-  happened(event: ReplicaEvent): void
+  onEvent(event: ReplicaEvent): void
   refusalChanged(refusal: KvError | undefined): void
 }
 
@@ -160,7 +160,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
 
   emit(event: ReplicaEvent): void {
     if (event.type === 'handover') this.endHandover(event.member, event.isComplete)
-    this.listener?.happened(event)
+    this.listener?.onEvent(event)
   }
 
   take(): { batch: ReplicaBatch; records: StorageBatch } {

@@ -48,7 +48,7 @@ export class WriteBarrier {
     const { driver } = this
     const { peers } = driver.replica
     driver.saver.save()
-    const waits = peers.speakers.map((peer) => {
+    const waits = peers.all.map((peer) => {
       const isPresent = (): boolean => !driver.isClosed && peers.get(peer.name) === peer
       const receipts =
         this.receipts.get(peer) ?? new WriteReceipts(driver, this.lastWriteIn, peer.name, isPresent)

@@ -56,7 +56,7 @@ export class WriteConfirmations {
       startedWallMs: at.wallMs,
       isTraced,
       isForAll: isTraced || acks > peers.pushTargets.length,
-      expected: peers.speakers.length,
+      expected: peers.all.length,
       holders: [],
       isStored: false,
       nextAskAt: 0,
@@ -125,7 +125,7 @@ export class WriteConfirmations {
       effects.emit({ type: 'confirmed', write: pending.write, member: peer.name })
       if (!pending.isTraced) continue
       effects.emit({ type: 'spread', spread: spreadOf(pending) })
-      if (pending.holders.length >= peers.speakers.length) this.open.delete(digest)
+      if (pending.holders.length >= peers.all.length) this.open.delete(digest)
     }
   }
 
@@ -147,7 +147,7 @@ export class WriteConfirmations {
       pending.nextAskAt = at.now + pending.pauseMs
     }
     const targets = new Set(peers.pushTargets)
-    for (const peer of peers.speakers) {
+    for (const peer of peers.all) {
       const missing = due.filter(
         (pending) => (pending.isForAll || targets.has(peer)) && !hasConfirmed(pending, peer),
       )

@@ -142,7 +142,7 @@ export class LongAbsence {
       for (const write of absent) if (write.isHeld) this.explained.add(write)
       return old.length === absent.length
     }
-    const isCaughtUpWithAll = peers.speakers.every(({ isCaughtUpWith }) => isCaughtUpWith)
+    const isCaughtUpWithAll = peers.all.every(({ isCaughtUpWith }) => isCaughtUpWith)
     if (at.now - peer.doubtedSince < PATIENCE_MS || !isCaughtUpWithAll) return false
     const doubted = absent.filter((write) => !this.explained.has(write))
     if (doubted.length > 0) this.keep(peer, doubted)
@@ -157,7 +157,7 @@ export class LongAbsence {
     // evicted expired keys to make room, however recently they were written. The entry for
     // `HORIZON_KEY` shows that.
     if (state.entries.get(HORIZON_KEY) === undefined) {
-      for (const { recent } of peers.speakers) {
+      for (const { recent } of peers.all) {
         if (recent !== undefined && this.isYoung(recent)) {
           youngFrom.set(recent.origin.id, recent.number)
         }

@@ -88,7 +88,7 @@ export class Peers {
     this.ownName = ownName
   }
 
-  get speakers(): readonly ReplicaPeer[] {
+  get all(): readonly ReplicaPeer[] {
     return this.inOrder
   }
 

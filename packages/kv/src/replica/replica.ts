@@ -182,7 +182,7 @@ export class Replica {
     if (this.isSteady) this.state.endDue(time, ENDS_PER_WRITE)
     // `Clock.stampTime` may follow the clock of the only other member. Do not use it once that
     // member has left, because its clock may have been corrected since we last read it.
-    const stampTime = this.peers.speakers.length > 0 ? this.clock.stampTime(at) : time
+    const stampTime = this.peers.all.length > 0 ? this.clock.stampTime(at) : time
     const write = this.state.write(key, value, expiresAt, time, stampTime)
     if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced)
     this.armDeadline(LEAST_DEADLINE_MS)
@@ -316,7 +316,7 @@ export class Replica {
   private fullChanged(isFull: boolean): void {
     this.core.effects.emit({ type: 'full', full: isFull })
     if (isFull) return
-    for (const peer of this.peers.speakers) {
+    for (const peer of this.peers.all) {
       peer.pauseMs = 0
       peer.nextComparisonAt = 0
     }

@@ -43,7 +43,7 @@ export class Statuses {
   round(): void {
     const { at, clock, peers, state } = this.core
     let asked = 0
-    for (const peer of peers.speakers) {
+    for (const peer of peers.all) {
       if (this.isInDoubt(peer) && asked++ < ASKED_AT_ONCE) this.ask(peer)
     }
     if (state.entries.total !== this.lastSum) this.roundsToAnnounce = ROUNDS_AFTER_CHANGE
@@ -77,7 +77,7 @@ export class Statuses {
     if (status.answerTo > 0 && delayMs >= 0 && delayMs <= MOST_CLOCK_DELAY_MS) {
       peer.answeredMs = this.core.time
       peer.clockLead = status.clockMs + delayMs / 2 - at.now
-      const leads = peers.speakers.map(({ clockLead }) => clockLead)
+      const leads = peers.all.map(({ clockLead }) => clockLead)
       clock.compare(leads.filter((lead) => lead !== undefined))
     }
     if (isSame) {
@@ -119,7 +119,7 @@ export class Statuses {
 
   private randomPeers(most: number): ReplicaPeer[] {
     const { peers, random } = this.core
-    const left = [...peers.speakers]
+    const left = [...peers.all]
     const chosen: ReplicaPeer[] = []
     while (chosen.length < most && left.length > 0) {
       chosen.push(...left.splice(random(left.length), 1))

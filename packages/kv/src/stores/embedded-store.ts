@@ -72,7 +72,7 @@ export class EmbeddedStore {
     const { state } = driver.replica
     state.keys = undefined
     state.memory = host.memory ?? state.memory
-    driver.listen({ happened: (event) => this.onEvent(event), refusalChanged: () => undefined })
+    driver.listen({ onEvent: (event) => this.onEvent(event), refusalChanged: () => undefined })
   }
 
   static async open(host: StoreHost): Promise<EmbeddedStore> {
@@ -81,7 +81,7 @@ export class EmbeddedStore {
 
   /** The other members that have a store, and whether this store has caught up with each. */
   get peers(): readonly { readonly name: string; readonly isCaughtUpWith: boolean }[] {
-    return this.driver.replica.peers.speakers
+    return this.driver.replica.peers.all
   }
 
   /** Whether `kvLimits.askedWrites` writes already wait for acknowledgements. */

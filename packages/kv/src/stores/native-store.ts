@@ -114,7 +114,7 @@ export async function handOverKeys(store: KeyValueStore, timeoutMs: number): Pro
 
 /** Whether the store has caught up with each of its current peers at least once. */
 export function hasCopiedPeers(store: KeyValueStore): boolean {
-  const peers = store instanceof NativeStore ? store.driver.replica.peers.speakers : []
+  const peers = store instanceof NativeStore ? store.driver.replica.peers.all : []
   return peers.every(isCopied)
 }
 
@@ -159,7 +159,7 @@ export class NativeStore extends BaseStore implements KvStore {
     this.replica = driver.replica
     this.ackWaiters = new AckWaiters(driver.runtime.clock)
     driver.listen({
-      happened: (event) => this.onEvent(event),
+      onEvent: (event) => this.onEvent(event),
       refusalChanged: (refusal) => this.listeners.refusalChanged(refusal),
     })
     driver.onSourceLost = (member) => {
@@ -213,7 +213,7 @@ export class NativeStore extends BaseStore implements KvStore {
   stats(): KvStats {
     const { batches, clock, counters, peers, state } = this.replica
     const { refused, ...counted } = counters
-    const { speakers } = peers
+    const allPeers = peers.all
     return {
       ...this.ownStats,
       ...counted,
@@ -228,8 +228,8 @@ export class NativeStore extends BaseStore implements KvStore {
       purged: state.purged,
       dropped: state.dropped,
       waitingBytes: batches.waitingBytes,
-      peers: speakers.length,
-      peersAhead: speakers.filter((peer) => !peer.isCaughtUpWith).length,
+      peers: allPeers.length,
+      peersAhead: allPeers.filter((peer) => !peer.isCaughtUpWith).length,
       origins: state.history.size,
       clockErrorMs: clock.errorMs(this.driver.instant()),
     }
@@ -242,23 +242,23 @@ export class NativeStore extends BaseStore implements KvStore {
     )
     return {
       isRelayed: true,
-      peers: () => this.replica.peers.speakers.map(({ name }) => name),
+      peers: () => this.replica.peers.all.map(({ name }) => name),
       handOver: (member) => this.driver.handOver(member),
     }
   }
 
   protected copyProgress(): CopyProgress {
     const { peers, state } = this.replica
-    const { speakers } = peers
-    const awaited = speakers.filter((peer) => !isCopied(peer)).map(({ name }) => name)
+    const allPeers = peers.all
+    const awaited = allPeers.filter((peer) => !isCopied(peer)).map(({ name }) => name)
     const hasOlderEntries = state.entries.size > this.ownStats.writes
     if (awaited.length === 0) {
-      this.hasCopied ||= speakers.length > 0 && hasOlderEntries
+      this.hasCopied ||= allPeers.length > 0 && hasOlderEntries
       // A member went away while we were copying its keys, and we have not completed a copy from
       // any other member. So its keys are still missing.
       if (!this.hasCopied && this.lostSource !== undefined) awaited.push(this.lostSource)
     }
-    return { peers: speakers.length, awaited, hasOlderEntries, isFull: state.isFull }
+    return { peers: allPeers.length, awaited, hasOlderEntries, isFull: state.isFull }
   }
 
   protected async stop(): Promise<void> {

@@ -35,7 +35,7 @@ describe('Comparing a hash tree leaf that has too many entries for one reply', (
     world.run(40_000)
     for (const node of [one, two]) {
       expect(KEYS.map((key) => node.read(key).slice(0, 3))).toEqual(KEYS.map(() => 'new'))
-      expect(node.replica.peers.speakers[0].isCaughtUpWith).toBe(true)
+      expect(node.replica.peers.all[0].isCaughtUpWith).toBe(true)
     }
   })
 
