@@ -45,7 +45,7 @@ export function checkValue(value: Uint8Array): void {
   if (value.length <= kvLimits.valueBytes) return
   throw new KvError(
     'ERR_KV_TOO_LARGE',
-    `The value has ${value.length} bytes; ${kvLimits.valueBytes} (16 MiB) is the most.`,
+    `The value has ${value.length} bytes; the limit is ${kvLimits.valueBytes} (16 MiB).`,
     { bytes: value.length, limit: kvLimits.valueBytes },
   )
 }
@@ -91,7 +91,7 @@ export function checkCondition(
   const isMet =
     ifAbsent === true ? version === undefined : ifVersion === undefined || ifVersion === version
   if (isMet) return
-  const now = version === undefined ? 'is not there' : `has version ${version}`
+  const now = version === undefined ? 'does not exist' : `has version ${version}`
   throw new KvError('ERR_KV_CONDITION', `"${key}" ${now}. Read the key again before you retry.`, {
     key,
     version,

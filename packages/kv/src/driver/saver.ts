@@ -151,7 +151,7 @@ export class Saver<Batch> {
     const why = error instanceof Error ? error.message : String(error)
     const refusal = new KvError(
       'ERR_KV_STORAGE',
-      `The store takes no writes, because its disk refuses them: ${why} Nothing changed. Writes are taken again as soon as the disk works.`,
+      `The store cannot write to its disk: ${why} Nothing changed. Writes are accepted again as soon as the disk works.`,
       {},
       error,
     )

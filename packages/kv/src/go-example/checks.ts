@@ -22,7 +22,7 @@ export function checkText(value: Uint8Array): void {
   } catch (error) {
     throw new KvError(
       'ERR_KV_UNSUPPORTED',
-      'The value is not UTF-8 text. The wire of the Go example can carry nothing else. Encode it, for instance in base64, or use the native wire.',
+      "The value is not UTF-8 text, and the Go example's protocol carries only text. Encode it, for instance in base64, or use the native wire.",
       { bytes: Buffer.byteLength(value) },
       error,
     )
@@ -45,7 +45,7 @@ export function checkOptions({ ttlMs, expiresAt, acks = 0, trace = false }: Writ
   if (option === undefined) return
   throw new KvError(
     'ERR_KV_UNSUPPORTED',
-    `The wire of the Go example has no ${option}: its messages have only keys and values. Leave it out, or use the native wire.`,
+    `The Go example's protocol does not support ${option}: its messages have only keys and values. Leave it out, or use the native wire.`,
     { option },
   )
 }

@@ -293,7 +293,7 @@ class GoExampleStore extends BaseStore implements KvStore {
 
   private malformed(what: string): void {
     this.counters.refused.malformed++
-    const text = `${what} is not of the Go example's protocol and was dropped.`
+    const text = `${what} does not follow the Go example's protocol, and was dropped.`
     this.listeners.warn('malformed', text)
   }
 }

@@ -107,7 +107,7 @@ export class Clock {
       )
     }
     return (
-      `This machine's clock is ${apart} those of the other members. Set it right, for instance with NTP. ` +
+      `This machine's clock is ${apart} those of the other members. Correct it, for instance with NTP. ` +
       'Until then the store uses their time.'
     )
   }

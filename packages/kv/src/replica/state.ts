@@ -588,7 +588,7 @@ function cost(write: Write): number {
 function fullError(maxBytes: number): KvError {
   return new KvError(
     'ERR_KV_FULL',
-    `The store is full at ${maxBytes} bytes. Delete large keys, or give every member more (--kv-max-bytes).`,
+    `The store is full at ${maxBytes} bytes. Delete large keys, or raise the size limit on every member (--kv-max-bytes).`,
     { maxBytes },
   )
 }

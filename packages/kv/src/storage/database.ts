@@ -64,7 +64,7 @@ export async function openDatabase(
     if (code === 'LEVEL_LOCKED') {
       throw new KvError(
         'ERR_KV_STORAGE',
-        `${path} is in use by another process; each agent takes a data directory of its own.`,
+        `${path} is in use by another process; each agent needs its own data directory.`,
         { reason: 'in-use', path },
         error,
       )

@@ -169,7 +169,7 @@ export class DiskStorage implements Storage {
     const files = await Files.open(this.path)
     if (files.fault === undefined) return files
     await files[Symbol.asyncDispose]()
-    throw new Error(`it is damaged (${files.fault}); start again, and it is rebuilt`)
+    throw new Error(`it is damaged (${files.fault}); restart the process to rebuild it`)
   }
 
   /**
@@ -224,7 +224,7 @@ function bytesOf({ entries = [], meta = [] }: StorageBatch): number {
 }
 
 function closedError(): KvError {
-  return new KvError('ERR_KV_CLOSED', 'The storage is closed and takes no more writes.')
+  return new KvError('ERR_KV_CLOSED', 'The storage is closed and accepts no more writes.')
 }
 
 /**

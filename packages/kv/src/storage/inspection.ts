@@ -88,7 +88,7 @@ export async function* entriesOf(database: Database): AsyncGenerator<readonly St
 function changedUnderneath(path: string): KvError {
   return new KvError(
     'ERR_KV_STORAGE',
-    `${path} was in order a moment ago and is damaged now. Start again to have it repaired.`,
+    `${path} has been damaged since it was opened. Restart the process to repair it.`,
     { reason: 'damaged', path },
   )
 }

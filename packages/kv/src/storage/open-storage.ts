@@ -103,7 +103,7 @@ async function openOrRebuild(
 async function reopened(path: string, onProgress: OnProgress | undefined): Promise<InitialState> {
   const { files, entries, fault } = await openOrFault(path, onProgress)
   if (files !== undefined) return { files, entries, meta: files.meta }
-  throw new Error(`it is damaged (${fault}); start again, and it is rebuilt`)
+  throw new Error(`it is damaged (${fault}); restart the process to rebuild it`)
 }
 
 function closeAndThrow(files: Files): (error: unknown) => Promise<never> {

@@ -319,7 +319,7 @@ export class NativeStore extends BaseStore implements KvStore {
       const who = holders.length === 0 ? 'none' : holders.join(', ')
       throw new KvError(
         'ERR_KV_ACKS',
-        `"${key}" is written here and spreads, but of ${acks} other members only ${holders.length} ` +
+        `"${key}" was written and is being replicated, but only ${holders.length} of ${acks} other members ` +
           `confirmed within ${timeoutMs} ms: ${who}.`,
         { key, version, acks, holders },
       )

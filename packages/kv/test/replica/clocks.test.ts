@@ -111,7 +111,7 @@ describe('A member with a wrong clock, in a cluster of three,', () => {
     nodes[0].clockOffsetMs = 2 * HOUR
     world.run(20 * SECOND)
     expect(warningsOf(nodes[0])[0]).toMatch(
-      /^This machine's clock is 2 h ahead of those of the other members\. Set it right/,
+      /^This machine's clock is 2 h ahead of those of the other members\. Correct it/,
     )
     expect([...warningsOf(nodes[1]), ...warningsOf(nodes[2])]).toEqual([])
   })

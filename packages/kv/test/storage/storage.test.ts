@@ -152,7 +152,7 @@ describe('A storage directory', () => {
     await storage.write(batchOf({ a: '1' }))
     await expect(openStorage(directory)).rejects.toMatchObject({
       code: 'ERR_KV_STORAGE',
-      message: `${join(directory, 'entries')} is in use by another process; each agent takes a data directory of its own.`,
+      message: `${join(directory, 'entries')} is in use by another process; each agent needs its own data directory.`,
       data: { reason: 'in-use' },
     })
     await storage.write(batchOf({ b: '2' }))
