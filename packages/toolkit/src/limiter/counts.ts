@@ -37,8 +37,9 @@ export interface Take {
    */
   readonly limit: number
   /**
-   * The limit of the rate limit library that an adapter plugs into, if known. This limit causes no
-   * refusal here, and only shows when the key has used up its limit.
+   * The limit of the rate limit library that an adapter plugs into, if known. hearsay refuses
+   * nothing because of this limit, and only uses it to recognize that the key has used up its
+   * limit.
    */
   readonly hostLimit?: number | undefined
   readonly windowMs: number
@@ -90,8 +91,8 @@ interface Window {
    */
   version: number
   /**
-   * The count at which the key has used up its limit, or Infinity if unknown. It is not sent in
-   * copies.
+   * The count at which the key has used up its limit, or Infinity if unknown. It is not sent when
+   * the window is handed over to another process.
    */
   limit: number
 }
@@ -114,9 +115,9 @@ export const KEY_BYTES = 400
  */
 const TOMBSTONE_MS = 3_600_000
 /**
- * An operation that was made before its key's last `set` or `delete` is dropped if it is older than
- * this, because its caller may have stopped waiting and counted it locally. This is half of the
- * shortest wait for a reply from a key's owner.
+ * An operation that was made before its key's last `set` or `delete` is dropped if it arrives more
+ * than this long after it was made. By then its caller may have stopped waiting and counted it
+ * locally. This is half of the shortest time for which a caller waits for a key's owner.
  */
 const EXPIRED_MS = 25
 const UNKNOWN = Number.POSITIVE_INFINITY
@@ -158,10 +159,10 @@ export class Counts {
   }
 
   /**
-   * Applies one operation. After this process has stalled, the calls of different processes arrive
-   * in any order. So a `set` or `delete` only applies if it is the key's latest. Any other
-   * operation is dropped if it is older than `EXPIRED_MS` and the key was set or deleted after it
-   * was made.
+   * Applies one operation. After this process has stalled, it reads the operations of different
+   * processes in any order, so it compares their logical times. A `set` or `delete` is dropped
+   * unless it is the key's latest. Any other operation is dropped if it was made before the key's
+   * last `set` or `delete`, and is also older than `EXPIRED_MS`.
    */
   take(take: Take, onNews = this.onNews): Counted {
     const { key, operation, cost, limit, windowMs, at } = take
@@ -229,8 +230,8 @@ export class Counts {
     if (own !== undefined) own.limit = limit
     if (stamp < ownSetAt || count <= (own?.version ?? 0)) return
     // If the reported count has used up the limit, also adopt the reported time of the key's last
-    // `set` or `delete`. Otherwise an older `set` or `delete` that arrives late would look new, and
-    // would unblock the key.
+    // `set` or `delete`. Otherwise a delayed `set` or `delete` from before that time would pass for
+    // the key's latest, and would unblock the key.
     const setAt = isUsedUp && at ? at : ownSetAt
     this.entries.set(now, key, { count, endsAt: now + windowMs, setAt, version: count, limit })
   }
@@ -250,9 +251,9 @@ export class Counts {
   }
 
   /**
-   * Merges a copy from another process by keeping whichever is newer, the copy or the local window.
-   * The counts are never added up: a copy may arrive twice, and too high a count would block an
-   * innocent client.
+   * Merges a window that another process has sent, by keeping whichever is newer, that window or
+   * the local one. The counts are never added up: the same window may arrive twice, and too high a
+   * count would block an innocent client.
    */
   merge(copy: Copy): void {
     const now = this.clock.now()
@@ -265,8 +266,8 @@ export class Counts {
       return
     }
     if (setAt > ownSetAt) this.reset(now, key, setAt, Math.min(keepMs, TOMBSTONE_MS))
-    // Earlier releases add only 1 to the version for any cost, so their version can be below the
-    // count.
+    // The version should be at least the count. Earlier releases add only 1 to the version whatever
+    // the cost, so raise their version to the count.
     const version = Math.max(copy.version, count)
     const own = this.entries.get(now, key)
     if (resetAfterMs > 0 && version > (own?.version ?? 0)) {
@@ -304,10 +305,10 @@ export class Counts {
 }
 
 /**
- * Whether the other processes must be told about a `set` or `delete` immediately, because it
- * unblocks a key that had used up its limit, or blocks a key that was set or deleted before. If
- * this process stalled before telling them, they would keep treating the key according to its
- * previous state.
+ * Whether the other processes must be told about a `set` or `delete` immediately. That is so in two
+ * cases: it unblocks a key that had used up its limit, or it blocks a key that was set or deleted
+ * before. If this process stalled before telling them, they would count the key locally, starting
+ * from its previous state.
  */
 function isUrgent(window: Window | undefined, setAt: number, take: Take): boolean {
   const limit = Math.min(window?.limit ?? UNKNOWN, limitOf(take))

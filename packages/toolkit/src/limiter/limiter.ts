@@ -73,8 +73,8 @@ const LONGEST_KEY = 128
 /**
  * A rate limit for each key, counted across all processes. One process, the key's owner, keeps the
  * count. While the owner does not answer, each process continues from the last count that it saw,
- * and allows no more than its own share: the limit divided by the number of processes. Only its
- * first take in a window may cost more than that share.
+ * and allows no more than its own share: the limit divided by the number of processes. Only the
+ * first `take` that a process counts that way in a window may cost more than its share.
  */
 export class Limiter {
   readonly name: string

@@ -29,8 +29,8 @@ export interface LimiterStats {
   /** The number of keys whose counts this process currently keeps. */
   readonly keys: number
   /**
-   * The number of `take` calls in this process that were allowed, and in `refused` that were not.
-   * Adapters are not included, because their host libraries make that decision.
+   * The number of `take` calls in this process that were allowed. `refused` counts the rest. Calls
+   * through adapters are not included, because the libraries that they plug into decide those.
    */
   readonly allowed: number
   readonly refused: number
@@ -39,7 +39,7 @@ export interface LimiterStats {
    * in time.
    */
   readonly fallbacks: number
-  /** The number of counts that this process has moved to their new owners. */
+  /** The number of keys whose counts this process has handed over to other processes. */
   readonly handedOver: number
   /** The number of counts that were dropped early, because this process had too many keys. */
   readonly evicted: number
@@ -98,6 +98,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     this.caches = [table.tombstones, this.host.refusals.byKey, this.host.reserves]
     share.track(() => this.host.refusals.byKey.size * KEY_BYTES)
+    // A process may have reset a key and exited before it told us, so have cached refusals
+    // rechecked.
     node.departures.add(() => this.host.refusals.doubt(clock.now()))
     node.requests.handle(LIFT, tuple(text, text), ([name, key]) => this.host.lift(name, key))
   }
@@ -110,9 +112,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     const limiter = new Limiter(name, options, this.host)
     this.byName.keep(name, limiter)
-    // Send our logical time to the other processes now, instead of with the first call. The owner
-    // of that call's key may already be stalled, and the processes then need synchronized logical
-    // clocks to order their calls without it.
+    // Send our logical time to the other processes now, before the limiter's first call. The
+    // process that owns that call's key may already be stalled. The remaining processes then order
+    // their calls among themselves, which needs their logical clocks to be synchronized.
     this.counts.logicalClock.next(this.node.clock.now())
     void this.notices.informNewcomers()
     return limiter
@@ -135,9 +137,10 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     this.totals.fallbacks++
     if (overwrites(take)) {
       // The key's owner did not answer this `set` or `delete`, which must not be lost. So store it
-      // in our own table, and hand it over when the owner is back. Send no notice about it. The
-      // other processes learned of the operation when we announced it as unanswered, and they would
-      // take a notice for a message from the key's owner.
+      // in our own table, from which it is handed over once the owner answers again. Pass a no-op
+      // callback, so that the other processes are not notified. They were already told when the
+      // owner's answer was late, and they would mistake a notice from us for one from the key's
+      // owner.
       this.counts.take(take, () => undefined)
       this.handover.check([take])
     }
@@ -149,9 +152,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     this.counts.logicalClock.catchUp()
     const { refusals } = this.host
     if (refusals.byKey.size === 0) return
-    // Recheck cached refusals after a link has opened. While the link was down, or if a peer
-    // exited, we may have missed a `lift` message, which reports that a key was reset. We would
-    // then keep refusing that key until its window ends.
+    // Have cached refusals rechecked if a link has opened recently. While the link was down, we may
+    // have missed a `lift` message, which reports that a key was reset. We would then keep refusing
+    // that key until its window ends.
     for (const { openMs } of this.node.linkStates) refusals.doubt(this.node.clock.now() - openMs)
   }
 

@@ -66,17 +66,17 @@ export class Refusals {
   }
 
   /**
-   * Records that, until the given time, this process may have missed messages saying that a key's
-   * count was cleared. A cached refusal is then rechecked when it is used, until the key's owner
-   * has confirmed it at least `SETTLE_MS` after that time.
+   * Records that this process may have missed a message about a key's reset at any time up to `at`.
+   * Cached refusals are then rechecked with their keys' owners when they are used. The rechecks of
+   * a refusal stop once its owner has confirmed it at least `SETTLE_MS` after `at`.
    */
   doubt(at: number): void {
     this.doubtsUntil = Math.max(this.doubtsUntil, at + SETTLE_MS)
   }
 
   /**
-   * Returns whether the caller should ask the key's owner if the count was cleared without this
-   * process hearing of it. It returns true at most once a second for each key.
+   * Returns whether a cached refusal should be rechecked with the key's owner, because this process
+   * may have missed a reset of the key. It returns true at most once a second for each key.
    */
   beginCheck(key: string): boolean {
     const now = this.clock.now()

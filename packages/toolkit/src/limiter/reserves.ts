@@ -5,7 +5,7 @@ import { type Counted, KEY_BYTES, type Take } from './counts.ts'
 
 /**
  * The fraction of a key's remaining limit that all processes together may reserve. Each process
- * computes its part from the last count that the key's owner reported with a request for a reserve.
+ * computes the remaining limit from the owner's reply to its own last request for a reserve.
  */
 const RESERVED_PART = 1 / 4
 /**
@@ -26,7 +26,7 @@ interface Reserve {
   used: number
   /**
    * The reserved amount that this process cannot spend, although the owner has counted it or may
-   * have.
+   * have. It comes from unanswered requests, and from the unspent rest of replaced reserves.
    */
   lost: number
   isRequested: boolean
@@ -35,15 +35,17 @@ interface Reserve {
   count: number
   resetsAt: number
   /**
-   * When this process must stop spending the reserve: the earliest time at which the key's window
-   * can end at the owner, or at which a shorter `validMs` can run out.
+   * When this process must stop spending the reserve. That is the earliest time at which the key's
+   * window can end at the owner, allowing for the round trip and clock drift. It is earlier if the
+   * reserve was granted for only part of the window (`validMs`).
    */
   spendUntil: number
   /** `spendUntil` on the wall clock, which keeps running while the machine is suspended. */
   spendUntilWall: number
   /**
-   * When this entry expires: the latest time at which the key's window can end at the owner, or at
-   * which a shorter `validMs` can run out.
+   * When this entry is dropped. That is the latest time at which the key's window can end at the
+   * owner, or at which the reserve can expire if it was granted for only part of the window
+   * (`validMs`).
    */
   endsAt: number
 }
@@ -123,8 +125,9 @@ export class Reserves {
     if (amount <= 0) return undefined
     reserve.isRequested = true
     const sentAtWall = this.clock.wallNow()
-    // If `lift` removes the reserve meanwhile, these callbacks update an object that is no longer
-    // in the map. So clearing a key's count also discards a reserve whose request is in flight.
+    // If the key is reset before the owner answers, `lift` removes `reserve` from the map, and
+    // these callbacks update an object that is never read again. That is intended: a reserve that
+    // was requested before a reset must not be spent after it.
     return {
       amount,
       unanswered: () => {

@@ -38,8 +38,9 @@ const takesWith = (hasHostLimits: boolean, hasNumbers: boolean): Codec<Take> => 
 })
 
 /**
- * The codec for releases up to 0.5, which reject a negative limit. Release 0.6 accepts that, but
- * still rejects a logical time, so it gets the `takes` codec below.
+ * The codec for operations that are sent to releases up to 0.5. It sends neither `hostLimit` nor a
+ * logical time, because those releases reject both. Release 0.6 rejects only the logical time, so
+ * it gets the `takes` codec below.
  */
 export const earlierTakes = takesWith(false, false)
 export const takes = takesWith(true, false)

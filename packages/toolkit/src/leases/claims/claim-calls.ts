@@ -9,13 +9,16 @@ import type { ClusterNode } from '../../node/node.ts'
  * wire format.
  */
 const CALLED = 'hearsay:claim-called'
-/** The maximum number of keys to remember. Forgetting a key only causes a needless warning. */
+/**
+ * The maximum number of keys to remember. If a key is forgotten, the only harm is that a leaving
+ * process may warn needlessly that the key's job runs nowhere.
+ */
 const MAX_KEYS = 10_000
 const SWEEP_MS = 60_000
 /**
- * The longest that a leaving process waits for another process to claim the same key, since that
- * process's scheduler may fire a little later. The wait fits into the one second that a process
- * gets after a signal.
+ * The longest that a leaving process waits for another process to call `claim` with the same key,
+ * since that process's scheduler may fire a little later. The wait fits into the one second that a
+ * process gets to shut down after a termination signal.
  */
 const PATIENCE_MS = 800
 const POLL_MS = 100

@@ -21,8 +21,8 @@ export interface ClaimOptions {
   readonly ttlMs: number
   /**
    * How long to wait while the cluster cannot decide the claim. After that the call returns false
-   * and logs a warning. By default it waits until the process has joined, and then for `ttlMs`, but
-   * for at least 1 s and at most 90 s. Any timeout is capped at `ttlMs` plus 90 s.
+   * and logs a warning. By default the call waits until the process has joined, and then for
+   * `ttlMs`, but for at least 1 s and at most 90 s. Any timeout is capped at `ttlMs` plus 90 s.
    */
   readonly timeoutMs?: number | undefined
 }
@@ -60,15 +60,19 @@ const SHORTEST_WAIT_MS = 1_000
  */
 const LONGEST_WAIT_MS = CLAIM_RETENTION_MS - 10_000
 /**
- * The maximum number of claims sent to the store at once. Without it, a burst of claims could delay
- * lease renewals, or make its own calls time out.
+ * The maximum number of claims sent to the store at once. Without this limit, a burst of claims
+ * could delay lease renewals, or make the claims themselves time out.
  */
 const MAX_IN_FLIGHT = 256
 /**
- * Once a key has more waiting calls than this, its further calls queue behind those of other keys.
+ * Once a key has more waiting `claim` calls than this, further calls for that key queue behind the
+ * calls for other keys. So one busy key cannot starve the rest.
  */
 const QUIET_CALLS = 4
-/** The memory that a waiting claim uses in addition to that of any waiting call. */
+/**
+ * The extra memory that a waiting claim uses, on top of the amount that `WaitBudget` charges for
+ * every waiting call.
+ */
 const CLAIM_BYTES = 1_024
 const TOO_MANY = 'Too many earlier claims are waiting.'
 const SHORTEST_ATTEMPT_MS = 250
@@ -200,7 +204,10 @@ export class Claims implements Feature {
     }
   }
 
-  /** Waits for an in-flight slot. Resolves with false if the call does not get one in time. */
+  /**
+   * Waits until fewer than `MAX_IN_FLIGHT` claims are in flight, and takes the free slot. Resolves
+   * with false if the call does not get a slot in time.
+   */
   private queue({ leftMs }: Call, wait: Wait): Promise<boolean> {
     return new Promise((resolve) => {
       // Under overload, the call at the front of the queue is usually about to time out. Admit it

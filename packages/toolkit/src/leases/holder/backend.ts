@@ -60,7 +60,10 @@ export class Backend implements Feature {
   private store: Decider
   private releaser: Releaser
   private coordinator: ConnectedCoordinator | undefined
-  /** The addresses from the coordinator's latest lookup, without the members that have left since. */
+  /**
+   * The addresses from the latest discovery lookup at the coordinator, without the members that
+   * have left since.
+   */
   private listedAddresses: readonly string[] = []
   private failure:
     | { readonly error: unknown; readonly since: number; readonly at: number }
@@ -79,8 +82,9 @@ export class Backend implements Feature {
    */
   private skipsTurnsUntil = Number.NEGATIVE_INFINITY
   /**
-   * When the first call to the store began since the last one finished. Undefined if no call has
-   * begun since then. This shows how long the store has been silent.
+   * The time since which this process has been waiting for an answer from the store. A call sets it
+   * when it begins, unless it is already set. Any call that finishes clears it, even if other calls
+   * are still in flight.
    */
   private awaitedSince: number | undefined
 
@@ -103,8 +107,9 @@ export class Backend implements Feature {
   ): Discovery {
     const { discovery } = connection
     let withdrawal: unknown
-    // Features stop in parallel, and the connection must stay open until this process has withdrawn
-    // its address. So discovery and `close` wait for the same promise.
+    // The node stops its features in parallel, so `close` may run while discovery is still
+    // withdrawing this process's address from the coordinator. The withdrawal needs the connection,
+    // so both wait for the same promise.
     const withdraw = async (): Promise<void> => {
       withdrawal ??= Promise.resolve(discovery.withdraw?.()).catch(() => undefined)
       await withdrawal
@@ -173,10 +178,11 @@ export class Backend implements Feature {
   }
 
   /**
-   * Whether this process has a coordinator, but must also queue for locks at the leader of the
-   * peers' vote, as the processes without a coordinator do. It stays false until the holders of the
-   * coordinator's leases have registered those leases with the peers. Before that, the peers could
-   * grant a lock that is still held, and its holder would lose the lease.
+   * Whether this process has a coordinator, but must also wait for locks in the queue that the
+   * processes without a coordinator use. That queue is kept by the leader of the peers' vote. The
+   * value stays false until every lease held at the coordinator has also been registered with the
+   * peers. Before that, the peers could grant a lock that is still held, and its holder would lose
+   * the lease.
    */
   get sharesQueue(): boolean {
     if (this.coordinator?.switch.machine.state !== 'registered') return false
@@ -207,8 +213,8 @@ export class Backend implements Feature {
     const { view, self, minimum } = this.node
     const hasJoined = view.statusOf(self.name)?.rank !== undefined
     const { isUnsure, hasResolved } = this.joining
-    // A process that needs no peers still waits until `joinCluster` resolves, so that it first
-    // meets the members that it can reach.
+    // If every process uses the coordinator, this process need not have finished joining. It still
+    // waits until `joinCluster` resolves, so that it first meets the members that it can reach.
     const mayDecide = (hasJoined && !isUnsure) || (this.needsNoPeers && hasResolved)
     if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
     const present = view.active.length + (hasJoined ? 0 : 1)
@@ -319,8 +325,9 @@ export class Backend implements Feature {
   }
 
   /**
-   * Reports the members that run without the coordinator. Otherwise a misspelt environment variable
-   * in one process would weaken the guarantee unnoticed.
+   * Reports the members that run without the coordinator. While they do, claims and leases depend
+   * on the peers' vote, whose guarantee is weaker. A misspelt environment variable in one process
+   * could otherwise cause that unnoticed.
    */
   private mixedReasons(engine: string): HealthReason[] {
     const without = othersWith(this.node, usesPeers)

@@ -15,7 +15,7 @@ import type { Backend } from './backend.ts'
  */
 const MAX_UNANSWERED = 20_000
 
-/** Requests leases from the store, with a new holder id for each request. */
+/** Requests leases from the store, with a new holder id for each attempt. */
 export class Grants {
   private readonly clock: HolderClock
   private readonly backend: Backend
@@ -46,8 +46,8 @@ export class Grants {
     const leases = await this.send(
       wanted.map((name) => ({ name, holder: this.backend.newHolder() })),
     )
-    // Check again: while the request was in flight, gossip may have found members whose maps this
-    // process has yet to copy.
+    // Check again that this process has copied the shared maps. While the request was in flight,
+    // gossip may have found members whose maps it has yet to copy.
     const after = this.copy.obstacle()
     if (after !== undefined) {
       await Promise.all(leases.flatMap((lease) => (lease ? this.backend.release(lease) : [])))

@@ -3,7 +3,7 @@ import { HearsayError } from '../../common/errors.ts'
 import { type HeldLease, type Lease, SAFE_SHARE } from '../store/lease-store.ts'
 import { watchedSignal } from './signal.ts'
 
-/** The process that holds a lease, as a `Holding` sees it. */
+/** The clock and renewal status that a `Holding` reads from the `Leases` object that manages it. */
 export interface Holder {
   now(): number
   /** Why the latest renewal failed, if it did. */

@@ -18,8 +18,9 @@ const TICK_MS = 250
  */
 const STEP_MS = 2_500
 /**
- * With a longer lease, a holder may block the event loop for this fraction of the lease. The
- * fraction applies to the store's lease length or the `leaseMs` option, whichever is shorter.
+ * The fraction of a lease for which its holder may block the event loop, if that is longer than
+ * `STEP_MS`. The fraction applies to the store's lease length or the `leaseMs` option, whichever is
+ * shorter.
  */
 const STEP_SHARE = 0.4
 
@@ -91,8 +92,8 @@ export class Leases implements Feature, Holder {
   private renewals = 0
   private renewedAt = Number.NEGATIVE_INFINITY
   /**
-   * True if a renewal is due immediately. The flag is cleared when the renewal is sent, and set
-   * again if the renewal fails.
+   * True if the leases must be renewed immediately, because the membership has changed. The flag is
+   * cleared when the renewal is sent, and set again if that renewal fails.
    */
   private isUrgent = false
   private hasStopped = false
@@ -103,10 +104,11 @@ export class Leases implements Feature, Holder {
     this.clock = clock
     this.grants = grants
     this.writes = writes
-    // If the peers vote on leases, renew at once when the membership changes. An acceptor (a voting
-    // process) of an older release learns of a lease from its renewals, so a new one should get a
-    // renewal before the acceptors that know the lease are gone. Also, a new process without the
-    // coordinator has to wait until this holder has registered its leases with the peers.
+    // If the peers vote on leases, renew at once when the membership changes, for two reasons.
+    // First, a new voting process of an older release only learns of a lease from its renewals, and
+    // should learn of it before the voting processes that know the lease are gone. Second, a
+    // renewal registers a coordinator's leases with the peers, and a new process without the
+    // coordinator has to wait until that has happened.
     node.view.changes.add(() => {
       if (!backend.involvesPeers) return
       this.isUrgent = this.holdings.size > 0
@@ -203,9 +205,9 @@ export class Leases implements Feature, Holder {
     holding.extend(since, this.backend.leaseMs)
     this.holdings.add(holding)
     this.cancelTicks ??= every(this.node.clock, TICK_MS, () => this.check())
-    // The grant arrived late, probably because this process blocks its event loop for long periods.
-    // The next timer may be just as late, so renew now. Renew all leases together: a separate
-    // renewal could occupy the connection that the other leases need.
+    // If the grant arrived late, this process probably blocks its event loop for long periods. The
+    // next timer may be just as late, so renew now. Renew all leases together, because a separate
+    // renewal of this lease could occupy the connection that is needed to renew the rest.
     if (this.now() - since > this.backend.leaseMs / 4 && !this.hasOldGrant) {
       this.hasOldGrant = true
       void Promise.resolve().then(() => {
@@ -236,8 +238,8 @@ export class Leases implements Feature, Holder {
   }
 
   /**
-   * Aborts all work before this process says goodbye, because the other processes treat the goodbye
-   * as the release of all its leases.
+   * Aborts all work before this process tells the other processes that it has left, because they
+   * treat that message as the release of all its leases.
    */
   stop(): void {
     this.hasStopped = true

@@ -141,9 +141,9 @@ export class Releases implements Feature, Releaser {
     const { node } = this
     if (node.view.successors('youngest').indexOf(node.self.name) >= HELPERS) return
     this.exitMessages.add(message)
-    // Wait until the sender has ended. We cannot have missed that event, because the sender's
-    // goodbye follows this message on the same link. The callback recognizes the sender by its
-    // instance id, which is the prefix of its holder ids.
+    // Wait until the sender has exited. We cannot have missed the exit, because the sender's final
+    // goodbye message follows this message on the same link. The callback recognizes the sender by
+    // its instance id, which is the prefix of its holder ids.
     const stopWaiting = node.exits.ended.add((_name, instanceId) => {
       if (!message.some(([, holder]) => holder.startsWith(instanceId))) return
       stopWaiting()

@@ -1,7 +1,7 @@
 /**
- * Returns the controller's signal, changed so that reading it first calls `check`, which may abort
- * it. After the event loop was blocked, the work may read the signal before the timer that would
- * abort it has fired.
+ * Returns the controller's signal, changed so that `aborted` and `throwIfAborted()` first call
+ * `check`, which may abort the signal. After the event loop was blocked, the work may read the
+ * signal before the timer that would abort it has fired.
  */
 export function watchedSignal(controller: AbortController, check: () => unknown): AbortSignal {
   const { signal } = controller

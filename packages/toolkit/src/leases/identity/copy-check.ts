@@ -55,8 +55,9 @@ interface Parts {
 /**
  * Checks that this process and another one use the same store, and not two copies of it. A restored
  * snapshot, a database branch and a promoted standby all have the same store id as their original,
- * so only a new write can tell them apart. In a "trial", both processes claim the same new key. If
- * both win, and the first process can then win the key again, they use different stores.
+ * so only a new write can tell them apart. In a "trial", this process claims a new key, and then
+ * asks the other process to claim the same key. In a shared store the second claim must lose. If it
+ * wins, and this process still has its own claim, the stores differ.
  */
 export class CopyCheck {
   private readonly parts: Parts
@@ -81,7 +82,10 @@ export class CopyCheck {
     node.requests.handle(TRIAL, isTrialKey, (key) => this.claim(key))
   }
 
-  /** Starts a check if one is due. */
+  /**
+   * Starts comparing this process's store with another process's store, if it is time to repeat the
+   * comparison or the process to compare with has changed.
+   */
   update(): void {
     const { due, node } = this
     if (this.running !== undefined) return
@@ -152,9 +156,9 @@ export class CopyCheck {
     this.awaited.catch(() => undefined)
     await written
     if (!(await this.isWonByOther(key))) return true
-    // Both processes won the test key, which suggests that they use different stores. But a
-    // failover of a shared database may have lost our claim, so we claim the key again. If that
-    // fails, the other process's claim is in our store, and the store is shared.
+    // Both processes won the test key, which suggests that they use different stores. But a shared
+    // database may have lost our claim in a failover, so we claim the key again. If we are refused,
+    // our store has the other process's claim, and so the store is shared.
     if (!(await this.claim(key))) return true
     if (clock.now() - beganAt < TRIAL_TTL_MS / 2) return false
     throw new Error('The claims may have expired.')

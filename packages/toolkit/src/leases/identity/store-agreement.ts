@@ -22,8 +22,9 @@ const TICK_MS = 1_000
 const REFRESH_MS = 60_000
 const REFRESH_IN_CONFLICT_MS = 5_000
 /**
- * How long a process waits after announcing its store, so that processes which read their records
- * at the same moment see each other's announcements.
+ * How long a process that has already joined waits after announcing which store it uses, before it
+ * asks for claims or leases. The wait lets processes that announce at the same moment notice that
+ * their stores differ.
  */
 const ANNOUNCE_MS = 250
 /**
@@ -105,7 +106,10 @@ export class StoreAgreement {
     this.stop = every(node.clock, TICK_MS, () => this.refresh())
   }
 
-  /** Reads the record again and checks whether the store is a copy, if either is due. */
+  /**
+   * Rereads the application's record from the store, and repeats the check that the store is not a
+   * copy of another process's store, each at its own interval.
+   */
   refresh(): void {
     const { clock, phase, isStarted } = this.node
     this.followServer()
@@ -141,8 +145,8 @@ export class StoreAgreement {
   }
 
   /**
-   * @throws OtherStoreError if this process had to give way to processes with a different store at
-   * any time in the last `periodMs`
+   * @throws OtherStoreError if, at any time in the last `periodMs`, this process was barred from
+   * winning claims and leases because other processes use a different store
    */
   check(periodMs: number): void {
     if (this.own?.yields) throw new OtherStoreError(this.describe(this.own))
@@ -151,9 +155,9 @@ export class StoreAgreement {
   }
 
   /**
-   * Writes the record's `isEstablished` flag, which says that every process uses the coordinator,
-   * so that the peers' vote is no longer needed. Never rejects: the next call repeats a failed
-   * write.
+   * Writes the `isEstablished` flag of the application's record in the store. The flag says that
+   * every process uses the coordinator, so that the peers' vote is no longer needed. Never rejects:
+   * the next call repeats a failed write.
    */
   async setEstablished(isEstablished: boolean): Promise<void> {
     const { record, registry, node } = this
@@ -245,10 +249,11 @@ export class StoreAgreement {
   }
 
   /**
-   * Returns the members that use a different store according to gossip, but whose member state has
-   * not arrived. Such a member may still be winning claims and leases at its store. So it is ranked
-   * ahead of this process if this process has not joined yet, or has already stopped winning claims
-   * and leases because of a store conflict.
+   * Returns the members that use a different store according to gossip, but whose full announcement
+   * has not arrived over a link. Such a member may be winning claims and leases at its store, and
+   * its age is unknown. It gets a rank that makes its store take precedence over ours in two cases:
+   * this process has not joined yet, or has already stopped winning claims and leases because of a
+   * store conflict.
    */
   private unlinked(record: StoreRecord): Announcer[] {
     const { membership, state } = this.node
@@ -262,15 +267,16 @@ export class StoreAgreement {
   /**
    * Chooses the processes whose database this process tests against its own, to detect that one
    * database is a copy of the other, such as a restored snapshot. A process normally picks the
-   * processes that `byPrecedence` sorts before it, which are usually the older ones. So the
-   * comparisons form a tree that connects every process to the first one.
+   * processes that `byPrecedence` sorts before it, which are usually the older ones. So every
+   * process is compared with the first process in that order, directly or through other processes.
    */
   private chooseReferences(self: Announcer, others: readonly Announcer[]): void {
     const related = others.filter(({ id }) => id === self.id || id === self.id + COPY)
     const answersTrials = (name: string): boolean => this.node.capabilities.has(name, 'storeTrials')
-    // A process of version 0.3 cannot detect that its store is a copy, so if the stores differ,
-    // this process is the one that gives way. To compare stores with it, we watch its row in the
-    // store's process list, which only works until that process leaves.
+    // A process of version 0.3 cannot detect that its store is a copy. So if the stores differ,
+    // this process must be the one that stops winning claims and leases. We compare the stores by
+    // watching for that process to renew its row in our store's process list, which only works
+    // until it leaves.
     const older = related.find(({ name, yields }) => !answersTrials(name) && !yields)
     const isWatched =
       older !== undefined &&

@@ -5,8 +5,8 @@ import { attempt } from '../store/attempt.ts'
 import type { StoreRegistry } from '../store/coordinator.ts'
 
 /**
- * The number of polls, which take 12 s in all. A process renews its row in the process list every 5
- * s, so this covers two renewals.
+ * The number of polls, which take 12 s in all. A process renews its row in the coordinator's
+ * process list every 5 s, so this covers two renewals.
  */
 const POLLS = 24
 const POLL_MS = 500

@@ -25,10 +25,10 @@ import {
 } from './wire.ts'
 
 /**
- * The longest lease while processes of version 0.2 run. Each lease then needs its own renewal
- * requests, so renewals should be rare. A lease of the default length is renewed several times a
- * second, to survive a blocked event loop. This one is too short for that scheme, and is renewed
- * only after a quarter of its length.
+ * The maximum lease length while processes of version 0.2 run. Each lease then needs its own
+ * renewal requests, so renewals should be rare. A lease of the default length is renewed several
+ * times a second, so that it survives a blocked event loop. A lease of this length is too short to
+ * survive that anyway, so `renewalIntervalMs` only renews it after a quarter of its length.
  */
 const TERM_MS = 5_600
 const TIMEOUT = { timeoutMs: 1_500 }
@@ -109,7 +109,8 @@ export class OlderReleases implements OlderAcceptors {
   /**
    * Reserves a granted lease at the processes of versions 0.1 and 0.2, and returns whether they
    * agreed.
-   * @param raise asks the newer processes to raise the lease's fencing token to at least `floor`
+   * @param raise asks the processes of later versions to raise the lease's fencing token to at
+   * least `floor`
    */
   async acquire(ticket: Ticket, raise: (floor: number) => Promise<boolean>): Promise<boolean> {
     const votes = await this.reserve(reserveOf(ticket))
@@ -142,7 +143,7 @@ export class OlderReleases implements OlderAcceptors {
     return this.names.filter((name) => node.canReach(name) && !node.membership.isStuck(name))
   }
 
-  /** The acceptors as a process of version 0.2 would choose them. */
+  /** The processes that a process of version 0.2 would ask to vote on a claim or lease. */
   get acceptors(): string[] {
     const { view, minimum } = this.node
     const count = Math.max(3, 2 * minimum - 1)
@@ -161,10 +162,10 @@ export class OlderReleases implements OlderAcceptors {
   }
 
   /**
-   * Whether a quorum agrees, among the acceptors that a process of version 0.2 would ask. An
-   * acceptor of a newer release is not asked, and counts as agreeing if its member state has
-   * arrived. That is safe because the newer processes also vote on the request, and once they have
-   * granted a name, each of them refuses it to callers of older versions.
+   * Whether a quorum agrees, among the acceptors (voting processes) that a process of version 0.2
+   * would ask. An acceptor of a newer release is not asked, and is assumed to agree if its member
+   * state has arrived. That is safe because the newer processes hold their own vote on the request,
+   * and once they have granted a name, each of them refuses it to callers of older versions.
    */
   private hasQuorum(agrees: (name: string) => boolean): boolean {
     const { acceptors, names, node } = this

@@ -15,8 +15,8 @@ export const VOTE = 'hearsay:claim'
 export const PULL = 'hearsay:claim-pull'
 
 /**
- * How long an older acceptor keeps the reservation for a claim. Version 0.1 keeps reservations for
- * leases just as long.
+ * How long a process of version 0.1 or 0.2 keeps a key reserved while a claim is being decided.
+ * Version 0.1 keeps reservations for leases just as long.
  */
 export const RESERVATION_MS = 3_000
 

@@ -5,9 +5,9 @@ import type { LockRequest } from './lock-request.ts'
 import type { PollingPlaces } from './polling-places.ts'
 
 /**
- * The longest that a lock granted by the leader of the peers' vote is kept while the previous
- * holder releases it at the coordinator. The same limit then applies to the wait for this process's
- * poll.
+ * When the leader of the peers' vote grants a lock to this process, the process waits at most this
+ * long for the previous holder to release the lock at the coordinator. It then keeps the grant at
+ * most this long again, for its own poll of the coordinator.
  */
 const KEEP_MS = 1_000
 /**
@@ -36,8 +36,9 @@ interface Parts {
  */
 export class LeaderTurn {
   /**
-   * The state of the lock grant from the leader of the peers' vote. `due`: the grant is kept for
-   * this process's next poll of the coordinator. `polling`: that poll has begun.
+   * What has become of the lock's grant from the leader of the peers' vote. `due`: the grant is
+   * kept for this process's next poll of the coordinator. `polling`: that poll has begun. `none`:
+   * no grant is kept.
    */
   private grant: 'none' | 'due' | 'polling' = 'none'
   private readonly parts: Parts
@@ -58,9 +59,9 @@ export class LeaderTurn {
   }
 
   /**
-   * Waits for a poll of the coordinator. If the leader's grant of the lock was kept for this poll,
-   * it is no longer kept afterwards. The poll may have failed before it took over the grant, and
-   * the lock must then go to the next waiter at once.
+   * Waits for a poll of the coordinator. If a grant from the leader of the peers' vote was kept for
+   * this poll, the grant is given up when the poll ends. A poll can fail before it has used the
+   * grant, and the lock must then go to the next waiter at once.
    */
   async during<Result>(poll: Promise<Result>): Promise<Result> {
     if (!this.isDue) return await poll
@@ -104,8 +105,9 @@ export class LeaderTurn {
         waits: true,
         waitedMs: clock.now() - request.calledAt,
       })
-      // Forget the request once the leader has answered it. A poll may take over the granted lease,
-      // and cancelling the request after that could take the lease away from the poll.
+      // Forget the request once the leader has answered it, so that `end` does not cancel it. A
+      // poll of the coordinator may take over the granted lease, and a cancellation could then take
+      // that lease away from the poll.
       const grant = await this.pendingGrant.granted.finally(() => (this.pendingGrant = undefined))
       if (grant !== undefined && (await this.isUsable())) {
         peers.keepForNextRequest(lease)
@@ -120,10 +122,11 @@ export class LeaderTurn {
   }
 
   /**
-   * Waits up to `KEEP_MS` until the previous holder gives up its place in the polling order, which
-   * it does after releasing the lock at the coordinator. Returns whether this process is next. A
-   * waiter with an earlier place goes first, because it may run version 0.5, which never joins the
-   * leader's queue and relies on us to respect its place.
+   * Returns whether this process may use a lock that the leader of the peers' vote has granted to
+   * it. It first waits up to `KEEP_MS` for the previous holder to withdraw from the polling order,
+   * which shows that the lock has been released at the coordinator. The result is false if another
+   * waiter is ahead in the polling order. That waiter may run version 0.5, which never joins the
+   * leader's queue and relies on us to let it go first.
    */
   private async isUsable(): Promise<boolean> {
     const { places } = this

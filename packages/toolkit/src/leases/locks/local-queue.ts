@@ -5,8 +5,9 @@ import type { Holding } from '../holder/holding.ts'
 import { type LockOrder, LockRequest } from './lock-request.ts'
 
 /**
- * The hint for a call that times out while this process holds the lock. Telling a nested call from
- * a concurrent one would need async hooks, which slow down every promise.
+ * The hint for a call that times out while this process holds the lock. The hint can only suggest
+ * that the call is nested, because detecting that would need async hooks, which slow down every
+ * promise.
  */
 const HELD_HERE =
   'This process holds it. Locks are not reentrant, so a call within the work of the same lock never gets it.'
@@ -80,10 +81,10 @@ export class LocalQueue {
   }
 
   /**
-   * Whether the pending store request is kept for the next call after the first call was withdrawn.
-   * It is kept if the next call has waited at least half as long as the call that made the request.
-   * Under overload the first call is usually about to time out, so if each call started a new
-   * request, the grants would keep coming too late.
+   * Whether the next call takes over the pending store request after the first call in the queue
+   * was withdrawn. It does if it has waited at least half as long as the call that made the
+   * request. Under overload, the first call is usually about to time out. If each call started a
+   * new request, it would time out before its grant arrived, and no call would get the lock.
    */
   private passesOn(): boolean {
     const { request } = this

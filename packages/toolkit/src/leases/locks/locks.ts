@@ -131,8 +131,8 @@ export class Locks implements Feature {
   }
 
   /**
-   * Rejects the waiting calls, and waits again until no lock is held: a waiting call may have got
-   * its lock while other features were handing over.
+   * Rejects the waiting calls, and then waits until no lock is held. `handOver` has already waited
+   * for that once, but a waiting call may have got its lock since.
    */
   completeWork(deadline: number): Promise<unknown> {
     this.hasStopped = true

@@ -14,8 +14,8 @@ import type { LockOrder, LockRequest } from './lock-request.ts'
 import { PollingPlaces } from './polling-places.ts'
 
 /**
- * The polling interval of the first waiter. It has to poll, because a holder that crashes notifies
- * no waiter.
+ * The interval at which the first waiter for a lock polls the coordinator. That waiter has to poll,
+ * because a holder that crashes sends no notification.
  */
 const pollMs = backoff(5, 500)
 /**
@@ -136,8 +136,9 @@ export class PolledLocks implements LockOrder {
       const decision = await turn.during(this.polls.add(leaseName))
       if (typeof decision === 'string') {
         request.problem = decision
-        // If the store keeps failing, or this process has yet to copy the shared maps, it cannot
-        // use its turn. It gives up its place, so that it does not delay the waiters behind it.
+        // If the store keeps failing, or this process has yet to copy the shared maps, this process
+        // cannot use its turn. It gives up its place in the queue, so that it does not delay the
+        // waiters behind it.
         if (this.backend.isFailing || this.copy.isWaiting) places.stepAside()
       } else if (decision !== undefined) {
         if (!wasBehind || !isBehind() || gaveWayAt === places.moves) {
@@ -145,9 +146,10 @@ export class PolledLocks implements LockOrder {
           places.hold()
           return decision
         }
-        // This process polled out of turn because the queue had stalled, and it won. But the lock
-        // may have become free only just now, before the waiter ahead could poll. So release the
-        // lock once. If the queue has still not moved at the next win, this process keeps the lock.
+        // This process polled out of turn because the queue had stalled, and it got the lock. But
+        // the lock may have become free only just now, before the waiter ahead could poll. So
+        // release the lock, to give that waiter one chance. If this process gets the lock again and
+        // the queue has still not moved, it keeps the lock.
         await this.leases.release(decision)
         gaveWayAt = places.moves
       } else if (ifAvailable) break

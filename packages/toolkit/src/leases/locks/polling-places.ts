@@ -13,8 +13,9 @@ export class PollingPlaces {
   /** Notified when it may be this process's turn to poll. */
   readonly turn: Condition
   /**
-   * Notified when another process changes or gives up its place in the lock's queue, and when this
-   * process's next call becomes its first. `LeaderTurn` also uses it to wake its own waits.
+   * Notified when another process changes or gives up its place in the lock's queue, and when
+   * another `lock` call reaches the front of this process's local queue. `LeaderTurn` also uses it
+   * to wake its own waits.
    */
   readonly changed: Condition
   /** True while the lock's work runs in this process, even if it has lost its lease. */
@@ -24,8 +25,8 @@ export class PollingPlaces {
   private readonly node: ClusterNode
   private readonly name: string
   /**
-   * The place of each other process's first call, by member name. `lastPlaces` has the place of its
-   * latest call.
+   * The queue position of each other process's first waiting `lock` call, by member name.
+   * `lastPlaces` has the position of that process's latest call.
    */
   private readonly places = new Map<string, number>()
   private readonly lastPlaces = new Map<string, number>()
@@ -85,8 +86,8 @@ export class PollingPlaces {
   }
 
   /**
-   * Records that the call at this queue position is now the first of this process's calls for the
-   * lock.
+   * Records that the `lock` call with this position in the cluster-wide queue has reached the front
+   * of this process's local queue.
    */
   advanceTo(place: number): void {
     this.place = place
@@ -101,8 +102,9 @@ export class PollingPlaces {
   }
 
   /**
-   * Records that this process holds the lock. If other processes are waiting, it also announces a
-   * place, because they are woken when that place is given up at the release.
+   * Records that this process holds the lock. If other processes are waiting, this process also
+   * announces itself in the queue. It withdraws that announcement after the release, which wakes
+   * the next waiter.
    */
   hold(): void {
     this.isHeld = true

@@ -13,11 +13,11 @@ const isNames = list(text)
 
 /**
  * Protects the leases of a holder that blocks its event loop for long periods. A holder renews its
- * leases with the acceptors (the processes that vote on leases), and opening a link to a new
- * process takes it several of those periods. If a deploy replaced the acceptors faster than that,
- * the holder could not renew anywhere. So a new process announces the members to which it has had
- * no link yet, and a leaving acceptor keeps its role while one of those members renews leases with
- * it.
+ * leases with the acceptors (the processes that vote on leases). Opening a link to a new acceptor
+ * takes several round trips, each of which may wait for one such block. If a deploy replaced the
+ * acceptors faster than that, the holder could not renew anywhere. So a new process announces the
+ * members to which it has had no link yet, and a leaving acceptor keeps its role while one of those
+ * members renews leases with it.
  */
 export class BusyHolders implements Feature {
   private readonly node: ClusterNode

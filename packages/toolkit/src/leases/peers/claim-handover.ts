@@ -10,7 +10,7 @@ import { nameOf } from './protocol.ts'
 
 /**
  * How long a leaving acceptor (a process that votes on claims) waits for the remaining processes to
- * answer, if its claims have already been copied.
+ * begin replacing it, if its claims have already been copied.
  */
 const SILENT_MS = 700
 /**
@@ -63,7 +63,10 @@ export class ClaimHandover implements Feature {
   private readonly older: OlderCopies
   private readonly busy: BusyHolders
   private readonly isVoting: () => boolean
-  /** When each successor was last found unreachable, while this process leaves. */
+  /**
+   * When this leaving process last failed to reach each of the processes that could take over its
+   * claims.
+   */
   private readonly cutOffAt = new Map<string, number>()
   private expectedSince: number | undefined
   private offeringSince: number | undefined
@@ -85,10 +88,10 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * Whether this joining process has copied the leader's claims and, if it is due to become an
-   * acceptor, has become one. Both should happen before it reports ready, because a deploy may then
-   * stop the processes that it replaces. It does not wait if no leader is reachable, and waits at
-   * most `CHANGE_MS` to become an acceptor.
+   * Whether this joining process has copied the leader's claims and, if it is expected to become an
+   * acceptor (a voting process), has become one. Both should happen before it reports ready,
+   * because a deploy may then stop the processes that it replaces. The result is also true if no
+   * leader is reachable, or if the process has waited `CHANGE_MS` to become an acceptor.
    */
   private isSynced(): boolean {
     const { driver } = this
@@ -105,8 +108,9 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * Starts searching for a new process that could take over the claims. The search begins this
-   * early because the processes that are stopping together with this one still answer.
+   * Starts searching for a new process that could take over the claims. The search begins at the
+   * start of the shutdown, while the processes that are stopping together with this one can still
+   * answer.
    */
   drain(): Promise<void> {
     if (this.node.isStarted) this.searchForNewcomer()
@@ -157,9 +161,10 @@ export class ClaimHandover implements Feature {
     let offeredAt = since
     const isDone = (): boolean => {
       const now = driver.now()
-      // If no process remains to take the claims right after the handover begins, the other
-      // processes are leaving too, as when the whole cluster shuts down, and the handover ends
-      // without a warning. If the last of them disappears later, we assume that it has failed.
+      // Finish if this process is no longer needed. Also finish, without a warning, if there is no
+      // successor within the first `SILENT_MS` of the handover. The other processes are then
+      // leaving too, as when the whole cluster shuts down. If the last successor disappears later,
+      // we assume that it has failed, and warn below.
       if (!machine.isNeeded || (this.isAlone && now < since + SILENT_MS)) return true
       const taker = this.successors.find((id) => driver.statusOf(id) === 'up')
       if (taker === undefined || this.isSafe || now < offeredAt + OFFER_INTERVAL_MS) return false
@@ -238,14 +243,14 @@ export class ClaimHandover implements Feature {
     const { driver } = this
     const { length } = this.successors
     const isLeader = driver.machine.epochs.current?.acceptors[0] === driver.self
-    // The claims are safe, so this process only waits for a new set of acceptors (an epoch) to
-    // replace it. If fewer than `minimum` processes remain, they cannot form one, so waiting is
-    // pointless. The leader still waits as long as any process remains.
+    // No claim will be lost, so this process only waits for a new set of voting processes to
+    // replace it. If fewer than `minimum` processes remain, they cannot form such a set, so waiting
+    // is pointless. The leader of the vote still waits as long as any process remains.
     if (length === 0 || (length < driver.minimum() && !isLeader)) return 0
-    // Wait longer while the set of acceptors is changing, or while holders renew their leases at
-    // this acceptor. If this process left before the change, the remaining acceptors would have to
-    // ask the holders for their leases. A holder whose event loop is blocked would answer late, and
-    // the delay could cost it those leases.
+    // Wait longer while the set of acceptors (voting processes) is changing, or while holders renew
+    // their leases with this process. If this process left before it had been replaced, the
+    // remaining acceptors would have to ask the holders which leases they have. A holder whose
+    // event loop is blocked would answer late, and the delay could cost it those leases.
     const { changingAt, holders } = driver.machine
     return changingAt >= since || holders.length > 0 ? CHANGE_MS : SILENT_MS
   }

@@ -29,10 +29,10 @@ import {
  */
 export const MAX_CLAIMS = 2_000_000
 /**
- * The fraction of the memory for claims and leases that must stay free when a new claim, a claim
- * copied from another process, or a lease is added. Leases need none, so a full claim log does not
- * stop locks. Copied claims need less than new ones, so the other acceptors have room for the
- * claims that their leader has decided.
+ * The fraction of the memory budget for claims and leases that must stay free when an entry is
+ * added, by kind of entry. A lease may use up the whole budget, so locks still work when no more
+ * claims fit. A claim copied from another process may use more of the budget than a new claim, so
+ * the other voting processes have room for every claim that their leader has decided.
  */
 const HEADROOM: Readonly<Record<Growth, number>> = { claim: 1 / 16, copy: 1 / 32, lease: 0 }
 const TICK_MS = 500
@@ -260,14 +260,14 @@ export class Driver implements Feature, Host {
   }
 
   /**
-   * Tells the state machine when gossip has finally removed a process, and when that process itself
-   * confirms that it has ended.
+   * Tells the state machine when gossip has removed a process for good, and when that process
+   * itself confirms that it has ended.
    */
   private watchDepartures(): void {
     const { exits, goodbyes, state, view } = this.node
     view.provisional.confirmed.add((name, instanceId, how) => {
-      // Ignore a goodbye if we do not know which instance of the process sent it. Recorded under
-      // the name alone, the goodbye would also apply to the next process with that name.
+      // Ignore a report that a member has left if we do not know its instance id. Recorded under
+      // the name alone, the report would also apply to the next process with that name.
       if (instanceId === undefined && how === 'left') return
       const id = processId(name, instanceId ?? UNKNOWN_INSTANCE)
       const isReplaced = (state.instanceOf(name) ?? instanceId) !== instanceId
@@ -277,8 +277,9 @@ export class Driver implements Feature, Host {
       if (how === 'left' && instanceId !== undefined) this.noteEnded(name, instanceId)
     })
     exits.ended.add((name, instanceId, wasAwaited) => {
-      // `goodbyes.verdicts` emits nothing if a restarted process took over the name while we waited
-      // for the old process to exit. So report the exit from this listener too.
+      // Normally the listener on `goodbyes.verdicts` reports that a process has ended. But that
+      // event is not emitted if a restarted process took over the name while we waited for the old
+      // process to exit. So report the exit from this listener too.
       if (wasAwaited) this.noteEnded(name, instanceId)
     })
   }
@@ -286,9 +287,10 @@ export class Driver implements Feature, Host {
   private noteEnded(name: string, instanceId: string): void {
     const { capabilities, membership, self } = this.node
     this.run((machine) => machine.onEnded(processId(name, instanceId)))
-    // Forward the departed process's `bye`, its confirmation that it has ended, to the acceptors.
-    // An acceptor that the process could not reach only learns from gossip that it has left, and
-    // needs the confirmation before it can free that process's leases.
+    // Forward the departed process's `bye` message, which confirms that it has ended, to the
+    // acceptors (the processes that vote on leases). An acceptor that had no link to the process
+    // has only heard from gossip that it left. That acceptor needs the confirmation to free the
+    // process's leases before they expire.
     const acceptors = (this.machine.epochs.current?.acceptors ?? []).map(nameOf)
     const to = acceptors.filter((each) => each !== self.name && capabilities.has(each, 'epochs'))
     membership.passOn({ name, instanceId, to })
@@ -298,7 +300,10 @@ export class Driver implements Feature, Host {
     if (!this.node.isClosed) this.run((machine) => machine.tick())
   }
 
-  /** The reachable acceptors, which can forward messages to a process whose link is down. */
+  /**
+   * The names of the reachable acceptors (voting processes). They can forward our messages to a
+   * process to which our own link is down.
+   */
   private relays(): string[] {
     const acceptors = this.machine.epochs.current?.acceptors ?? []
     return acceptors.filter((id) => id !== this.self && this.statusOf(id) === 'up').map(nameOf)

@@ -21,8 +21,8 @@ import { isProcessId, nameOf } from './protocol.ts'
 export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
 
 /**
- * If a lease's last confirmed request is older than this at a renewal, the event loop may have been
- * blocked. The lease might not survive another block, so the renewal is written to the sockets
+ * If a lease was last extended longer ago than this when it is renewed, the event loop may have
+ * been blocked. The lease might not survive another block, so the renewal is written to the sockets
  * immediately.
  */
 const LATE_MS = 750
@@ -30,8 +30,8 @@ const LATE_MS = 750
 /** A pending request for a lease. It has no timeout. */
 export interface PendingGrant {
   /**
-   * Resolves with the grant, or with undefined if the request is refused or cancelled. The lease
-   * counts from `since`, on the holder's clock.
+   * Resolves with the grant, or with undefined if the request is refused or cancelled. The lease's
+   * duration is measured from `since`, a time on the holder's clock.
    */
   readonly granted: Promise<(Grant & { readonly since: number }) | undefined>
   readonly cancel: () => void
@@ -93,11 +93,14 @@ export class PeerStore implements LeaseStore {
     return this.driver.machine.log
   }
 
-  /** Whether this acceptor knows a live lease of a process that gossip does not list. */
+  /**
+   * Whether this process, as an acceptor (a voter on leases), stores an unexpired lease of a
+   * process that gossip does not list.
+   */
   get hasOrphanedLease(): boolean {
     const { driver } = this
-    // Skip the leases of version 0.2. Their owner is not a process id, so they would always seem
-    // orphaned.
+    // Skip the leases of version 0.2. Their holder's id is not a process id, so they would always
+    // seem to belong to a process that gossip does not list.
     return driver.machine.owners.some((id) => isProcessId(id) && driver.statusOf(id) === 'absent')
   }
 
@@ -129,8 +132,8 @@ export class PeerStore implements LeaseStore {
     this.checkReachesOthers()
     throwIfObstacle(this.gate?.obstacleToClaims)
     const decide = async (): Promise<boolean> => {
-      // A process that wins a claim also stores that claim itself, so check first that it has the
-      // memory.
+      // The winner of a claim keeps its own copy of the claim, so check first that this process has
+      // the memory for it.
       const outcome = this.driver.hasRoom('copy')
         ? await this.until<ClaimOutcome>(signal, (machine, done) =>
             machine.claims.claim(request, done),
@@ -168,7 +171,8 @@ export class PeerStore implements LeaseStore {
         if (known?.isKept) this.granted.set(name, { holder, ticket: known.ticket })
         pendingGrants.push(this.ask(request, { waits: isRunning, isRunning }))
       }
-      // Send now, because the application may block the event loop before this turn ends.
+      // Send the requests now, because the running work may block the event loop before the end of
+      // this turn, when they would normally be sent.
       if (isRunning && pendingGrants.length > 0) this.driver.flush()
       const grants = await Promise.all(pendingGrants.map(({ granted }) => granted))
       if (!signal.aborted) return grants.map((grant) => grant && { token: grant.token })
@@ -188,7 +192,8 @@ export class PeerStore implements LeaseStore {
       const renewing = this.until<undefined>(signal, (machine, done) =>
         machine.leases.renew(tickets, () => done(undefined)),
       )
-      // Send now, because the application may block the event loop before this turn ends.
+      // Send the renewal now, because the application may block the event loop before the end of
+      // this turn, when it would normally be sent.
       this.driver.flush()
       if (tickets.some(({ stamp }) => since - stamp > LATE_MS)) this.node.writeNow(this.acceptors)
       await (this.older.arePresent ? Promise.all([renewing, this.older.renew(tickets)]) : renewing)
@@ -227,8 +232,8 @@ export class PeerStore implements LeaseStore {
   }
 
   /**
-   * Keeps a grant for the next `acquire` of the same name, which adopts it and has the acceptors
-   * confirm it again.
+   * Keeps a lease that the peers have granted for the next `acquire` of the same name. That call
+   * takes over the lease, and has the voting processes confirm it again.
    */
   keepForNextRequest({ name, holder }: LeaseRequest): void {
     const known = this.granted.get(name)
@@ -245,10 +250,10 @@ export class PeerStore implements LeaseStore {
     const ask = (floor: number, waits: boolean): Promise<LeaseOutcome> =>
       new Promise((resolve) => {
         settle = resolve
-        // Resolve at the end of this turn of the event loop, so that the work starts there. If the
-        // work then blocks the loop repeatedly, a renewal can still be sent before the second
-        // block. But resolve at once if over a quarter of the lease has passed: the grant has
-        // probably waited through one block already, and might not survive another.
+        // Resolve at the end of this turn of the event loop, so that the work starts only then. If
+        // the work blocks the loop repeatedly, a renewal can then still be sent between its first
+        // and second block. But resolve at once if over a quarter of the lease has passed: the
+        // grant has probably waited through one block already, and might not survive another.
         const done = (outcome: LeaseOutcome): void => {
           if (outcome === 'granted' && driver.holderNow() - ticket.stamp > ticket.leaseMs / 4) {
             resolve(outcome)
@@ -264,7 +269,8 @@ export class PeerStore implements LeaseStore {
       if (outcome === 'refused' || isCancelled) return undefined
       // This process may have sent the request during a network split, and learned only since then
       // that the other processes have switched to a coordinator. One of them may hold the same
-      // lease there, so check the gate again before using the grant.
+      // lease there. So before using the grant, check again whether this process has to wait for
+      // such leases.
       const isBack = known === undefined && this.gate?.obstacleToClaims !== undefined
       const obstacle = isBack ? this.gate?.obstacle : undefined
       if (obstacle !== undefined) this.giveUp(ticket)

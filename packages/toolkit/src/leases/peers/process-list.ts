@@ -12,7 +12,10 @@ interface LastKnown {
 }
 
 interface Lists {
-  /** The value of `view.joined` from which the lists were built. The view replaces it on a change. */
+  /**
+   * The value of `view.joined` from which the lists were built. The view replaces that array on
+   * every change, so comparing it shows whether the lists are out of date.
+   */
   readonly joined: unknown
   readonly peers: readonly Peer[]
   readonly older: readonly string[]

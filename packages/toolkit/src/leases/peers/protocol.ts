@@ -8,37 +8,38 @@
 export const MESSAGES = 'hearsay:leases'
 
 /**
- * The entry in which the leader of the vote announces the current epoch (the set of processes that
- * vote) and the history of earlier epochs.
+ * The member state entry in which the leader of the vote announces the current epoch (the set of
+ * processes that vote) and the history of earlier epochs.
  */
 export const ANNOUNCEMENT = 'lease-leader'
 
 /**
- * The entry in which a process confirms that the leader of the vote has received all claims that
- * the process stores. Each side of a network split has its own leader, so the value is a number
- * that identifies that leader's side (`Epoch.lineage`). After a split heals, processes wait for
- * these confirmations before they make new claims, or they could win a claim that was already won
- * on the other side.
+ * The member state entry in which a process confirms that the leader of the vote has received all
+ * claims that the process stores. Each side of a network split has its own leader, so the value is
+ * a number that identifies that leader's side (`Epoch.lineage`). After a split heals, processes
+ * wait for these confirmations before they make new claims, or they could win a claim that was
+ * already won on the other side.
  */
 export const MERGED = 'lease-merged'
 
 /**
- * The entry in which a new process lists the members to which it has had no link yet. Those members
- * could not renew their leases with the new process. So a leaving process keeps voting while one of
- * the listed members renews leases with it. See `BusyHolders`.
+ * The member state entry in which a new process lists the members to which it has had no link yet.
+ * If the new process replaced a leaving one in the vote on leases, those members could not renew
+ * their leases with it. So the leaving process keeps voting while one of them relies on it. See
+ * `BusyHolders`.
  */
 export const UNLINKED = 'unlinked'
 
 /**
- * The entry that a leaving process sets while it must keep voting, because a lease holder has no
- * link yet to the process that would vote in its place. See `BusyHolders`.
+ * The member state entry that a leaving process sets while it must keep voting on leases, because a
+ * lease holder has no link yet to the process that would vote in its place. See `BusyHolders`.
  */
 export const STAYS = 'acceptor-stays'
 
 /**
- * The entry that says which store decides a process's claims and leases. A process without a
- * coordinator sets `peers`. A process with one sets `coordinator`, or `switching` while a deploy
- * adds or removes the coordinator. Version 0.1 does not set the entry.
+ * The member state entry that says which store decides a process's claims and leases. A process
+ * without a coordinator sets `peers`. A process with one sets `coordinator`, or `switching` while a
+ * deploy adds or removes the coordinator. Version 0.1 does not set the entry.
  */
 export const STORE = 'lease-store'
 
@@ -48,17 +49,18 @@ export function usesPeers(store: unknown): boolean {
 }
 
 /**
- * The entry that tells a new process without a coordinator how many ms to wait before it wins any
- * claim or lease. A suspected or failed member, of which the new process knows nothing, may still
- * hold leases at a coordinator for that long. See `PeersGate`.
+ * The member state entry that tells a new process without a coordinator how many ms to wait before
+ * it wins any claim or lease. A suspected or failed member, of which the new process knows nothing,
+ * may still hold leases at a coordinator for that long. See `PeersGate`.
  */
 export const NEWCOMER_WAIT = 'newcomer-wait'
 
 /**
- * The entry in which processes with a coordinator and a `minimum` pass on a permanent lower bound
- * for `NEWCOMER_WAIT`, the time that a new process without a coordinator must wait. The entry is
- * set once a member has failed, because that member may keep running behind a network split, and
- * keep its leases at the coordinator, for any length of time.
+ * The member state entry with a permanent lower bound for `NEWCOMER_WAIT`, the time that a new
+ * process without a coordinator must wait. Processes with a coordinator and a `minimum` above 1 set
+ * it once a member has failed, and copy it from each other. The failed member may keep running on
+ * the other side of a network split, and keep its leases at the coordinator, for any length of
+ * time.
  */
 export const SPLIT_WAIT = 'split-wait'
 
@@ -77,9 +79,9 @@ export const MISSED_CLAIMS = 'missed-claims:'
 export const PLACE = 'lock:'
 
 /**
- * The prefix of the entry with the place of a process's latest call in the queue for a lock at a
- * coordinator. It is only set if that call is behind the process's first waiting call. Releases
- * before 0.5 neither set nor read it.
+ * Like `PLACE`, but for the queue position of the latest of a process's waiting calls for the lock.
+ * The entry is only set if that position differs from the value of `PLACE`. Releases before 0.5
+ * neither set nor read it.
  */
 export const LAST_PLACE = 'lock-last:'
 

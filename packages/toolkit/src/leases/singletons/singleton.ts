@@ -24,8 +24,9 @@ export const SINGLETON = 'singleton:'
 type Role = 'waits' | 'runs' | 'ends'
 
 /**
- * How long the next run waits for an aborted run that does not finish. The aborted run keeps its
- * lease for `drainTimeoutMs` instead, if that is longer.
+ * How long a singleton waits for an aborted run that does not finish, before it may start
+ * elsewhere. The process of that run keeps the lease for this long, or for `drainTimeoutMs` if that
+ * is longer.
  */
 const OVERSTAY_MS = 10_000
 /**
@@ -77,7 +78,7 @@ export class Singleton {
 
   /**
    * The process that announces that it runs the singleton, unless that process is unreachable or
-   * stuck. A process of version 0.1 counts even if it is unreachable.
+   * its event loop is blocked. A process of version 0.1 is returned even if it is unreachable.
    */
   get holder(): Process | undefined {
     return this.node.view.active.find((each) => this.roleOf(each) === 'runs' && this.isHeard(each))
@@ -98,21 +99,26 @@ export class Singleton {
     return this.released
   }
 
-  /** Announces this process's role, and aborts the run if it is no longer allowed. */
+  /**
+   * Announces whether this process waits for the singleton, runs it or is stopping it. Also aborts
+   * the run if it is no longer allowed.
+   */
   update(): void {
     const { node } = this
     const conflict = this.role === 'runs' ? this.conflict : undefined
     if (conflict !== undefined) this.holding?.lose(conflict)
-    // Announce no role while this process cannot request the lease. Otherwise the other processes
-    // might wait for it as the preferred successor.
+    // While this process cannot request the lease, do not announce that it is waiting for the
+    // singleton. Otherwise the other processes might choose it as the next holder, and wait for it
+    // in vain.
     const isUnable = node.phase === 'joining' || this.backend.isCutOff
     const isOut = this.hasEnded || (isUnable && this.role === 'waits')
     node.state.set(SINGLETON + this.name, isOut ? undefined : this.role)
   }
 
   /**
-   * Records a change of a process's role.
-   * @param hasFailed true if the role was removed because that process failed without a goodbye
+   * Records that a process has announced a new role for this singleton, to learn whether the last
+   * holder crashed.
+   * @param hasFailed true if the role was removed because gossip declared that process failed
    */
   noteRole(role: unknown, former: unknown, hasFailed: boolean): void {
     if (role === 'ends' || role === 'runs' || former === 'runs') this.followsCrash = hasFailed
@@ -168,9 +174,9 @@ export class Singleton {
     const working = Promise.resolve().then(() => this.keepRunning(work, lease, aborted))
     this.released = this.releaseAfter(holding, aborted, working)
     this.setRole('runs')
-    // Send the role before the work starts, because the work may block this thread. Processes of
-    // version 0.1 have no leases, so only the announced role stops them from running the singleton
-    // too.
+    // Announce that this process runs the singleton before the work starts, because the work may
+    // block this thread. Processes of version 0.1 have no leases, so only that announcement stops
+    // them from running the singleton too.
     node.state.flush()
     await aborted
     await working
@@ -236,8 +242,9 @@ export class Singleton {
   }
 
   /**
-   * The reason why a run must end although its lease is still valid, if there is one. A process
-   * whose event loop is blocked still counts towards `minimum`.
+   * The reason why the singleton must not run here even with a valid lease, if there is one. When
+   * it counts the processes for `minimum`, it includes those whose event loop is blocked or whose
+   * failure is unconfirmed.
    */
   private get conflict(): string | undefined {
     const { view, minimum, phase } = this.node
@@ -249,8 +256,10 @@ export class Singleton {
   }
 
   /**
-   * Whether a process's announced role still counts. An unreachable or stuck holder loses its
-   * lease, so its role is ignored. Version 0.1 has no leases, so its last role always counts.
+   * Whether to rely on what a process has announced about this singleton. If the process is
+   * unreachable or its event loop is blocked, it may lose its lease without being able to say so,
+   * and its announcement is ignored. Version 0.1 has no leases, so its last announcement is always
+   * relied on.
    */
   private isHeard(process: Process): boolean {
     return this.isLegacy(process) || (!process.isStuck && this.node.canReach(process.name))

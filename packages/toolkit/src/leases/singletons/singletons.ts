@@ -33,8 +33,8 @@ const FORMER_NAMES = 1_000
 const SINGLETON_BYTES = 6_000
 
 /**
- * Manages the singletons that this process has registered. It requests all leases that are due in
- * one call to the store.
+ * Manages the singletons that this process has registered. When it tries to start several of them,
+ * it requests their leases in one call to the store.
  */
 export class Singletons implements Feature {
   private readonly node: ClusterNode
@@ -112,7 +112,7 @@ export class Singletons implements Feature {
     })
   }
 
-  /** How many consecutive starts of the singleton have thrown, while this process holds it. */
+  /** How many consecutive starts of the singleton have thrown since this process got its lease. */
   failedStartsOf(name: string): number {
     return this.byName.get(name)?.failedStarts.count ?? 0
   }

@@ -1,6 +1,6 @@
 /** A request for the exclusive right to a name. */
 export interface LeaseRequest {
-  /** Any text of up to 300 bytes. Claims and leases never use the same name. */
+  /** Any string of up to 300 bytes. Claims and leases never use the same name. */
   readonly name: string
   /**
    * Identifies one call in one process. A retry after an unknown outcome uses the same holder. If
@@ -88,12 +88,19 @@ export interface LeaseStore {
   releaseAll?: ((leases: readonly HeldLease[], signal: AbortSignal) => Promise<void>) | undefined
 }
 
-/** The argument that the work of a lock or a singleton receives. */
+/** The lease that is passed to the work of a lock or a singleton, or to an object's `open`. */
 export interface Lease extends Grant {
   readonly name: string
   /**
-   * Aborts when the lease is lost, before any other process can get it. A singleton's signal also
-   * aborts when the singleton is stopped.
+   * Aborts when the lease is lost. A singleton's signal also aborts when the singleton is stopped,
+   * and an object's just before its lease is released.
+   *
+   * The signal normally aborts before another process can get the lease, but that is not
+   * guaranteed. A process that is paused, or whose event loop is blocked, learns of the loss only
+   * when it resumes. With neither a coordinator nor `minimum`, each side of a network split of 5 s
+   * or more can have its own holder. And a coordinator that loses writes, or whose clock jumps
+   * forward, can grant the lease again early. Use `fence` or `token` to refuse the writes of a
+   * former holder.
    */
   readonly signal: AbortSignal
 }

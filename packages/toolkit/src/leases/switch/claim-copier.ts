@@ -6,9 +6,9 @@ import type { LeaseStore } from '../store/lease-store.ts'
 
 const COPIES_AT_ONCE = 16
 /**
- * During a switch of store, a claim is won first at the coordinator and then by the peers' vote.
- * This prefix is added to the holder id that the peers store for such a claim, to show that the
- * claim need not be copied to the coordinator.
+ * While a deploy adds or removes the coordinator, a claim is won first at the coordinator and then
+ * by the peers' vote. This prefix is added to the holder id that the peers store for such a claim,
+ * to show that the claim need not be copied to the coordinator.
  */
 export const COORDINATED = '+'
 
@@ -54,8 +54,8 @@ export class ClaimCopier {
       this.cursor = cursor
       this.onPage()
     } catch {
-      // The next `advance` retries this page. Until it succeeds, new claims still go to the peers
-      // as well.
+      // The next `advance` retries this page of claims. Until they have been copied, new claims
+      // must be won by the peers' vote too, which refuses the keys that are taken.
     }
     this.isCopying = false
   }

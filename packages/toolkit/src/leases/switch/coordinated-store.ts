@@ -38,10 +38,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     await agreement?.verify()
     agreement?.check(request.ageMs)
     const calledAt = node.clock.now() - request.ageMs
-    // If the application called `claim` before a switch of store ended, ask the peers too, even if
-    // the switch is over by now. A claim at the peers that was valid at the time of the call must
-    // still refuse it. That claim may have expired since, and expired claims are not copied to the
-    // coordinator.
+    // If the application called `claim` while a deploy was still adding the coordinator, ask the
+    // peers too, even if that is over by now. The call must lose to any claim that was valid at the
+    // peers when the call was made. Such a claim may have expired since, and expired claims are not
+    // copied to the coordinator.
     const wasSwitching = this.switch.asksPeers || calledAt <= this.switch.machine.askedPeersAt
     if (!(await coordinator.claim(request, signal))) return false
     if (!wasSwitching && !this.switch.asksPeers) return true
@@ -54,9 +54,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   ): Promise<(Grant | undefined)[]> {
     const { agreement, coordinator, peers } = this.parts
     await agreement?.verify()
-    // Refuse if processes that use a different store were active at any time during the last lease
-    // length. Such a process may have disappeared from the cluster and still hold a lease in its
-    // own store.
+    // Refuse if, during the last lease length, this process had to give way to processes that use a
+    // different store. Such a process may have disappeared from the cluster and still hold a lease
+    // in its own store.
     agreement?.check(coordinator.leaseMs)
     if (!this.switch.asksPeers) {
       const grants = await coordinator.acquire(requests, signal)

@@ -9,14 +9,15 @@
 // coordinator's record, which says that no voter runs.
 
 /**
- * The states of the switch. With `asksPeers`, a name must be won and renewed at the peers as well
+ * The states of a process that has a coordinator, as a deploy moves the cluster between the peers'
+ * vote and that coordinator. With `asksPeers`, a name must be won and renewed at the peers as well
  * as at the coordinator. `reports` is the value that the process announces in its member state.
  * Every process that sees another one report `switching` asks the peers too.
  */
 export const STATES = {
   /**
-   * The initial state. This process has seen no switch of store, and has not read in the
-   * coordinator's record that every process uses the coordinator.
+   * The initial state. This process uses only the coordinator, but has not yet read in the
+   * coordinator's record that every process does.
    */
   fresh: { asksPeers: false, reports: 'coordinator' },
   /**
@@ -40,8 +41,8 @@ export const STATES = {
    */
   copying: { asksPeers: true, reports: 'switching' },
   /**
-   * This process has finished switching, but other processes have not, perhaps on the other side of
-   * a network split.
+   * This process no longer needs the peers' vote itself, but keeps using it because other processes
+   * still may, perhaps on the other side of a network split.
    */
   following: { asksPeers: true, reports: 'coordinator' },
   /** Only the coordinator is asked for claims and leases, and the peers' vote is not used. */
@@ -62,14 +63,14 @@ export interface Facts {
   /** Some member seems to have crashed, but may still refute that. */
   readonly hasProvisionalFailure: boolean
   /**
-   * This process is an acceptor, and knows an unexpired lease of a process that gossip no longer
+   * This process votes on leases, and stores an unexpired lease of a process that gossip no longer
    * lists.
    */
   readonly hasOrphanedLease: boolean
   readonly hasUncopiedClaims: boolean
   /**
-   * Another process announces a store other than `coordinator`: it is still switching, or has no
-   * coordinator.
+   * Another process has no coordinator, or announces that it is still switching between the peers'
+   * vote and the coordinator.
    */
   readonly othersSwitch: boolean
   /** The coordinator's record says that every process uses the coordinator. */
@@ -90,8 +91,8 @@ type Transition = readonly [from: State | 'any', when: Guard, to: State, timer?:
 const always: Guard = () => true
 
 /**
- * The transitions of the switch. The first row that matches applies, and each comment says why its
- * rows are needed.
+ * The transitions between the `STATES`. The first row that matches applies. To "ask the peers"
+ * means to win each claim and lease by their vote as well as at the coordinator.
  */
 export const TRANSITIONS: readonly Transition[] = [
   // Ask the peers while a process without the coordinator (a voter) runs. Otherwise it could win a
@@ -113,9 +114,9 @@ export const TRANSITIONS: readonly Transition[] = [
     'draining',
     'starts',
   ],
-  // Keep waiting while the timer runs, and also while we know an unexpired lease of a departed
-  // process. The timer lasts about one of our leases, but that process may have had a longer
-  // `leaseMs`.
+  // Keep waiting for the leases of departed processes to expire: while the timer runs, and also
+  // while we know such a lease that is still valid. The timer alone is not enough. It lasts about
+  // as long as our own leases, but a departed process may have had a longer `leaseMs`.
   ['draining', (facts, timerRuns) => timerRuns || facts.hasOrphanedLease, 'draining'],
   // Go back to waiting if this process learns late that a departed process still has a lease. That
   // happens when the acceptors that stored the lease leave, and hand their records over to this
@@ -125,24 +126,26 @@ export const TRANSITIONS: readonly Transition[] = [
   // Keep asking the peers until the claims won by their vote have been copied to the coordinator.
   // Otherwise the coordinator would let those claims be won again.
   ['any', (facts) => facts.hasUncopiedClaims, 'copying'],
-  // Ask the peers while another process is switching. That process may know of a process without
-  // the coordinator, or of an uncopied claim, that we have not seen.
+  // Keep using the peers' vote while another process says that it is switching. That process may
+  // know of a process without the coordinator, or of a claim that has not been copied to the
+  // coordinator, that we have not seen.
   ['any', (facts) => facts.othersSwitch, 'following'],
-  // Stay `fresh` until the coordinator's record has been seen with `isEstablished` set. The flag is
-  // false in a new record too. The next row would take that to mean that processes without the
-  // coordinator have cleared it, and would end our leases needlessly.
+  // Stay `fresh` until we have seen `isEstablished` set in the coordinator's record. The next row
+  // treats a cleared flag as a sign that processes without the coordinator have appeared, and can
+  // end our leases. But the flag is also false in a new record, where it means no such thing.
   ['fresh', (facts) => !facts.isMarked, 'fresh'],
   // This process may be on the smaller side of a network split, while processes without the
-  // coordinator on the other side win the names that we hold. The only sign of those processes is
-  // that `isEstablished` has been cleared in the coordinator's record, which we read every second
-  // while cut off. So ask the peers too. They renew nothing below `minimum`, which ends our leases.
+  // coordinator on the other side win the names that we hold. Our only sign of them is that
+  // `isEstablished` has been cleared in the coordinator's record, which we read every second while
+  // cut off. So require the peers' vote too. With fewer than `minimum` processes on our side, that
+  // vote renews nothing, and so our leases end.
   ['any', (facts) => facts.isCutOff, 'following'],
   ['any', always, 'settled'],
 ]
 
 export class SwitchMachine {
   state: State = 'fresh'
-  /** The last time at which this process was in a state that asks the peers. */
+  /** The last time at which this process needed the peers' vote as well as the coordinator. */
   askedPeersAt = Number.NEGATIVE_INFINITY
   /**
    * True if this process has relied on the coordinator alone, without the peers' vote. A process
@@ -157,8 +160,9 @@ export class SwitchMachine {
   }
 
   /**
-   * Whether claims and leases must be won by the peers' vote as well as at the coordinator. This
-   * becomes true as soon as the facts show a switch, but only a `step` makes it false again.
+   * Whether claims and leases must be won by the peers' vote as well as at the coordinator. This is
+   * true if either the current state or the next one requires it. So it becomes true as soon as the
+   * facts call for it, but only becomes false after a `step`.
    */
   asksPeers(now: number, facts: Facts): boolean {
     return STATES[this.state].asksPeers || STATES[this.match(now, facts)[2]].asksPeers
@@ -174,9 +178,9 @@ export class SwitchMachine {
     if (this.asksPeers(now, facts)) this.askedPeersAt = now
     if (timer === 'starts') this.timerEndsAt = now + this.drainMs
     if (!STATES[to].asksPeers) this.hasDecidedAlone ||= facts.isReady
-    // This process is the one that is cut off, while the processes without the coordinator carry
-    // on. Forget that we relied on the coordinator alone. Otherwise we would tell those processes
-    // after the split that they have missed claims, and they would stop claiming for no reason.
+    // This process is cut off, while the processes without the coordinator carry on. Forget that we
+    // once relied on the coordinator alone. Otherwise, when the network split heals, we would tell
+    // those processes that they have missed claims, and they would stop claiming for no reason.
     else if (facts.isCutOff) this.hasDecidedAlone = false
     this.state = to
     return hasDrained

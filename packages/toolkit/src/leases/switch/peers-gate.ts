@@ -13,21 +13,21 @@ import { type Report, UnregisteredMembers } from './unregistered.ts'
  */
 const ASSUMED_LEASE_MS = 15_000
 /**
- * How long a process that is cut off from the cluster needs to learn from its coordinator that the
- * store is changing.
+ * How long a process that is cut off from the cluster needs to learn from its coordinator that
+ * processes without the coordinator have appeared.
  */
 const NOTICE_MS = 3_000
 /** How long a gossip announcement needs to reach every connected member. */
 const SPREAD_MS = 5_000
 const TICK_MS = 500
 /**
- * The value of `announcedAt` in a process with a coordinator. Such a process never announces that
- * it relies on the peers, so no wait counts from an announcement.
+ * The value of `announcedAt` in a process that has a coordinator, and so never announces that it
+ * has none. Being infinitely long ago, it never prolongs a wait for other members' leases.
  */
 const NO_VOTER = Number.NEGATIVE_INFINITY
 /**
  * The value of `announcedAt` until this process has gossiped that it has no coordinator. Waits for
- * other members' leases count from that announcement, so none of them can run out before it.
+ * other members' leases are measured from that announcement, so none of them can end before it.
  */
 const NOT_YET = Number.POSITIVE_INFINITY
 
@@ -51,8 +51,8 @@ export class PeersGate implements Gate {
   private readonly ahead = new Set<string>()
   private hasSeenCoordinator = false
   /**
-   * When this process gossiped that it has no coordinator. Its waits for other members' leases
-   * count from then.
+   * When this process gossiped that it has no coordinator. Its waits for other members' leases are
+   * measured from this time.
    */
   private announcedAt = NO_VOTER
   /**
@@ -75,8 +75,8 @@ export class PeersGate implements Gate {
       if (member.storeUse < StoreUse.coordinator) this.announceNewcomerWait()
     })
     membership.suspicions.add((name, isSuspected) => members.suspect(name, isSuspected))
-    // `left` means that the member itself has confirmed its goodbye. Its work has then ended, so
-    // there is no need to wait for its leases (invariant 6 of docs/internals/leases.md).
+    // `left` means that the member itself has confirmed its exit. Its work has then ended, so there
+    // is no need to wait for its leases (invariant 6 of docs/internals/leases.md).
     node.goodbyes.verdicts.add((name, _instanceId, how) => {
       if (how === 'left') members.note(clock.now(), name, undefined)
       else this.rememberSplit(members.fail(clock.now(), name))
@@ -89,7 +89,10 @@ export class PeersGate implements Gate {
     view.changes.add(() => this.update())
   }
 
-  /** Activates the gate. Called at startup in a process that has no coordinator. */
+  /**
+   * Makes this process wait, before it wins claims or leases, for the members that may hold leases
+   * at a coordinator. Called at startup in a process that has no coordinator.
+   */
   becomeVoter(): void {
     const { clock, state, self } = this.node
     this.announcedAt = NOT_YET
@@ -101,9 +104,10 @@ export class PeersGate implements Gate {
     })
     state.watch(MISSED_CLAIMS, flag, (member, id, hasMissed) => {
       if (id !== MISSED_CLAIMS + self.name) return
-      // Another member reports that this process has missed claims granted by the coordinator.
-      // Ignore the report if this process has only just started. Every new process has missed those
-      // claims, which is normal in the deploy that removes a coordinator.
+      // Another member reports that this process has missed claims granted by the coordinator,
+      // which stops this process from winning claims. Ignore the report if this process has only
+      // just started. Every new process has missed those claims, and the deploy that removes a
+      // coordinator must still be able to continue.
       if (hasMissed && clock.now() > this.announcedAt + SPREAD_MS) this.ahead.add(member)
       else this.ahead.delete(member)
     })
@@ -169,9 +173,9 @@ export class PeersGate implements Gate {
   }
 
   /**
-   * Announces how long a new process without a coordinator has to wait. This includes the remaining
-   * wait that other members have reported to us, because those members may be gone when the next
-   * process arrives.
+   * Announces how long a new process without a coordinator has to wait before it wins claims or
+   * leases. If other members have told this process to wait, the rest of that wait is included,
+   * because those members may be gone when the next process arrives.
    */
   private announceNewcomerWait(): void {
     const { clock, state } = this.node

@@ -38,8 +38,9 @@ export class Reservations {
   }
 
   /**
-   * Renews the reservations, and returns for each lease whether the peers confirm it. A lease from
-   * before the switch has no reservation yet, so one is acquired.
+   * Renews the reservations (the matching leases at the peers), and returns for each lease whether
+   * the peers confirm it. A lease that was granted while only the coordinator was in use has no
+   * reservation yet, so one is acquired.
    */
   async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
     const { peers } = this

@@ -49,15 +49,17 @@ export class StoreSwitch {
     this.stop = every(clock, TICK_MS, () => this.step())
     view.changes.add(() => this.step())
     state.watch(STORE, text, stepSoon)
-    // Step as soon as gossip shows a process without the coordinator, instead of waiting for the
-    // view to change. If our event loop was blocked, that process may have come and gone before the
-    // view is updated. We would then miss it, although its lease may still be valid.
+    // Update the state machine as soon as gossip shows a process without the coordinator, instead
+    // of waiting for `view.changes`. If our event loop was blocked, that process may have come and
+    // gone before that event fires. We would then miss the process, although its lease may still be
+    // valid.
     membership.present.add(({ storeUse }) => {
       if (announcesPeers(storeUse)) this.step()
     })
     // A process without the coordinator may be returning from a network split, during which we
     // decided claims at the coordinator alone. The peers have no record of those claims, so that
-    // process could win them a second time. Tell it that it has missed claims.
+    // process could win them a second time. With a `minimum` above 1 that must not happen, so tell
+    // the process that it has missed claims.
     membership.on('join', ({ member: { name } }) => {
       if (!this.machine.hasDecidedAlone || minimum === 1) return
       const { storeUse } = membership.peers.find((each) => each.name === name) ?? {}
@@ -103,9 +105,9 @@ export class StoreSwitch {
   }
 
   /**
-   * Warns at shutdown if the coordinator's record may still say that every process uses the
-   * coordinator, although a process without it runs or is taking over. This may be the last process
-   * that could have corrected the record.
+   * Warns at shutdown if the coordinator's record may wrongly say that every process uses the
+   * coordinator, because a process without it is running or about to take over. This may be the
+   * last process that could have corrected the record.
    */
   warnIfStillMarked(): void {
     const { agreement, node } = this.parts
@@ -117,15 +119,16 @@ export class StoreSwitch {
     const { machine } = this
     const { node, peers, reservations } = this.parts
     if (node.isClosed) return
-    // During startup, step the machine so that it remembers having seen a process without the
-    // coordinator, but announce nothing yet.
+    // During startup, update the state machine so that it remembers having seen a process without
+    // the coordinator, but announce nothing yet.
     if (!node.isStarted) return void machine.step(node.clock.now(), this.facts(false))
     const wasRegistered = machine.state === 'registered'
     this.copier.advance()
-    // The machine returns true when it has finished waiting for the leases of processes without the
-    // coordinator. Claims that only crashed acceptors knew are then lost (invariant 3 of
-    // docs/internals/leases.md). The peers normally warn of that when they choose new acceptors,
-    // but after the switch they may never do so. So warn now.
+    // `step` returns true when the last process without the coordinator has gone and its leases
+    // have expired. If voting processes have crashed, claims that only they stored are now lost,
+    // which requires a warning (invariant 3 of docs/internals/leases.md). The peers normally log it
+    // when they replace those processes, but may never do that once everything uses the
+    // coordinator. So warn now.
     if (machine.step(node.clock.now(), this.facts(reservations.areComplete)))
       peers.warnOfLostClaims()
     const { asksPeers, reports } = STATES[machine.state]
@@ -137,8 +140,9 @@ export class StoreSwitch {
 
   /**
    * Gathers the inputs of the state machine.
-   * @param isRegistered whether the peers know all of this process's leases. The caller passes it
-   * in, because computing it visits every lease. It does not affect which stores are asked.
+   * @param isRegistered whether the peers know all of this process's leases. Computing that visits
+   * every lease, so callers that only need `asksPeers` pass false, which does not change its
+   * result.
    */
   private facts(isRegistered: boolean): Facts {
     const { node, peers } = this.parts
@@ -157,8 +161,8 @@ export class StoreSwitch {
   }
 
   /**
-   * The `isEstablished` mark of the coordinator's record, or undefined until the record has been
-   * read.
+   * The `isEstablished` flag of the coordinator's record (every process uses the coordinator), or
+   * undefined until the record has been read.
    */
   private get mark(): boolean | undefined {
     return this.parts.agreement?.record?.isEstablished

@@ -14,9 +14,9 @@ const NEVER = Number.NEGATIVE_INFINITY
 const FOR_EVER = Number.POSITIVE_INFINITY
 
 /**
- * For each condition of a member, computes the latest time at which that member may renew a lease
- * that only the coordinator knows. The wait for its leases to expire counts from that time.
- * `former` is the previously computed time.
+ * For each condition that a member can be in, computes the latest time at which that member may
+ * renew a lease that only the coordinator knows. The wait for its leases to expire is measured from
+ * that time. `former` is the previously computed time.
  */
 const RENEWS_UNTIL = {
   running: () => FOR_EVER,
@@ -25,13 +25,15 @@ const RENEWS_UNTIL = {
   failed: (now: number, former = FOR_EVER) => Math.min(former, now),
   /**
    * A member of a release before 0.5 reports `switching` before it has registered its leases with
-   * the peers. It registers them at its next renewal, so it makes no further renewal at the
-   * coordinator alone.
+   * the peers. But its next renewal will register them, so from now on it extends no lease that
+   * only the coordinator knows.
    */
   switching: (now: number, former = NEVER) => Math.min(former, now),
 }
 
-/** The observed state of a member that relies on a coordinator alone. */
+/**
+ * What this process has observed about a member that may hold leases that only a coordinator knows.
+ */
 export interface Report {
   readonly condition: keyof typeof RENEWS_UNTIL
   readonly leaseMs: number
@@ -58,8 +60,8 @@ export class UnregisteredMembers {
   private readonly byName = new Map<string, Member>()
 
   /**
-   * Updates a member. An undefined report removes it, because it has ended or holds no lease that
-   * only a coordinator knows.
+   * Records the latest observation of a member. If `report` is undefined, the member is no longer
+   * tracked, because it has exited or holds no lease that only a coordinator knows.
    */
   note(now: number, name: string, report: Report | undefined): void {
     const { renewsUntil: former, hiddenUntil = NEVER } = this.byName.get(name) ?? {}
@@ -73,7 +75,10 @@ export class UnregisteredMembers {
     if (member !== undefined) member.hiddenUntil = isSuspected ? FOR_EVER : NEVER
   }
 
-  /** Records that a member has failed, and returns how long a new process has to wait for it. */
+  /**
+   * Records that a member has failed. Returns how long a new process without a coordinator has to
+   * wait for that member's leases to expire.
+   */
   fail(now: number, name: string): number {
     const member = this.byName.get(name)
     if (member === undefined) return 0
@@ -102,8 +107,8 @@ export class UnregisteredMembers {
   }
 
   /**
-   * How long a new process has to wait for the suspected and failed members, of which gossip does
-   * not tell it.
+   * How long a new process without a coordinator has to wait for the leases of suspected and failed
+   * members. It cannot work that out itself, because gossip does not tell it about those members.
    */
   newcomerWaitMs(now: number): number {
     const members = [...this.byName.values()]
@@ -113,8 +118,9 @@ export class UnregisteredMembers {
 
 /**
  * Returns the time at which a process without a coordinator may stop waiting for a member's leases
- * to expire. The wait also counts from when that process announced that it has no coordinator, so
- * that a stalled member has time to receive the announcement.
+ * to expire. The wait starts at the member's last possible renewal, but no earlier than `STUCK_MS`
+ * before this process announced that it has no coordinator. So a member that was stalled has time
+ * to receive that announcement.
  */
 function endOfWait({ leaseMs, renewsUntil }: Member, announcedAt: number): number {
   return Math.max(renewsUntil, announcedAt - STUCK_MS) + Math.max(leaseMs, SHORTEST_WAIT_MS)

@@ -23,7 +23,8 @@ type Send<Take, Result> = (
 
 interface Batch<Take, Result> {
   /**
-   * The digest of the list of key owners at the time when the batch's first operation was routed.
+   * A hash of the list of processes that own keys, as it was when the batch's first operation was
+   * added.
    */
   readonly view: string
   readonly takes: Take[]

@@ -38,7 +38,10 @@ export class CountHandover<Copy extends Keyed> {
    * owner.
    */
   private checkedView: string | undefined
-  /** Keys to check again, because they were written after the last check or could not be sent. */
+  /**
+   * The keys that may have to be handed over to another process, because they were written after
+   * the last handover pass or could not be sent.
+   */
   private pending = new Set<string>()
   private isRunning = false
   private progressAt = 0
@@ -94,9 +97,9 @@ export class CountHandover<Copy extends Keyed> {
   }
 
   /**
-   * Saves the counts that this process has as the keys' former owner in `LastSeen`, from which it
-   * continues counting if the new owner does not answer. No other process may know these counts,
-   * and the new owner can stall or crash too.
+   * Saves the counts that this process has as the keys' former owner in `LastSeen`. If the new
+   * owner stalls or crashes, this process continues counting from the saved counts, which no other
+   * process may have.
    */
   remember(keys: readonly Keyed[], knownTo: string | undefined): void {
     for (const { key } of keys) {
@@ -106,17 +109,17 @@ export class CountHandover<Copy extends Keyed> {
   }
 
   /**
-   * Called when operations are sent to another owner. During a handover, the operations may arrive
-   * there before their keys' entries do. So the local counts are saved in `LastSeen`, from which
-   * this process continues counting if that owner does not answer.
-   * @param view the digest of the owners when the operations were routed. If it has changed since,
-   * the keys may be ours again.
+   * Called before operations are sent to the process that owns their keys. If we are still handing
+   * those keys' counts over to it, the counts are saved in `LastSeen`, so that this process can
+   * continue from them if that owner does not answer.
+   * @param view the hash of the list of owners when the operations were queued. If it has changed
+   * since, the counts may be back in our table, and are saved too.
    */
   overtaken(takes: readonly Keyed[], view: string): void {
     if (!this.isDone || view !== this.peers.view) this.remember(takes, undefined)
   }
 
-  /** Queues for handover any of these locally written keys that belong to another process. */
+  /** Schedules a handover for those of the just written keys that belong to another process. */
   check(written: readonly Keyed[]): void {
     for (const { key } of written) {
       if (this.peers.otherOwner(key) !== undefined) this.pending.add(key)
@@ -126,8 +129,9 @@ export class CountHandover<Copy extends Keyed> {
 
   announce(): void {
     const { progress } = this.peers
-    // Report `empty` if there are no entries, so that a membership change causes no messages in an
-    // application without limiters.
+    // Report `empty` if this process has no rate limit entries. Other processes then need not ask
+    // about its handover, so a membership change causes no messages in an application without
+    // limiters.
     if (this.table.size === 0) progress.report('empty')
     else if (this.pending.size > 0) progress.report('left over')
     else progress.report(this.isDone ? 'done' : 'sending')
@@ -208,8 +212,9 @@ export class CountHandover<Copy extends Keyed> {
   }
 
   /**
-   * @param silent the owners that have not answered in this pass. They are skipped, so that they do
-   * not delay the rest again.
+   * Sends the entries of one batch of keys to their owners.
+   * @param silent the owners that have failed to answer an earlier batch of this pass. They are
+   * skipped, so that the other owners' keys do not wait for another timeout.
    */
   private async sendSlice(keys: readonly string[], silent: Set<string>): Promise<void> {
     const byOwner = new Map<string, Copy[]>()
@@ -224,9 +229,9 @@ export class CountHandover<Copy extends Keyed> {
     const sendTo = async ([owner, copies]: [string, Copy[]]): Promise<void> => {
       if (!silent.has(owner) && !(await this.store(owner, copies))) silent.add(owner)
       const { moved } = this
-      // Save the counts in `LastSeen` again after sending them. While the request was in flight,
-      // this process may have owned the keys once more, which moves their saved counts back into
-      // its table.
+      // `store` has saved the counts in `LastSeen`, but save them again. If this process became the
+      // keys' owner again while the request was in flight, the saved counts were moved out of
+      // `LastSeen` into its table.
       if (this.peers.remembers(owner)) this.remember(copies, this.peers.instanceOf(owner))
       for (const copy of copies) {
         // Forget an entry only if its owner has acknowledged it and still owns the key, and the
@@ -246,8 +251,8 @@ export class CountHandover<Copy extends Keyed> {
 
   private async store(owner: string, copies: readonly Copy[]): Promise<boolean> {
     const { peers } = this
-    // Send nothing until the owner's release is known. Until then the owner looks like a legacy
-    // release, and the legacy request would overwrite its count instead of merging with it.
+    // Send nothing until we know which release the owner runs. Until then it seems to need the
+    // legacy protocol, whose request would overwrite the owner's count instead of merging with it.
     if (!peers.isKnown(owner)) return false
     if (peers.isLegacy(owner)) return await this.legacy().store(owner, copies, STORE_MS)
     if (peers.remembers(owner)) this.remember(copies, peers.instanceOf(owner))

@@ -41,13 +41,15 @@ export interface Table<Take, Result, Copy> {
    */
   release(copy: Copy): boolean
   /**
-   * Forgets an entry that is waiting to be handed over, if it is older than the `set` or `delete`
-   * of its key at logical time `stamp`.
+   * Called when a key's owner reports that the key was set or deleted at the logical time `stamp`.
+   * Forgets this process's older entry for the key, which then need not be handed over.
    */
   discard?(key: string, stamp: number): void
   /** The logical time of the key's last `set` or `delete`, or 0. */
   setAtOf?(key: string): number
-  /** The size of the key's copy in a request, as a multiple of a small copy. Default: 1. */
+  /**
+   * The size of the key's entry in a handover request, as a multiple of a small entry. Default: 1.
+   */
   weightOf?(key: string): number
 }
 
@@ -58,7 +60,8 @@ export interface Scope {
    */
   readonly name: 'limiter' | 'throttling'
   /**
-   * If set, only the processes that announce this handler own keys. By default all processes do.
+   * If set, only the processes that announce a request handler of this name own keys. By default
+   * all processes do.
    */
   readonly handler?: string
 }
@@ -73,8 +76,8 @@ export interface Kind<Take, Result, Copy> extends Scope {
   readonly table: Table<Take, Result, Copy>
   readonly takes: Codec<Take>
   /**
-   * The codec for an owner of an earlier release, which does not remember the counts that it saw
-   * for other owners' keys. Only needed if that release cannot read the `takes` codec.
+   * The codec for operations that are sent to a key's owner that runs release 0.5 or earlier. Only
+   * needed if those releases cannot read the `takes` codec.
    */
   readonly earlierTakes?: Codec<Take>
   /**

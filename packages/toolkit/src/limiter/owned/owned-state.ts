@@ -19,8 +19,8 @@ import type { SlowOwners } from './slow-owners.ts'
 import { addressed, decode, decodeCount, encode, FORWARDED, viewFor } from './wire.ts'
 
 /**
- * The shortest wait for an owner's answer, in addition to the network's round trips. It is short
- * because the application's own client is waiting too.
+ * The shortest wait for the answer of the process that owns a key, in addition to the network's
+ * round trips. It is short because the application's own client is waiting too.
  */
 export const ANSWER_MS = 50
 /**
@@ -105,8 +105,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const decoded = (data: Uint8Array) => decodeCount(kind.takes, data)
     peers.respond(peers.handlers.count, decoded, ({ view: head, takes }, caller) => {
       const view = viewFor(peers.instanceOf(node.self.name), head)
-      // The request is addressed to an earlier process with our name. We lack the counts that the
-      // caller sent to that process, so return no results, which makes the caller count locally.
+      // An undefined `view` means that the request is addressed to an earlier process with our
+      // name. We lack the counts that the caller sent to that process, so return no results, which
+      // makes the caller count locally.
       if (view === undefined) return encoded([])
       if (view === peers.view && this.isSettled) {
         const { isDone } = this.recovery
@@ -196,16 +197,17 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Forwards a caller's operations to the owners of their keys, unless the caller has timed out.
-   * Such a caller has counted the operations locally, and will report its count to the new owner,
-   * so forwarding them too would count them twice. This process then counts them in its own table
-   * instead. That is safe, because the owner never adds a count that we hand over to its own count.
+   * Handles operations from a caller that disagrees with us about who owns the keys. Normally they
+   * are forwarded to the keys' owners. But a caller that has timed out has counted them locally,
+   * and will report its count to the new owner, so forwarding them too would count them twice. They
+   * are then counted in our own table instead. That is safe, because when we hand our count over,
+   * the owner keeps either that count or its own, and never adds them up.
    */
   private async forwardFor(caller: Caller | undefined, takes: readonly Take[]): Promise<Result[]> {
     const { kind, node, peers } = this
     if (caller === undefined || !peers.remembers(caller.from)) return await this.forward(takes)
-    // Wait one turn: after a stall, the caller's cancellation may be queued right behind its
-    // request.
+    // Wait one turn of the event loop before checking whether the caller has timed out. If this
+    // process was stalled, the caller's cancellation may be queued right behind its request.
     await nextTurn(node.clock)
     if (!caller.isGone) {
       const ask = (take: Take): Promise<Result | undefined> =>
@@ -216,8 +218,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
       return results.includes(undefined) ? [] : (results as Result[])
     }
     for (const take of takes) {
-      // Skip a `set` or `delete` of a key that we do not own. The caller sends such an operation to
-      // the new owner itself, with its logical time.
+      // Skip a `set` or `delete` of a key that another process owns. The caller that timed out will
+      // send that operation to the new owner itself.
       const isOurs = peers.otherOwner(take.key) === undefined
       if (isOurs || !overwrites(kind.asWindowTake(take))) this.countHere(take)
     }
@@ -245,9 +247,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const timeoutMs = answerMs + ROUND_TRIPS * peers.roundTrips.msTo(member)
     const owner = peers.instanceOf(member)
     const remembers = peers.remembers(member)
-    // While the owner's release is unknown, we cannot send it the last counts that we saw, so it
-    // may allow a key that has used up its limit. Note the operations on such keys now. The owner's
-    // answers to them are ignored below, and they are counted locally.
+    // Until we know which release the owner runs, we cannot send it the last counts that we saw, so
+    // it may allow a key that has used up its limit. Collect the operations on such keys now.
+    // Below, the owner's answers to those operations are ignored, and they are counted locally.
     const refused = remembers || peers.isKnown(member) ? undefined : this.usedUpAmong(takes)
     // If the owner answers late, the waiting operations are announced to the other processes.
     // Forwarded operations are left out, because the process that made them announces them.
@@ -270,9 +272,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
         if (read?.length !== takes.length) return undefined
         if (!remembers) return read
         const accepted = this.accept(sentAt, owner, takes, read)
-        // The owners changed while we waited, so the counts in this answer may have to go to new
-        // owners. Mark them for sending now, and not after the `await`: the member's next message
-        // may be an operation on one of these keys, and must not be counted without them.
+        // If the owners changed while we waited, the counts in this answer may have to be passed on
+        // to new owners. Mark them for that here, and not only after the `await`. Before the
+        // `await` resumes, the member's next message may bring an operation on one of these keys,
+        // which must be counted on top of those counts.
         if (view !== peers.view) this.recovery.repeat()
         return accepted
       })
@@ -318,8 +321,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     // An owner that is reachable but slow will still receive and count these operations. If the
     // owner is unreachable, the request may be lost, so we must send it our local counts later.
     const willCount = node.canReach(member)
-    // If this process has become a key's owner during the wait, the key's last seen count has moved
-    // into the table. Copy it back into `LastSeen`, from which unanswered operations are counted.
+    // If this process has become a key's owner during the wait, the last count that it saw has
+    // moved from `LastSeen` into its own table. Copy the count back, because unanswered operations
+    // are counted on top of the count in `LastSeen`.
     this.handover.remember(takes, undefined)
     const knownTo = willCount ? owner : undefined
     for (const take of takes) seen.unanswered(kind.asWindowTake(take), knownTo)
@@ -337,7 +341,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
 
   /**
    * Fetches the keys' entries from their former owners, and then counts the operations.
-   * @param view the digest of the list of owners under which these keys are ours
+   * @param view the hash of the list of owners according to which we own these keys. If the list
+   * has changed after the fetch, the operations are passed to `forwardFor` instead.
    */
   private async fetchAndCount(
     takes: readonly Take[],

@@ -40,10 +40,10 @@ export class OwnerPeers {
   }
 
   /**
-   * The processes that own keys. If the list is empty, each process counts on its own and allows
-   * the whole limit. To avoid that, keys keep their owners even with fewer processes than
-   * `minimum`. The exception is when one of those processes runs a release up to 0.5. Such a
-   * release hands over no counts below `minimum`, so the list is then empty.
+   * The processes that own keys. Keys normally keep their owners even with fewer processes than
+   * `minimum`, because with an empty list each process would count on its own and allow the whole
+   * limit. The list is still empty below `minimum` if one of the processes runs release 0.5 or
+   * earlier, because such a release hands over no counts in that situation.
    */
   get owners(): readonly string[] {
     const { view } = this.node
@@ -109,7 +109,10 @@ export class OwnerPeers {
     return this.node.capabilities.lacks(member, this.remembersCounts)
   }
 
-  /** The other processes whose release remembers the counts that it saw for other owners' keys. */
+  /**
+   * The other processes whose release remembers the last counts that it saw for keys that it does
+   * not own. Only they are sent notices about keys.
+   */
   get remembering(): string[] {
     const { view, self } = this.node
     return view.active.flatMap(({ name }) =>

@@ -5,15 +5,16 @@ import { HANDLES } from '../../node/members/view.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Scope } from './kind.ts'
 
-// Each process announces its handover progress in its member state, under the algorithm's name. The
-// value is `EMPTY` (it has no entries), `MOVING` (it has entries to send), or the digest of a set
-// of owners for which it has finished a handover. That digest is only kept up to date for peers
-// that cannot ask for the progress. Releases with a legacy protocol announce nothing.
+// When the owners of rate limit keys change, each process hands its entries over to the new owners.
+// It announces its progress in a member state entry that is named after the algorithm. The value is
+// `EMPTY` (it has no entries), `MOVING` (it has entries to send), or the hash of a list of owners
+// for which it has finished a handover. That hash is only kept up to date while some peer's release
+// cannot ask for the progress with a request. Releases with a legacy protocol announce nothing.
 const EMPTY = 'empty'
 const MOVING = 'moving'
 /**
- * How long a process waits for its handover to finish before it answers a progress request with
- * false.
+ * When another process asks whether this one has finished handing over its rate limit entries, how
+ * long this process waits for that to become true before it answers false.
  */
 const WAIT_MS = 500
 export const NOBODY: readonly string[] = []
@@ -26,20 +27,21 @@ export const NOBODY: readonly string[] = []
 export type Stage = 'empty' | 'done' | 'sending' | 'left over'
 
 /**
- * Tracks which processes may still have entries for keys that this process owns. A process that has
- * none is "settled".
+ * Tracks which processes may still have rate limit entries for keys that this process owns. A
+ * process that has none is "settled".
  *
  * With rendezvous hashing, a key never moves between two processes that both remain owners,
- * whichever other processes come or go. So once another process has finished a handover while it
- * and this process were both owners, it stays settled for this process. Only a new process has to
- * ask, and a membership change costs a few messages per process instead of per pair of processes.
+ * whichever other processes come or go. So once another process has handed over all our keys, it
+ * stays settled as long as it and this process both remain owners. Only a new process has to ask
+ * the others whether they have finished, and a membership change costs a few messages per process
+ * instead of per pair of processes.
  */
 export class Progress {
   private readonly node: ClusterNode
   private readonly scope: Scope
   /**
-   * The capability to answer progress requests. A process without it only announces digests in its
-   * member state.
+   * The capability of a process that can be asked by request whether it has finished its handover.
+   * A process without it only announces its progress in its member state.
    */
   private readonly asks: Capability
   private readonly handler: string
@@ -52,9 +54,15 @@ export class Progress {
   private readonly asked = new Set<string>()
   private owners = NOBODY
   private stage: Stage = 'empty'
-  /** The digest of the owners to which `stage` applies. */
+  /**
+   * The hash of the list of owners as it was when `stage` was reported. After the owners have
+   * changed, `stage` is out of date.
+   */
   private stageView = ''
-  /** Incremented whenever the reply to a pending progress request may have become outdated. */
+  /**
+   * Incremented when a member departs or stops being an owner while we are asking it whether its
+   * handover has finished. The replies that are in flight may then be outdated.
+   */
   private resets = 0
   private cached: readonly string[] | undefined
 
@@ -89,9 +97,10 @@ export class Progress {
   }
 
   /**
-   * Records this process's handover progress. Other processes normally ask for it, so the member
-   * state is only updated when the stage is `empty` or `left over`, when it has to replace `EMPTY`
-   * or `MOVING`, or when a peer's release cannot ask.
+   * Records how far this process has got in handing over its entries. Other processes normally ask
+   * for that with a request, so the member state is updated only in three cases: the stage is
+   * `empty` or `left over`, the announced `EMPTY` or `MOVING` has to be replaced, or some peer's
+   * release cannot ask.
    */
   report(stage: Stage): void {
     const { capabilities, state } = this.node
@@ -132,9 +141,10 @@ export class Progress {
     const { capabilities, state } = this.node
     const { name, handler } = this.scope
     const progress = state.get(member, name)
-    // The member announces no handover progress. If it nevertheless has the algorithm's handler, it
-    // runs an older release, which may have entries for our keys at any time. Otherwise it counts
-    // as settled.
+    // A member that announces no handover progress normally has no entries for our keys. The
+    // exception is an algorithm whose owners are the processes with a certain request handler. If
+    // the member has that handler, it runs an older release, which may have such entries at any
+    // time.
     if (progress === undefined)
       return !handler || state.get(member, HANDLES + handler) === undefined
     if (progress === EMPTY || progress === MOVING) return progress === EMPTY

@@ -70,8 +70,8 @@ export class RoundTrips {
   }
 
   /**
-   * Returns a member's estimate, starting from the round trip of the link's handshake. Undefined if
-   * there is neither an estimate nor a link yet.
+   * Returns the estimate of a member's round-trip time. A new estimate starts from the round trip
+   * of the link's handshake. Undefined if there is neither an estimate nor a link yet.
    */
   private estimateOf(member: string): Estimate | undefined {
     const known = this.byMember.get(member)

@@ -17,8 +17,9 @@ interface TimeoutStreak {
 }
 
 /**
- * Reports in `health()` the owners that keep timing out, so that this process has to count their
- * keys locally. It keeps at most one entry for each current member.
+ * Reports in `health()` the processes that keep answering rate limit requests too late, which
+ * forces this process to count their keys locally. It keeps at most one entry for each current
+ * member.
  */
 export class SlowOwners implements Feature {
   private readonly node: ClusterNode

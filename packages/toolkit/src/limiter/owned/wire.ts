@@ -12,9 +12,10 @@ import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 //   hearsay:KIND:late      head text | takes    one-way; the head is "ORDER OWNER"
 
 /**
- * The value sent instead of the owners' digest in a forwarded request. The receiver counts such a
- * request even if it sees different owners, so that requests do not circle. It only forwards the
- * request again if its own list of owners changes before it has counted.
+ * A count request normally starts with a hash of the sender's list of key owners. A forwarded
+ * request has this value instead. The receiver then counts the operations without comparing the
+ * lists, so that requests are not forwarded in circles. It only forwards them again if its own list
+ * of owners changes before it has counted them.
  */
 export const FORWARDED = ''
 
@@ -27,8 +28,8 @@ export function addressed(instance: string, view: string): string {
 }
 
 /**
- * Returns the owners' digest from a request's header, or undefined if the request is addressed to
- * another process instance.
+ * Returns the hash of the sender's list of key owners from a request's header, or undefined if the
+ * request is addressed to another process instance.
  */
 export function viewFor(instance: string, head: string): string | undefined {
   const space = head.indexOf(' ')

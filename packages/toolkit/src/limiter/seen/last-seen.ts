@@ -16,8 +16,8 @@ import { type KeyState, type Tally, tallyCodec } from './tally.ts'
 
 const MAX_KEYS = 100_000
 /**
- * How long an entry without a count is kept. It is only needed by other operations on the key that
- * timed out at the same time.
+ * How long the entry of a key is kept while its count is zero. Such an entry is only needed by
+ * other operations on the key that timed out at the same time.
  */
 const EMPTY_MS = 1_000
 /**
@@ -38,14 +38,15 @@ interface SeenCount {
    */
   count: number
   /**
-   * The total cost of the operations, from all processes, that the key's owner has left unanswered
-   * in this window.
+   * The total cost of the operations in this window that the key's owner has left unanswered: this
+   * process's own, and those that other processes have announced.
    */
   late: number
   /**
    * How much of its share of the limit this process has used by counting locally in this window.
-   * Each cost is multiplied by the number of processes (up to the limit), so the share is used up
-   * when this value reaches the limit. Operations without a limit add nothing.
+   * Its share is the limit divided by the number of processes. Each operation adds its cost times
+   * that number, but no more than the limit, so the share is used up when this value reaches the
+   * limit. Operations without a limit add nothing.
    */
   shareUsed: number
   isBlocked: boolean
@@ -68,8 +69,9 @@ interface SeenCount {
    */
   isEndGuessed: boolean
   /**
-   * The instance id of the owner whose own count already includes everything in this entry. Any
-   * other owner has to be sent the entry.
+   * The instance id of the process that is known to have this count already, usually because it
+   * reported the count as the key's owner. If any other process owns the key, the count has to be
+   * sent to it.
    */
   knownTo: string | undefined
 }
@@ -123,8 +125,9 @@ export class LastSeen {
    */
   private readonly confirmed: Expiring<{ readonly setAt: number; readonly endsAt: number }>
   /**
-   * By key, the part of this process's share of the limit that `hold` has set aside. A key has an
-   * entry only while operations on it are waiting for the owner's answer.
+   * While a key's owner does not answer, this process may only allow its share of the limit. For
+   * each key, this map has the part of that share that `hold` has set aside for operations that are
+   * still waiting for the owner.
    */
   private readonly held = new Map<string, { takes: number; share: number }>()
 
@@ -160,8 +163,9 @@ export class LastSeen {
   noticed(tally: Tally, owner: string): void {
     const { key, setAt, stamp, isUsedUp } = tally
     const now = this.clock.now()
-    // If the owner only confirms a `set` or `delete` that we have already applied, keep our entry,
-    // which includes the operations counted locally since then.
+    // The notice may only confirm a `set` or `delete` that we have already applied locally. In that
+    // case keep our entry, which includes the operations counted locally since, unless the notice
+    // says that the key is used up.
     const isKnown = setAt !== undefined && setAt === this.pending.get(now, key)?.setAt
     if ((setAt && setAt < this.lastReset(now, key)) || !this.accepts(now, key, setAt, owner)) return
     if (!isUsedUp && (isKnown || this.find(now, key) === undefined)) return
@@ -171,7 +175,8 @@ export class LastSeen {
 
   /**
    * Records the count with which a key's owner answered an operation.
-   * @param at a time no later than when the key's current owner gave the answer
+   * @param at when the operation was sent. The time left in the window is measured from then,
+   * because the owner answered no earlier.
    */
   answered(at: number, key: string, state: KeyState, owner: string | undefined): void {
     if (!this.accepts(at, key, state.setAt, owner)) return
@@ -251,10 +256,11 @@ export class LastSeen {
   }
 
   /**
-   * Selects which of the operations that are waiting for an owner to announce to the other
-   * processes: those that change a count and fit into this process's share of the limit. Their cost
-   * is set aside from that share until `release` is called, so several waiting batches together
-   * never announce more than the share.
+   * Called when a key's owner is late with its answer, and the waiting operations are about to be
+   * announced to the other processes. Returns the operations to announce: those that change a
+   * count, and that fit into this process's share of the limit (the limit divided by the number of
+   * processes). Their cost is set aside from that share until `release` is called, so several
+   * waiting batches together never announce more than the share.
    */
   hold(takes: readonly Take[], processes: number): HeldShare {
     const now = this.clock.now()
@@ -367,11 +373,11 @@ export class LastSeen {
   }
 
   /**
-   * Returns the key's unconfirmed `set` or `delete`, if it should be sent to the given owner. One
-   * case is special: another process made the operation, and sent it to a former owner. The new
-   * owner may not know the operation's logical time, and would then apply it a second time. So we
-   * only send it if we have counted the key since. If we have not, we leave the handover to the
-   * process that made the operation.
+   * Returns the key's `set` or `delete` that no owner has confirmed, if it should be sent to the
+   * given owner. One case is special: another process made the operation, and sent it to a former
+   * owner. The new owner may have received its effect without its logical time, and would then
+   * apply it a second time. So we only send it if we have counted operations on the key since.
+   * Otherwise we leave it to the process that made the operation.
    */
   private pendingFor(now: number, key: string, owner?: string): PendingReset | undefined {
     const reset = this.pending.get(now, key)
@@ -422,9 +428,9 @@ export class LastSeen {
     // count that is at least as useful.
     if (known === undefined && count <= 1 && !isUsedUp && this.open.isFull) return
     const seen = known ?? this.create(at, key, resetAfterMs, isUsedUp)
-    // The owner's count normally includes the operations that it left unanswered (`late`). If their
-    // total is higher than that count, the excess was refunded or belonged to an earlier window, so
-    // drop it.
+    // `late` is the total cost of the operations that the owner left unanswered, which the owner's
+    // count normally includes by now. If `late` is higher than that count, the excess was refunded
+    // or belonged to an earlier window, so drop it.
     seen.late = Math.min(seen.late, count)
     seen.count = count
     seen.isBlocked = isBlocked
@@ -433,8 +439,9 @@ export class LastSeen {
     seen.endsAt = at + resetAfterMs
     seen.isEndGuessed = false
     seen.knownTo = owner
-    // If the owner itself reports that the key has used up its limit, trust its later answers:
-    // `overrules` never rejects them.
+    // `overrules` ignores an owner's answers only for a key that this process found used up by
+    // counting locally. If the owner itself reports that the key is used up, its later answers can
+    // be trusted, so turn that check off.
     seen.refusesUntil = isUsedUp ? Number.NEGATIVE_INFINITY : undefined
     this.classify(at, key, seen, isUsedUp)
   }
@@ -516,10 +523,10 @@ function shareOf({ cost, limit }: Take, processes: number): number {
 }
 
 /**
- * Whether `state`, the count that this process had as the key's owner, should replace a last seen
- * entry. It should if the entry was created by unanswered operations, and either its count is lower
- * or `state` is blocked. An entry that came from an owner is kept even if its count is lower,
- * because the key may have been set or deleted since.
+ * Whether `state`, the count that this process had as the key's owner, should replace the key's
+ * entry in `LastSeen`. It only replaces an entry that was built from unanswered operations, and
+ * only if `state` has a higher count or is blocked. An entry that came from a later owner is kept
+ * even if its count is lower, because the key may have been set or deleted since.
  */
 function isGuessBelow({ isEndGuessed, count, late }: SeenCount, state: KeyState): boolean {
   return isEndGuessed && (state.isBlocked || Math.max(count, late) < state.count)

@@ -17,8 +17,9 @@ export interface WaitingBatch {
   readonly dueAt: number
   readonly takes: () => readonly Take[]
   /**
-   * The Lamport time that orders this batch among the unanswered batches that all processes
-   * announce. Undefined until the batch is announced.
+   * When an owner is late with its answers, each process tells the others about its waiting
+   * batches. This is the Lamport time that orders this batch among theirs. Undefined until this
+   * batch has been announced.
    */
   order: number | undefined
   /**
@@ -42,9 +43,9 @@ interface Announcement {
 interface UndecidedTakes {
   announcements: number
   /**
-   * The operations that other processes have announced for the same owner meanwhile. They are held
-   * back, so that they and our own operations can be counted in Lamport order. They are kept for at
-   * most one timeout.
+   * The unanswered operations that other processes have announced for the same owner while ours are
+   * waiting. They are not counted yet, so that they and our own operations can be counted in
+   * Lamport order. They are kept for at most one timeout.
    */
   held: Announcement[]
 }
@@ -78,8 +79,9 @@ export class LateTakes {
       const announcement = { ...received, from }
       const undecided = this.undecided.get(received.owner)
       undecided?.held.push(announcement)
-      // Apply an announced `set` or `delete` immediately, because the next operations must be
-      // counted after it. Applying it again later has no effect.
+      // Other processes' operations are held back while ours wait for the same owner. But apply a
+      // `set` or `delete` immediately, because the next operations must be counted after it.
+      // Applying it again later has no effect.
       const isDue = (take: Take) => !undecided || (take.at !== undefined && overwrites(take))
       this.count({ ...announcement, takes: received.takes.filter(isDue) })
     })
@@ -118,8 +120,9 @@ export class LateTakes {
   }
 
   /**
-   * Makes sure that the batches still waiting for an owner are checked by the given time. All
-   * batches share one timer, which is never cancelled, because nearly all are answered in time.
+   * Schedules a check, no later than `at`, for batches whose owner is late with its answer. All
+   * batches share one timer. It is never cancelled, because nearly all batches are answered in
+   * time, and a timer for each would be wasted work.
    */
   private checkBy(at: number): void {
     if (at >= this.checkAt) return
@@ -128,7 +131,8 @@ export class LateTakes {
     clock.after(Math.ceil(at - clock.now()), () => {
       if (this.checkAt !== at) return
       if (this.unannounced.size === 0) this.checkAt = Number.POSITIVE_INFINITY
-      // Read the sockets first, because answers and earlier announcements may be waiting there.
+      // Defer the check until the sockets have been read, because an owner's answers and other
+      // processes' announcements may be waiting there.
       else clock.defer(() => this.check())
     })
   }
@@ -145,8 +149,9 @@ export class LateTakes {
   }
 
   /**
-   * Tells the other processes about a batch whose owner has not answered yet.
-   * @param isOnTime false if the announcement is delayed. Other processes may then have decided
+   * Tells the other processes about a batch of operations that the keys' owner has not answered
+   * yet.
+   * @param isOnTime false if the announcement is delayed. Other processes may then have allowed
    * their own operations without knowing of this batch, so this batch is ordered after all of
    * theirs.
    */

@@ -8,9 +8,9 @@ import type { LastSeen } from './last-seen.ts'
 import { type KeyState, type Tally, UNUSED } from './tally.ts'
 
 /**
- * The pause after a round of notices, multiplied by the number of receivers. It limits a process to
- * about a hundred messages a second, however many peers it has. Urgent notices and full batches do
- * not wait for the pause to end.
+ * After sending notices about keys, a process pauses for this long per receiver before it sends
+ * more. That limits it to about a hundred messages a second, however many peers it has. Urgent
+ * notices and full batches do not wait for the pause to end.
  */
 const PAUSE_PER_PEER_MS = 10
 const MAX_INFORMED = 4_096
@@ -35,10 +35,10 @@ export class Notices {
   private isPaused = false
   private caller: string | undefined
   /**
-   * The instance ids of the processes that have been told which keys are used up, up to
-   * `MAX_INFORMED`. A process stays in the set while it is absent, so that it is not told again
-   * when it returns from a network split. It may have reset some keys during the split, and our
-   * outdated counts would block those keys again.
+   * The instance ids of the processes that have been sent the list of keys that have used up their
+   * limits. The set has at most `MAX_INFORMED` ids. A process stays in it while it is absent, so
+   * that it is not sent the list again when it returns from a network split. That process may have
+   * reset some keys during the split, and our outdated counts would block those keys again.
    */
   private readonly informed = new Set<string>()
 
@@ -137,9 +137,10 @@ export class Notices {
     const others = remembering.filter((member) => member !== caller)
     this.sendChanges(others, changes)
     if (caller !== undefined && remembering.includes(caller)) {
-      // Notices to the caller normally wait until its answer has been sent, or a caller that times
-      // out would count its operations twice. The notice of a key that was just set or deleted need
-      // not wait, because that key's count includes no operation that the caller could add again.
+      // The process whose operations we are counting gets most notices only after our answer. If it
+      // read a notice first and then timed out, it would add its operations to a count that already
+      // includes them. The notice of a key that was just set or deleted need not wait, because that
+      // key's count includes no such operations.
       const waits = ([key]: Change): boolean =>
         key !== urgentKey && this.table.keyStateOf(key) !== undefined
       const [first, later] = [changes.filter((each) => !waits(each)), changes.filter(waits)]
@@ -159,7 +160,7 @@ export class Notices {
     const all = changes.flatMap(([key, isDeleted]): Tally[] => {
       // A key may have no entry because it was deleted, or because the entry was handed over to a
       // new owner after the notice was queued. Skip the key in the second case, or the receivers
-      // would take its count for deleted.
+      // would conclude that it was deleted.
       const state = this.table.keyStateOf(key) ?? (isDeleted ? UNUSED : undefined)
       return state === undefined ? [] : [this.tallyOf(key, state)]
     })

@@ -22,8 +22,8 @@ export class CountRecovery {
   private readonly seen: LastSeen
   private readonly notices: Notices
   /**
-   * The set of owners to which our last seen counts have been sent, or are being sent by the
-   * running pass. Undefined if another pass is needed.
+   * Identifies the set of owners for which `run` has sent, or is now sending, the counts that this
+   * process last saw. Undefined if `run` has to go through all keys again.
    */
   private doneView: string | undefined
   private isRunning = false
@@ -58,14 +58,15 @@ export class CountRecovery {
         }
       },
     )
-    // Check all keys again after any departure, because a process that restarts under the same name
-    // does not change the list of owners.
+    // Go through all keys again whenever a member departs. It may restart under the same name
+    // without its counts, which does not change the list of owners.
     node.departures.add(() => this.repeat())
     seen.onWrite = (key) => this.check(key)
   }
 
   /**
-   * Moves a key's last seen count into the table. Call this before counting the key as its owner.
+   * Moves the last count that this process saw for a key into its own counter table. Call this
+   * before this process counts an operation as the key's owner.
    */
   restoreHere(key: string): void {
     const all = this.seen.talliesFor(key)
@@ -74,12 +75,12 @@ export class CountRecovery {
   }
 
   /**
-   * Delays the counts that a caller reports until the operations that it sent earlier have been
+   * Makes the counts that a caller reports wait until the operations that it sent earlier have been
    * counted here. A caller that times out counts its operations locally, and may send us the
    * resulting count. If we adopted that count first and then counted the operations, they would be
    * included twice.
-   * @param fetched the operations are counted as soon as this promise resolves, and later
-   * operations only after them
+   * @param fetched resolves when the keys' entries have been fetched from their former owners. The
+   * operations are counted right then, before any later ones.
    */
   holdUntil(fetched: Promise<unknown>, caller: string, takes: readonly Keyed[]): void {
     const { uncounted } = this
@@ -114,9 +115,10 @@ export class CountRecovery {
    */
   async run(): Promise<void> {
     if (this.doneView === this.view) return
-    // The owners have changed, or another pass was requested. Record that now, even if a pass is
-    // running. The owners may change back before that pass notices, and it would then look complete
-    // although it sent some counts to the wrong owners.
+    // The owners have changed, or `repeat` was called, so all keys must be checked again. Record
+    // that now, even if a pass over the keys is running. The owners may change back before that
+    // pass notices, and it would then look complete although it sent some counts to the wrong
+    // owners.
     this.repeat()
     if (this.isRunning) return
     this.isRunning = true

@@ -25,10 +25,10 @@ export interface KeyState {
 export interface Tally extends KeyState {
   readonly key: string
   /**
-   * A logical time. If the key is set or deleted after this time, this report is out of date. The
-   * value is normally `setAt`. But an owner that has taken over a key may not know when the key was
-   * last set or deleted. So if `setAt` is 0 or unknown, the value is the time when the count was
-   * learned.
+   * The logical time as of which this report is valid: a `set` or `delete` of the key after this
+   * time makes the report out of date. The value is normally `setAt`. But an owner that has taken
+   * over a key may not know when the key was last set or deleted. So if `setAt` is 0 or unknown,
+   * the value is the time when the reporting process read or received the count.
    */
   readonly stamp: number
   /**
@@ -43,9 +43,10 @@ export const UNUSED: KeyState = { count: 0, resetAfterMs: 0, isBlocked: false, i
 const [BLOCKED, USED_UP, NUMBERED, NEVER_RESET, RESET] = [1, 2, 4, 8, 16]
 
 /**
- * The codec for tallies. Release 0.6 has no logical clock, and sends the stamp as its wall time and
- * an age. That wall clock may be ahead of our logical clock, which would make the report look newer
- * than a later `set` or `delete`. So the received time is capped at our logical time.
+ * The codec for the key states that processes report to each other. Release 0.6 has no logical
+ * clock, and sends `stamp` as its wall time and an age. That wall clock may be ahead of our logical
+ * clock, which would make the report look newer than a later `set` or `delete`. So the received
+ * time is capped at our logical time.
  */
 export const tallyCodec = (clock: Pick<Clock, 'now'>, logical: LogicalClock): Codec<Tally> => ({
   write(writer, { key, count, resetAfterMs, stamp, isBlocked, isUsedUp, setAt, isReset }) {

@@ -40,15 +40,16 @@ export class Acceptor {
   private readonly epochs: Epochs
   private readonly claims: ClaimLog
   /**
-   * The number of the latest proposed epoch that this acceptor first heard of after its long stall,
-   * or 0. Our reply told that epoch's proposer of the stall. So the proposer has checked for epochs
-   * that we missed, and installing its epoch clears `isDoubtful`.
+   * The number of the latest proposed epoch that this acceptor first heard of after its last long
+   * stall, or 0. Our reply to that proposal reported the stall, so the proposer checks whether we
+   * missed an epoch before it begins its own. Installing that epoch therefore clears `isDoubtful`.
    */
   private doubtReportedTo = 0
   private wokeAt = Number.NEGATIVE_INFINITY
   /**
-   * Renewals that arrived between two epochs, the latest for each owner. They are answered once the
-   * new epoch is installed.
+   * Lease renewals that arrived while this acceptor could not vote, because the epoch (the set of
+   * voting processes) was changing. Only the latest of each sender is kept. They are answered once
+   * the new epoch is installed.
    */
   private readonly postponed = new Map<string, Body<'renew'>>()
 
@@ -82,9 +83,10 @@ export class Acceptor {
   }
 
   /**
-   * After a long stall, checks whether the other processes have started a new epoch without this
-   * acceptor (a recovery), by sending the leader a renewal. A running leader takes part in every
-   * recovery, so a reply from the leader proves that this acceptor has missed none.
+   * After a long stall, checks whether the other processes have given up on this acceptor and
+   * started a new epoch without it. The check is a renewal request to the leader. Such a new epoch
+   * cannot begin without a leader that is still running. So if the leader replies in our epoch, and
+   * was not stalled itself, this acceptor has missed nothing.
    */
   askAboutDoubt(): void {
     const { host, epoch } = this
@@ -101,13 +103,16 @@ export class Acceptor {
     if (isFromLeader && isDoubtful === false && stamp >= this.wokeAt) this.isDoubtful = false
   }
 
-  /** Stops voting in all earlier epochs. Returns false if a later proposal has come first. */
+  /**
+   * Stops voting in all epochs before the proposed one. Returns false if this acceptor has already
+   * accepted a proposal with a higher number.
+   */
   seal(proposal: Epoch): boolean {
     if (proposal.number < this.promised) return false
     this.epochs.merge({ open: [proposal], current: 0, established: 0 })
-    // If the proposal is new to us, its proposer will learn from our reply whether we were stalled
-    // (`isDoubtful`). That is not certain for a repeated request, because the proposer may already
-    // have counted a reply that we sent before the stall.
+    // Our reply tells the proposer whether this process was stalled (`isDoubtful`). Only rely on
+    // that if the proposal is new to us. If the request is a repeat, the proposer may already have
+    // acted on a reply that we sent before the stall.
     if (proposal.number > this.promised) this.doubtReportedTo = proposal.number
     this.promised = proposal.number
     this.sealedAt = this.host.now()
@@ -148,8 +153,9 @@ export class Acceptor {
   }
 
   /**
-   * Renews the sender's leases. A renewal counts in whichever epoch it arrives, so that a holder
-   * whose event loop is often blocked does not have to retry after a change of epoch.
+   * Renews the sender's leases. A renewal is accepted even if it was sent for another epoch than
+   * ours, so that a holder whose event loop is often blocked does not have to retry after a change
+   * of epoch.
    */
   onRenew(from: string, renewal: Body<'renew'>): void {
     const { host, epoch, epochs, isDoubtful } = this

@@ -20,10 +20,11 @@ export function acceptorCount(processes: number, minimum: number): number {
 }
 
 /**
- * Chooses the acceptors of an epoch that this process will lead: the oldest processes, on different
- * hosts where possible. A current acceptor is kept through a short silence. After a long silence it
- * is dropped even without a replacement. If it stayed, it would still count towards the size of a
- * majority, and one more crash could leave too few acceptors to form one.
+ * Chooses the acceptors (voting processes) of an epoch that this process will lead: the oldest
+ * processes, on different hosts where possible. A current acceptor is kept if it has been
+ * unresponsive only briefly. If it stays unresponsive, it is dropped even without a replacement.
+ * Otherwise it would still count towards the size of a majority, and one more crash could leave too
+ * few acceptors to form one.
  */
 export function chooseAcceptors(
   { host, liveness, leaseLeftMs }: ChoiceParts,
@@ -44,11 +45,11 @@ export function chooseAcceptors(
   const isAlone = (peer: Peer): boolean => ![...chosen].some((each) => each.host === peer.host)
   fill(count, staying, (peer) => isWanted(peer) && isAlone(peer))
   fill(count, staying, isWanted)
-  // If the leader would be the only acceptor, add a second process even if it often blocks its
-  // event loop, provided that it holds leases. Otherwise, if the leader failed, that busy holder
-  // would need a new epoch before it could renew, and its lease would end first. As one of two
-  // acceptors, the holder can renew with its own vote. Skip a holder that blocks too long to keep
-  // its leases, since adding it would only delay their expiry.
+  // If the leader would be the only acceptor, add a lease holder as a second one, even if it often
+  // blocks its event loop. As one of two acceptors, the holder can renew with its own vote if the
+  // leader fails. Otherwise it would have to wait for a new epoch, which takes such a busy process
+  // longer than its lease lasts. Skip a holder that blocks too long to keep its leases, since
+  // adding it would only delay their expiry.
   fill(2, staying, (peer) => isFit(peer) && liveness.stepsFit(peer.id, leaseLeftMs(peer.id)))
   fill(minimum, living, isFit)
   return [...chosen].map(({ id }) => id)

@@ -4,7 +4,7 @@ import { textBytes } from './text-bytes.ts'
 
 export interface ClaimRecord {
   readonly key: string
-  /** Identifies the call that won the claim. Empty for a claim of version 0.1. */
+  /** Identifies the call that won the claim. It may be empty if the winner runs version 0.1. */
   readonly holder: string
   readonly until: number
   /**
@@ -21,8 +21,8 @@ export interface ClaimRecord {
 interface Origin {
   readonly id: string
   /**
-   * The log has every claim record that this process wrote up to this sequence number, or a newer
-   * record for the same key.
+   * Our log has every claim record that the process `id` wrote up to this sequence number, or a
+   * newer record for the same key.
    */
   known: number
   records: number
@@ -139,8 +139,8 @@ export class ClaimLog {
   }
 
   /**
-   * Advances the version vector, after this log has received everything from a log with the given
-   * vector.
+   * Advances this log's version vector (the sequence number up to which it has each writer's
+   * records). Call this after copying everything from another log, with that log's vector.
    */
   cover(vector: VersionVector): void {
     for (const [id, sequence] of vector) {
@@ -204,8 +204,9 @@ export class ClaimLog {
   }
 
   /**
-   * Returns whether to keep a record, and removes it from the index if not. Even a replaced record
-   * is kept until its own retention ends, which saves a lookup for every record that is kept.
+   * Returns whether to keep a claim record, and removes it from the index by key if not. A record
+   * that a newer one has replaced is still kept until its own retention time ends. Dropping it
+   * earlier would need an index lookup for every record in each sweep.
    */
   private retain(now: number, record: ClaimRecord): boolean {
     const { key, until, origin } = record

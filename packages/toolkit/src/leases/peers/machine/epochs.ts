@@ -22,9 +22,9 @@ export interface Epoch {
 
 /**
  * A process's knowledge of the epochs (the successive sets of voting processes). A new epoch is
- * sent together with the earlier ones, because its acceptors may not have received their state yet.
- * If a process knew only the new epoch, it would build the next epoch from those acceptors' state
- * alone, and could miss earlier decisions.
+ * sent together with the earlier ones, because the new voters may not have received the earlier
+ * epochs' claims and leases yet. A process that knew only the new epoch would ask only those voters
+ * when it starts the next epoch, and could miss earlier decisions.
  */
 export interface History {
   readonly open: readonly Epoch[]
@@ -77,7 +77,11 @@ export function nextNumber(highest: number, proposer: string): number {
  * epoch has taken over yet.
  */
 export class Epochs {
-  /** The latest established epoch and every later proposal, in ascending order. */
+  /**
+   * The epochs whose decisions a new epoch must take over, in ascending order. The list starts at
+   * the epoch numbered `established`, in which a majority has all earlier decisions, and includes
+   * every later epoch or proposal.
+   */
   open: readonly Epoch[] = []
   current: Epoch | undefined
   established = 0

@@ -4,18 +4,20 @@ import type { LeaseTable } from './lease-table.ts'
 import type { Body } from './messages.ts'
 
 /**
- * A period, on the leader's clock, in which all leases of one owner had expired at one acceptor.
+ * A period, on the leader's clock, during which one acceptor (voting process) considered all leases
+ * of one holder expired.
  */
 type Gap = readonly [from: number, to: number]
 
 const ASK_INTERVAL_MS = 50
 
 /**
- * Ends the leases of owners that have stopped renewing them. The leader's own timer is not enough,
- * because a renewal can succeed without reaching the leader. So the leader asks the other
- * acceptors, and looks for one moment at which the owner's leases had expired at a majority. Every
- * successful renewal reaches at least one acceptor of that majority, so the holder's own deadline
- * had passed at that moment too. A holder never resumes a lease that it has lost.
+ * Ends the leases of processes that have stopped renewing them. The leader's own timer is not
+ * enough, because a renewal can succeed without reaching the leader. So the leader asks the other
+ * acceptors (voting processes), and looks for one moment at which a majority of the acceptors
+ * considered the holder's leases expired. Every successful renewal reaches at least one acceptor of
+ * that majority, so the holder's own deadline had passed at that moment too. A later renewal does
+ * not matter, because a holder never resumes a lease that it has lost.
  */
 export class Expiry {
   private readonly host: Host
@@ -68,9 +70,10 @@ export class Expiry {
   onExpired(from: string, { stamp, owners }: Body<'expired'>): void {
     const now = this.host.now()
     for (const [owner, leftMs] of owners) {
-      // The acceptor measured `leftMs` at an unknown time between our request (`stamp`) and now. So
-      // its record of the leases expired by `now + leftMs` at the latest, and was not renewed from
-      // then until at least `stamp`. Record only that certain period, which may be empty.
+      // `leftMs` is the time that the leases had left at the acceptor, and is negative if they had
+      // expired. It was measured at an unknown time between our request (`stamp`) and now. So the
+      // leases had expired there by `now + leftMs` at the latest, and stayed expired until at least
+      // `stamp`. Record only that period, which may be empty.
       this.gaps.get(owner)?.set(from, [now + leftMs, stamp])
       this.decide(owner)
     }

@@ -24,9 +24,15 @@ export class Followers {
   private readonly history: History
   private readonly table: LeaseTable
   private readonly replication: Replication
-  /** The end of the leader's log when the epoch began. */
+  /**
+   * The end position of the leader's claim log when the epoch began. The claims up to this position
+   * come from earlier epochs.
+   */
   private readonly inherited: number
-  /** When the snapshot was last sent to each acceptor that has not confirmed it. */
+  /**
+   * When the leader last sent its snapshot of the leases to each acceptor that has not confirmed it
+   * yet.
+   */
   private readonly uninstalled = new Map<string, number>()
 
   constructor(host: Host, replication: Replication, { epoch, history, table, end }: EpochStart) {
@@ -40,8 +46,8 @@ export class Followers {
   }
 
   /**
-   * Whether a majority of the acceptors has every decision of the earlier epochs, which are then no
-   * longer needed.
+   * Whether a majority of this epoch's acceptors has every decision of the earlier epochs. The
+   * acceptors of those epochs are then no longer needed.
    */
   get isEstablished(): boolean {
     const hasAll = (id: string): boolean =>

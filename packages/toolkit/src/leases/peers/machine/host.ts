@@ -7,7 +7,10 @@ import type { Message } from './messages.ts'
  */
 export type Status = 'up' | 'unreachable' | 'stuck' | 'absent'
 
-/** A process that gossip lists. Its id is unique, and changes when the process restarts. */
+/**
+ * A process that takes part in the vote on claims and leases. Its id is unique, and changes when
+ * the process restarts.
+ */
 export interface Peer {
   readonly id: string
   readonly host: string
@@ -72,10 +75,11 @@ export interface Host {
    */
   announce(history: History | undefined): void
   /**
-   * Announces to all processes that the current leader has received the claims that this process
-   * had when it began to follow that leader's series of epochs. After a network split, other
-   * processes wait for this before they make new claims.
-   * @param lineage the number that identifies that series of epochs (`Epoch.lineage`)
+   * Announces to all processes that the current leader has received all claims that this process
+   * brought with it, for example from its side of a network split. After a split heals, processes
+   * wait for these announcements before they make new claims.
+   * @param lineage the `Epoch.lineage` of the current leader's epoch, which differs between the
+   * sides of a split
    */
   announceMerged(lineage: number): void
   /**

@@ -19,9 +19,9 @@ const MAX_LEASE_BYTES = 10 * 2 ** 20
  */
 const LONGEST_CHAIN = 3
 /**
- * The interval of two checks by the leader. While requests queue for a lease, it asks the holder
- * whether it still holds that lease. And it compares its leases with the tokens that the other side
- * of a network split has granted.
+ * How often the leader repeats each of two checks. First, while requests queue for a lease, it asks
+ * the holder whether it still holds that lease. Second, it compares the fencing tokens of its
+ * leases with those that the other side of a network split has granted.
  */
 const CHECK_INTERVAL_MS = 1_000
 
@@ -39,8 +39,8 @@ export class Leader {
   private readonly queues: WaitQueues
   private readonly expiry: Expiry
   /**
-   * Grants that were sent to only enough acceptors for a quorum, by name. The next tick sends the
-   * grants that are still held to all acceptors.
+   * The grants that have been sent to just enough acceptors for a quorum, by lease name. The next
+   * tick sends each of them to all acceptors, unless its lease has ended by then.
    */
   private readonly unspread = new Map<string, Waiter>()
   /** Leases that have ended since the last tick. */
@@ -55,8 +55,8 @@ export class Leader {
     this.tokens = tokens
     this.queues = new WaitQueues(host)
     this.expiry = new Expiry(host, epoch, table, (owner) => this.releaseAllOf(owner))
-    // Ask every owner whether it still holds its leases, because a release may have been lost while
-    // there was no leader.
+    // Ask every lease holder whether it still holds its leases, because a release message may have
+    // been lost while there was no leader.
     for (const { owner, leases } of table.sessions.values()) {
       if (leases.size > 0) this.check(owner, [...leases])
     }
@@ -73,8 +73,8 @@ export class Leader {
   onClaim(from: string, { key, holder, ttlMs, ageMs, stamp, isRetry }: Body<'claim'>): void {
     const { host, claims, epoch } = this
     const followers = this.followersUp(from)
-    // Record nothing if no quorum is reachable. The record would block the key although no call has
-    // won it.
+    // Do not store the claim if too few acceptors are reachable to confirm it. The caller could not
+    // win, but the stored claim would still block the key for other callers.
     if (followers.length + 1 < halfOf(epoch)) return
     if ((this.table.get(key)?.session.owner ?? holder) !== holder) return
     const now = host.now()
@@ -84,9 +84,9 @@ export class Leader {
       return
     }
     if (record?.holder === holder) {
-      // This caller already has the claim, from an earlier epoch. But an epoch between that one and
-      // ours may have recorded another holder, whose record would win when the logs merge. So write
-      // the record again with our higher epoch number.
+      // The log already names this caller as the claim's holder. If that record is from an earlier
+      // epoch, an epoch in between may have recorded another holder, whose record would win when
+      // the logs merge. So write the record again with our higher epoch number.
       if (record.epoch !== epoch.number) {
         record = claims.write(now, key, holder, record.until, epoch.number)
       }
@@ -114,10 +114,11 @@ export class Leader {
     if (isForeign && lease !== undefined) tokens.addForeign(now, name, request.floor)
     const isOvertaken = isForeign && tokens.isOvertaken(name, request.floor)
     if (isHolder) {
-      // The table already lists this request as the holder. While new grants are on hold, confirm
-      // the lease only if the request carries the table's token, which proves that the holder has
-      // received the grant. Otherwise the earlier grant may never have reached a quorum, and
-      // confirming it would amount to a new grant.
+      // The table already lists this request as the lease's holder, so normally we just confirm the
+      // lease. But the earlier grant may never have reached a quorum, and confirming it would then
+      // amount to a new grant. So while new grants are on hold, confirm the lease only if the
+      // request carries the table's token, which proves that the holder has received the earlier
+      // grant.
       const mayGrant = !this.areGrantsOnHold || request.floor === lease.token
       if (mayGrant) this.grant(waiter, Math.max(lease.token, request.floor), true)
     } else if (isFull || isOvertaken || (owner !== from && this.isClaimed(name, owner))) {
@@ -184,8 +185,9 @@ export class Leader {
   }
 
   /**
-   * Tells each holder if the other side of a network split has granted its name with another token.
-   * The lease stays in the table until the holder has stopped its work and released it.
+   * After a network split, sends each lease holder the fencing token with which the other side
+   * granted the same name. A holder whose own token is lower then stops its work. The lease stays
+   * in the table until the holder has released it.
    */
   private tellOvertaken(): void {
     const { host, table } = this
@@ -194,10 +196,11 @@ export class Leader {
     for (const [name, token] of this.tokens.foreignEntries) {
       const lease = table.get(name)
       if (lease === undefined || lease.token === token) continue
-      // If our table has the higher token, the holder normally need not be told. But the table's
-      // token may have been raised after an earlier network split, while the holder's work still
-      // uses its first, lower token. Only the holder knows that, so send it any token that we
-      // learned recently.
+      // If our table has a higher token than the other side of the network split, the holder
+      // normally need not be told. But the table's token may have been raised after an earlier
+      // split, while the holder's work still uses its first, lower token. Only the holder knows
+      // whether that is so. So send it the other side's token anyway, if we learned that token
+      // recently.
       if (lease.token > token && !this.tokens.isNews(host.now(), name)) continue
       host.send(lease.session.owner, { type: 'check', leases: [[name, lease.ticket, token]] })
     }
@@ -205,7 +208,7 @@ export class Leader {
 
   /**
    * Whether another holder has an unexpired claim on the key. Versions 0.1 and 0.2 take a short
-   * lease on a key before they claim it, and that lease must then be refused.
+   * lease on a key before they claim it. If the key is already claimed, that lease must be refused.
    */
   private isClaimed(key: string, holder: string): boolean {
     const claim = this.claims.get(key)
@@ -262,9 +265,9 @@ export class Leader {
   ): boolean {
     const { host, epoch } = this
     const half = halfOf(epoch)
-    // With an even number of acceptors, half of them can be enough: with two, the leader alone.
-    // Still wait for a majority if one is reachable, so that the decision survives a crash of the
-    // leader.
+    // With an even number of acceptors, a decision needs only half of the votes. With two
+    // acceptors, the leader's own vote is enough. But ask for a majority if one is reachable, so
+    // that the decision survives a crash of the leader.
     const quorum = Math.max(half, Math.min(majorityOf(epoch), followers.length + 1))
     const send = (route: readonly number[]): void => {
       forward(host, epoch, voteOf({ epoch: epoch.number, client, quorum, voters: [0], route }))

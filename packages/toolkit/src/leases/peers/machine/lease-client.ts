@@ -26,11 +26,15 @@ export class Ticket {
    * `token` is raised.
    */
   firstToken = 0
-  /** The time from which the lease counts, on the holder's clock. */
+  /**
+   * When the request that granted or last renewed the lease was sent, on the holder's clock. The
+   * lease's duration is measured from this time.
+   */
   stamp = Number.NEGATIVE_INFINITY
   /**
-   * The `lineage` of the epoch that granted the lease. If the current epoch has a different one, as
-   * after a network split, its acceptors may not know the lease and must grant it again.
+   * The `Epoch.lineage` of the epoch that granted the lease. The current epoch has a different
+   * value if it did not take over that epoch's state, as after a network split. Its acceptors then
+   * may not know the lease, and must grant it again.
    */
   lineage = 0
   /** True if the other side of a network split has granted the same name with a higher token. */
@@ -56,8 +60,9 @@ export interface LeaderRequestOptions {
   /** How long the application's call had already waited before this request was made. */
   readonly waitedMs?: number
   /**
-   * True if the work already runs under a coordinator's lease. An older grant is then accepted,
-   * because the work may block the event loop again before a fresher grant could be read.
+   * True if the work already runs under a coordinator's lease, and now needs the same lease from
+   * the peers. A grant is then accepted even if it is older than `FRESH_MS`, because the work may
+   * block the event loop again before a fresher grant could be read.
    */
   readonly isRunning?: boolean
   /** The lowest acceptable token. */
@@ -67,7 +72,10 @@ export interface LeaderRequestOptions {
 
 interface LeaderRequest extends Required<LeaderRequestOptions> {
   readonly pending: Pending
-  /** When the request was first sent again because its grant was too old. */
+  /**
+   * When the request was first repeated because its grant had arrived with too little of the lease
+   * left.
+   */
   refreshedAt: number | undefined
 }
 
@@ -78,10 +86,11 @@ interface Renewal {
 }
 
 /**
- * If the first grant of a request that may queue is older than this, the request is sent again to
- * get a fresher grant. The work may block the event loop immediately, and then needs nearly the
- * whole lease to last until its first renewal. `isTooOld` allows other grants to be half a lease
- * old.
+ * A lease's duration is measured from when its request was sent, so a request that waits in the
+ * leader's queue gets a lease that has partly run out. If more than this has run out, the request
+ * is sent again to get a fresher grant. The work may block the event loop immediately, and then
+ * needs nearly the whole lease to last until its first renewal. This limit only applies to the
+ * first grant of a request that may queue. Other grants may be half a lease old.
  */
 const FRESH_MS = 300
 const RENEW_RETRY_MS = 300
@@ -153,8 +162,8 @@ export class LeaseClient {
   }
 
   /**
-   * Renews the tickets that are still valid when a quorum has replied, and then calls `done`.
-   * Returns a function that cancels the renewal.
+   * Sends a renewal. When a quorum has replied, it extends each of the leases that has not expired
+   * meanwhile, and calls `done`. Returns a function that cancels the renewal.
    */
   renew(tickets: readonly Ticket[], done: () => void): () => void {
     const renewal = { tickets, since: this.host.holderNow(), done }
@@ -205,9 +214,10 @@ export class LeaseClient {
     for (const [name, ticket, token] of leases) {
       const known = this.tickets.get(ticket)
       if (known !== undefined && this.held.has(known)) {
-        // A token above the one that our work uses normally means that another holder was granted
-        // the lease during a network split. But the token may be our own: requesting a held lease
-        // again can raise it, and the grant may not have reached us yet.
+        // If the leader reports a higher token than our work uses, the lease has normally been
+        // granted to another holder during a network split. But the higher token may be our own.
+        // Requesting a held lease again can raise its token, and the reply to that request may not
+        // have reached us yet.
         const isOwn = token === known.token || known.request !== undefined
         known.isOvertaken ||= token > known.firstToken && !isOwn
         this.dropIfOver(known, host.holderNow())
@@ -247,9 +257,10 @@ export class LeaseClient {
   }
 
   /**
-   * Requests no new leases for the length of one lease. Called when a network split heals and this
-   * process switches to a leader that does not know the leases granted in our part of the cluster.
-   * The pause gives their holders time to register with that leader, or to expire.
+   * Stops this process from requesting new leases for the length of one lease. Called when a
+   * network split heals and this process switches to a leader that does not know the leases granted
+   * on our side of the split. During the pause, the holders of those leases register them with that
+   * leader, or the leases expire.
    */
   holdBack(): void {
     this.heldBackUntil = this.host.now() + this.host.leaseMs
@@ -298,9 +309,10 @@ export class LeaseClient {
   }
 
   /**
-   * Completes the pending renewals whose leases have all been granted again, as happens after a
-   * network split or the loss of a majority. Such a grant is as good as a renewal, and saves one
-   * round trip for a holder that often blocks its event loop.
+   * Completes the pending renewals whose leases have all been granted anew. That happens when new
+   * acceptors did not know the leases, after a network split or the loss of a majority. The new
+   * grant extends a lease just as a renewal would. Not waiting for the renewal too saves a round
+   * trip, which is slow for a holder that often blocks its event loop.
    */
   private endCoveredRenewals(now: number): void {
     for (const { token } of this.requesting) if (token > 0) return
@@ -318,9 +330,9 @@ export class LeaseClient {
   }
 
   /**
-   * Whether a new grant is too old because this process itself was stalled. The grant is then
-   * released. If we kept asking for a fresher grant, we might be too late each time, while the
-   * leader kept the lease for us and all other waiters starved.
+   * Whether a new grant has too little of its lease left because this process itself was stalled.
+   * The grant is then released. If we kept asking for a fresher grant, we might be too late each
+   * time, while the leader kept the lease for us and all other waiters starved.
    */
   private isTooBusy(
     { token, leaseMs }: Ticket,
@@ -333,8 +345,9 @@ export class LeaseClient {
   }
 
   /**
-   * Whether a grant is too old to use. A lease counts from when the holder sent its request, and
-   * that request may have waited in the leader's queue.
+   * Whether too much of a granted lease has already run out to use it. That can happen because the
+   * lease's duration is measured from when the request was sent, and the request may have waited in
+   * the leader's queue since.
    */
   private isTooOld({ leaseMs }: Ticket, request: LeaderRequest, ageMs: number): boolean {
     const { waits, isRunning, refreshedAt } = request

@@ -2,8 +2,8 @@ import { Buffer } from 'node:buffer'
 import type { LeaseEntry, OwnerEntry, Snapshot } from './messages.ts'
 
 /**
- * How long an owner's session (its group of leases) is kept after it has expired, if it has no
- * leases left.
+ * How long the table keeps a holder's `Session` (the record of its leases and their common expiry)
+ * after it has expired, if it has no leases left.
  */
 const RETENTION_MS = 60_000
 /** The size of a lease in a snapshot, not counting its name. */
@@ -49,7 +49,8 @@ export class LeaseTable {
   }
 
   /**
-   * Extends an owner's session to `until`, and creates it if needed. A session is never shortened.
+   * Moves the expiry of all leases of one holder to `until`, unless it is already later. Returns
+   * the holder's session, which is created if needed.
    */
   extend(owner: string, until: number): Session {
     let session = this.sessions.get(owner)

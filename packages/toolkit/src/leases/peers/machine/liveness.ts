@@ -1,13 +1,17 @@
 import type { Host, Status } from './host.ts'
 
-/** How long to wait for a silent process. The wait starts again after this process has stalled. */
+/**
+ * How long the vote waits for a process that is blocked, unreachable or missing from gossip, before
+ * it may continue without that process. The wait starts again whenever this process has stalled.
+ */
 const PATIENCE_MS = 10_000
 /** Gossip reports a process as stuck once its event loop has been blocked for this long. */
 const STUCK_AFTER_MS = 2_000
 /**
- * A block of a process's event loop counts as long once it has lasted this long. A proposer then
- * tries to need only one reply from that process. Gossip reports a block late, so waiting through
- * two such blocks could exceed `PATIENCE_MS`.
+ * A process's event loop is considered blocked for long once one block has lasted this long. Such a
+ * process may answer only one request between two blocks, so the proposer of a new epoch then tries
+ * to ask it only once. Waiting for two replies could exceed `PATIENCE_MS`, since gossip also
+ * reports each block late.
  */
 const LONG_STEP_MS = 3_500
 /**
@@ -16,8 +20,8 @@ const LONG_STEP_MS = 3_500
  */
 const NEXT_STEP_MS = 3_000
 /**
- * A longer gap between two inputs means that this process was stalled, and that its view of the
- * other processes is out of date.
+ * If more than this time passes between two inputs of the state machine, this process was stalled,
+ * and its view of the other processes is out of date.
  */
 const ASLEEP_MS = 1_500
 /** How long after a stall it takes for up-to-date membership information to arrive. */
@@ -28,14 +32,16 @@ const WAKING_MS = 1_000
  */
 const REFUTING_MS = 1_000
 /**
- * How long the link to a departed process must have been down before that process counts as lost. A
- * link needs at least 1 s to notice silence, so an outage of under 5 s never makes a process lost.
- * Gossip alone is not enough, because it can declare a failure sooner when packets are lost.
+ * How long the link to a process that gossip reports as failed or left must have been down before
+ * the vote gives up on that process. A link needs at least 1 s to notice that it is down, so an
+ * outage of under 5 s is never enough. Gossip alone is not trusted, because it can declare a
+ * failure sooner when packets are lost.
  */
 const UNREACHABLE_MS = 4_000
 /**
- * A leaving process closes its links shortly before it says goodbye in gossip. If its link was
- * silent for at least this long before the goodbye, we assume that the link was broken.
+ * A leaving process closes its links shortly before it announces in gossip that it has left. If its
+ * link had been down for at least this long before that announcement, we assume that the link was
+ * broken, and not closed on purpose.
  */
 const GOODBYE_MS = 1_000
 const MAX_DEPARTED = 1_000
@@ -50,7 +56,7 @@ interface Departure {
   readonly at: number
   /** True if the departed process had no link to this process while it was leaving. */
   readonly wasCutOff: boolean
-  /** True if the departed process has confirmed its goodbye with its own `bye` message. */
+  /** True if the process has confirmed gossip's report that it left, with its own `bye` message. */
   hasEnded?: true
 }
 
@@ -167,11 +173,11 @@ export class PeerLiveness {
     const { departed } = this
     const at = this.host.now()
     const silentMs = at - Math.max(this.silentSince.get(id) ?? at, this.wokeAt)
-    // A process that blocks its event loop is silent too, but it is not cut off. Its links work, so
-    // it can still hand its claims over to us when it leaves.
+    // A process whose event loop is blocked does not answer either, but it is not cut off. Its
+    // links work, so it can still hand its claims over to us when it leaves.
     const wasCutOff = how === 'left' && silentMs >= GOODBYE_MS && !this.stuck.has(id)
-    // Keep the record of the first goodbye. A later report would mistake the silence since that
-    // goodbye for a broken link.
+    // If the process is already recorded as left, keep that record. Its link has been down since it
+    // left, and recomputing `wasCutOff` now would mistake that for a broken link.
     if (departed.get(id)?.how !== 'left')
       departed.set(id, { ...departed.get(id), how, at, wasCutOff })
     if (isReplaced) this.silentSince.set(id, at - Math.max(silentMs, UNREACHABLE_MS))
@@ -179,15 +185,18 @@ export class PeerLiveness {
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
   }
 
-  /** Records that a departed process has confirmed its goodbye with its own `bye` message. */
+  /**
+   * Records that a process has confirmed gossip's report that it left, with its own `bye` message.
+   */
   end(id: string): void {
     const departure = this.departed.get(id)
     if (departure !== undefined) departure.hasEnded = true
   }
 
   /**
-   * Forgets a process's goodbye if, `UNREACHABLE_MS` later, gossip still lists the process and its
-   * link still works. The goodbye must then have come from an earlier process with the same name.
+   * Forgets a report that a process has left if, `UNREACHABLE_MS` later, gossip still lists the
+   * process and its link still works. The report must then have been about an earlier process with
+   * the same name.
    */
   noteListed(id: string): void {
     const departure = this.departed.get(id)
@@ -197,9 +206,10 @@ export class PeerLiveness {
   }
 
   /**
-   * Records that process `id` has said goodbye, as reported by a third process. If our gossip does
-   * not list `id`, it looks silent to us whether or not its links worked. In that case we use the
-   * reporter's `wasCutOff` instead of our own measurement.
+   * Records a third process's report that process `id` has left. Whether `id` was cut off while it
+   * left is normally judged from our own link to it. But if our gossip does not list `id`, we
+   * cannot tell whether its links worked, so we use the reporter's `wasCutOff`. We also believe a
+   * reporter's `wasCutOff: true` if `id` is unreachable or stuck from our side.
    */
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
     if (this.departed.get(id)?.how === 'left' || this.hasEnded(id)) return
@@ -227,8 +237,8 @@ export class PeerLiveness {
   }
 
   /**
-   * The processes that have departed without a confirmed goodbye, and so may still be running
-   * behind a network split.
+   * The processes that gossip has removed, but that have not confirmed their exit with a `bye`
+   * message. They may still be running on the other side of a network split.
    */
   get failed(): string[] {
     return [...this.departed.keys()].filter(
@@ -237,18 +247,20 @@ export class PeerLiveness {
   }
 
   /**
-   * Whether the process has confirmed its own goodbye, which is required before its leases are
-   * freed (invariant 6). A goodbye in gossip is not enough: it has no instance id, so an old
-   * goodbye could free the leases of a running process with the same name.
+   * Whether the process has confirmed with its own `bye` message that it has left. Only then may
+   * its leases be freed before they expire (invariant 6 of docs/internals/leases.md). Gossip's
+   * report that it left is not enough. That report has no instance id, so an old one could free the
+   * leases of a running process with the same name.
    */
   hasEnded(id: string): boolean {
     return this.departed.get(id)?.hasEnded === true
   }
 
   /**
-   * Whether a new epoch may begin without this process even if that leaves no majority (a
-   * recovery). A broken link alone is never enough (invariant 1), or the processes at both ends of
-   * the link would each run a recovery.
+   * Whether the vote has given up on this process, so that a new epoch may begin without it even if
+   * no majority of the acceptors remains (a recovery). A broken link alone is never enough
+   * (invariant 1 of docs/internals/leases.md). Otherwise the processes at both ends of the link
+   * would each start a recovery.
    */
   isLost(id: string): boolean {
     if (this.hasEnded(id)) return true
@@ -257,31 +269,33 @@ export class PeerLiveness {
     if (status !== 'absent' || departure === undefined) {
       return isDown(status) && this.hasLasted(this.downSince.get(id))
     }
-    // Invariant 3 of docs/internals/leases.md: gossip's report of the departure may be wrong. The
-    // report is out of date if we have just resumed from a stall, and it is about to be refuted if
-    // the process has just sent us a message.
+    // Do not give up on the process while gossip's report of its departure may be wrong (invariant
+    // 3 of docs/internals/leases.md). The report may be out of date if we have just resumed from a
+    // stall. And if the process has just sent us a message, it is about to refute the report.
     if (this.isWaking || this.heardAt.has(id)) return false
-    // The link must be silent too, or an outage of under 5 s could start a new epoch without a
-    // majority. A process had time to refute a suspicion before gossip declared it failed, but a
-    // false goodbye comes without warning. So after a goodbye, count the silence only from then on,
-    // which gives the process time to refute it.
+    // The link must also have been down for `UNREACHABLE_MS`, or an outage of under 5 s could start
+    // a new epoch without a majority. If gossip declared the process failed, the process has
+    // already had time to refute the suspicion. A false report that it has left comes without such
+    // a warning. So in that case, measure only from the report on, which gives the process time to
+    // refute it.
     const from = departure.how === 'left' ? departure.at : Number.NEGATIVE_INFINITY
     return this.host.now() - Math.max(this.silentSince.get(id) ?? from, from) >= UNREACHABLE_MS
   }
 
   /**
-   * Whether the process is lost, or has been silent for too long to keep waiting for it. One
-   * process behind a firewall must not block the others forever.
+   * Whether to stop waiting for a process's reply: `isLost` is true, or the process has been
+   * unresponsive for `PATIENCE_MS`. One process behind a firewall must not block the other
+   * processes forever.
    */
   isOverdue(id: string): boolean {
     return this.isLost(id) || this.hasLasted(this.silentSince.get(id))
   }
 
   /**
-   * Says what happened to the claims of a departed acceptor. `done`: it left normally, so it has
-   * handed them over or logged a warning itself. `elsewhere`: it left without a link to us, and may
-   * have given them to a process that we cannot reach. Treating that as `done` would lose claims
-   * without the warning that invariant 3 requires.
+   * Says what happened to the claims that a departed acceptor stored. `done`: it left normally, so
+   * it has handed them over or logged a warning itself. `elsewhere`: it left without a link to us,
+   * and may have given them to a process that we cannot reach. `none`: no handover is known.
+   * Treating `elsewhere` as `done` would lose claims without a warning.
    */
   handoverOf(id: string): 'done' | 'elsewhere' | 'none' {
     if (this.departed.get(id)?.wasCutOff) return 'elsewhere'
@@ -300,18 +314,18 @@ export class PeerLiveness {
   }
 
   /**
-   * Whether the process blocks its event loop briefly enough that two blocks fit into `durationMs`.
-   * A renewal can span two blocks: one before the request is sent, and one before the reply is
-   * read. Each block must also be too short for the process to count as lost. Otherwise, if it were
-   * an acceptor, each block could force a new epoch without a majority.
+   * Whether two of the process's longest recent event loop blocks fit into `durationMs`. A renewal
+   * can span two blocks: one before the request is sent, and one before the reply is read. Each
+   * block must also be shorter than `PATIENCE_MS`. Otherwise the vote would give up on the process
+   * during each block, and if it were an acceptor, that could force a new epoch without a majority.
    */
   stepsFit(id: string, durationMs: number): boolean {
     return this.longestStepOf(id) < Math.min(durationMs / 2, PATIENCE_MS)
   }
 
   /**
-   * Whether the other process was already silent before this process's latest stall, so that the
-   * stall is not the cause.
+   * Whether the other process was already unresponsive before this process's latest stall. If so,
+   * our stall is not the reason why it does not answer.
    */
   wasSilentBeforeStall(id: string): boolean {
     return (this.silentSince.get(id) ?? this.wokeAt) < this.wokeAt
@@ -327,8 +341,9 @@ export class PeerLiveness {
 }
 
 /**
- * Whether a process with this status will count as lost if the status lasts. An `absent` process is
- * not lost at once, because gossip may simply not have told us about a new acceptor yet.
+ * Whether the vote gives up on a process that keeps this status for `PATIENCE_MS`. It does not give
+ * up on an `absent` process at once, because gossip may simply not have told us about a new
+ * acceptor yet.
  */
 function isDown(status: Status): boolean {
   return status === 'stuck' || status === 'absent'

@@ -144,7 +144,10 @@ export class Machine {
       .map(({ owner }) => owner)
   }
 
-  /** The ids of the other listed processes that renew leases at this acceptor. */
+  /**
+   * The ids of the other processes that have unexpired leases at this acceptor, and that gossip
+   * still lists.
+   */
   get holders(): string[] {
     const { host } = this
     return this.owners.filter((id) => id !== host.self && host.statusOf(id) !== 'absent')
@@ -180,8 +183,9 @@ export class Machine {
       this.acceptor.table.sweep(now)
       this.tokens.sweep(now)
       this.replication.sweep()
-      // Keep all departures until we know an epoch. Any failed process may have begun an epoch that
-      // we never heard of, and the proposer of the first epoch must be told about such processes.
+      // Keep the records of all departed processes until we know an epoch. Any failed process may
+      // have begun an epoch that we never heard of, and the proposer of the first epoch must be
+      // told about such processes.
       if (this.epochs.current !== undefined) this.liveness.sweep()
       if (!this.isWaking) this.acceptor.askAboutDoubt()
     }
@@ -218,8 +222,8 @@ export class Machine {
   }
 
   /**
-   * Frees the leases of a departed process that has confirmed its own goodbye, which it does only
-   * after its work has ended.
+   * Frees the leases of a process that has confirmed with its own `bye` message that it has left. A
+   * process sends that message only after its work has ended or been aborted.
    */
   onEnded(id: string): void {
     this.liveness.end(id)
@@ -244,9 +248,9 @@ export class Machine {
     this.stepDownIfReplaced()
     this.succession.restart()
     if (current.acceptors[0] !== host.self) host.announce(undefined)
-    // If `lineage` differs, the new epoch did not take over the state of our previous one. It may
-    // come from the other side of a network split, which does not know this side's claims and
-    // leases.
+    // `lineage` only changes when an epoch does not take over the state of the previous one. The
+    // new epoch may then come from the other side of a network split, and not know this side's
+    // claims and leases.
     if (current.lineage !== former?.lineage) {
       if (former !== undefined && acceptor.promised !== current.lineage) {
         this.tokens.makeForeign(host.now())
@@ -276,8 +280,9 @@ export class Machine {
     for (const id of message.left) {
       const wasCutOff = message.cutOff?.includes(id) === true
       this.liveness.hearOfGoodbye(id, wasCutOff)
-      // Releases before 0.5 send no `cutOff`, and also list goodbyes that only gossip reported. So
-      // their list does not confirm that the process has ended.
+      // `left` normally lists the processes that have confirmed their exit, and those in `cutOff`.
+      // But releases before 0.5, which send no `cutOff`, also list processes that only gossip
+      // reported as left. So their list does not prove that a process has ended.
       if (message.cutOff !== undefined && !wasCutOff) this.liveness.end(id)
     }
     this.learn(message.history)
@@ -299,12 +304,12 @@ export class Machine {
   }
 
   private onResult(vote: Vote): void {
-    // During a change of epoch, this process reports the claims and leases that it has won to the
-    // proposer. A vote that arrives after that report would give us a win that the report lacks. If
-    // the new epoch begins without a majority of the previous acceptors, it may not learn of that
-    // win from them either (invariant 3 of docs/internals/leases.md). So ignore the vote, unless it
-    // is for a lease that we already hold. A vote for a request that was repeated after the report
-    // does count, because the proposal may have been abandoned.
+    // During a change of epoch, this process reports its claims and leases to the proposer of the
+    // new epoch. If we accepted a vote that arrives after that report, we would win a claim or
+    // lease that the report lacks. A new epoch that begins without a majority of the previous
+    // acceptors might then never learn of it (invariant 3 of docs/internals/leases.md). So ignore
+    // the vote, unless it is for a lease that we already hold. Accept a vote for a request that was
+    // repeated after the report, because the proposal may have been abandoned.
     const isUnreported = this.acceptor.isSealed && vote.stamp <= this.reportedAt
     if (isUnreported && !(vote.type === 'grant' && this.leases.holds(vote))) return
     if (vote.type === 'grant') this.leases.onGrant(vote)
@@ -312,8 +317,8 @@ export class Machine {
   }
 
   /**
-   * Returns the leader role if this process has it. Otherwise it sends the client the current
-   * epoch, which names the leader.
+   * Returns the `Leader` object if this process leads the current epoch. Otherwise returns
+   * undefined, and sends the client our knowledge of the epochs, from which it learns who leads.
    */
   private leaderFor(client: string): Leader | undefined {
     if (this.leading === undefined && this.epochs.current !== undefined)
@@ -377,16 +382,17 @@ export class Machine {
     const { host, log, epochs } = this
     const earlier = epochs.open.filter(({ number }) => number !== epoch.number)
     const history = { ...epochs.history, open: [...earlier, epoch], current: epoch.number }
-    // Send the snapshots first, so that the other acceptors can vote on the decisions that follow.
+    // Creating `Followers` sends each other acceptor a snapshot of the leases. Do that first,
+    // because an acceptor cannot vote in the new epoch until it has the snapshot.
     const followers = new Followers(host, this.replication, { epoch, history, table, end: log.end })
     this.announce(history)
-    // Install after announcing: `install` answers the postponed renewals, and their senders need
-    // the new history to count those replies.
+    // Announce the new epoch before installing it. `install` answers the renewals that arrived
+    // during the change, and their senders ignore a reply from an epoch that they do not know.
     this.acceptor.install(epoch, table)
     const leader = new Leader(host, epoch, table, log, this.tokens)
     this.leading = { leader, followers }
-    // Free the leases of processes that said goodbye between the two epochs, such as the previous
-    // leader. No leader has done that yet.
+    // Free the leases of processes that left while the epoch was changing, such as the previous
+    // leader. Only a leader frees leases, and there may have been none when those processes left.
     for (const owner of [...table.sessions.keys()]) {
       if (this.liveness.hasEnded(owner)) leader.releaseAllOf(owner)
     }

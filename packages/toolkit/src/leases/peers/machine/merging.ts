@@ -29,8 +29,9 @@ export class Merging {
   }
 
   /**
-   * Whether a new claim of the key has to wait after a network split, because the leader may not
-   * know yet that the key was claimed on this side of the split.
+   * Whether a new claim of the key has to wait, because the leader may not have received all
+   * earlier claims yet, as after a network split. The leader could otherwise grant a key that is
+   * already taken.
    */
   holdsBack(key: string): boolean {
     return this.unmerged.length > 0 || (this.hasUnoffered && this.log.get(key) !== undefined)
@@ -42,8 +43,8 @@ export class Merging {
   }
 
   /**
-   * Starts a merge. Called when this process learns of an epoch that began without it, as on the
-   * other side of a network split.
+   * Starts handing this process's claims and fencing tokens to a new leader. Called when this
+   * process learns of an epoch that began without it, as on the other side of a network split.
    */
   begin(former: Epoch, current: Epoch): void {
     const { liveness, replication } = this.parts
@@ -66,9 +67,10 @@ export class Merging {
   }
 
   /**
-   * Whether the new leader has the claims of an epoch that we followed during a network split. Half
-   * of that epoch's acceptors voted for each claim, so it is enough that a majority of them has
-   * delivered its claims to the leader. Overdue acceptors are not waited for.
+   * Whether the new leader has the claims of an epoch that we followed during a network split. At
+   * least half of that epoch's acceptors store each claim, and any majority includes one of them.
+   * So it is enough that a majority has delivered its claims to the leader. The result is also true
+   * if all acceptors that have not done so are lost, or have been unresponsive for too long.
    */
   private isMerged(epoch: Epoch, lineage: number): boolean {
     const { host, liveness } = this.parts

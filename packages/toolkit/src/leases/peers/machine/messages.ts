@@ -26,7 +26,10 @@ export type TokenEntry = readonly [name: string, token: number]
 /** The leases of one process, and the time until they expire together. */
 export type OwnerEntry = readonly [owner: string, leftMs: number, leases: readonly LeaseEntry[]]
 
-/** An acceptor's whole state, except for the claims. */
+/**
+ * A copy of an acceptor's lease table, as it is sent to another process. Claims are copied
+ * separately.
+ */
 export interface Snapshot {
   readonly owners: readonly OwnerEntry[]
   readonly highestToken: number
@@ -118,8 +121,8 @@ interface State {
   /** The end position of the sender's claim log. */
   readonly end: number
   /**
-   * The acceptors that the sender knows to have left: their goodbye was confirmed, or they are also
-   * listed in `cutOff`.
+   * The acceptors that the sender knows to have left. Each has either confirmed its exit with a
+   * `bye` message, or is also listed in `cutOff`.
    */
   readonly left: readonly string[]
   /**
@@ -128,7 +131,7 @@ interface State {
    */
   readonly cutOff?: readonly string[] | undefined
   /**
-   * The processes that the sender has seen depart without a confirmed goodbye. This field and the
+   * The processes that the sender has seen depart without confirming their exit. This field and the
    * next are sent only while the sender knows no epoch. They warn the proposer that other processes
    * may have begun one. Version 0.3 sends neither.
    */
@@ -165,10 +168,10 @@ export interface Bodies {
   refuse: Pick<Acquire, 'owner' | 'ticket'> & { readonly isFull: boolean }
   release: Pick<Acquire, 'name' | 'owner' | 'ticket'>
   /**
-   * Asks an owner whether it still wants these leases. The owner replies with `release` for each
-   * lease that it has given up, and with `held` only if it was asked about a single lease. If an
-   * entry's token is higher than the token that the owner's work uses, the other side of a network
-   * split has since granted the same name.
+   * Asks a lease holder whether it still wants these leases. The holder replies with `release` for
+   * each lease that it has given up. It confirms a lease with `held` only if it was asked about
+   * that lease alone. If an entry's token is higher than the token that the holder's work uses, the
+   * other side of a network split has normally granted the same name since.
    */
   check: { readonly leases: readonly LeaseEntry[] }
   held: { readonly name: string; readonly ticket: number }
@@ -204,7 +207,7 @@ export interface Bodies {
   state: State
   /** Sends the epoch history to a process whose knowledge of it is out of date. */
   news: { readonly history: History }
-  // Messages for copying claims from one log to another.
+  // Messages for copying claims from one process's claim log to another's.
   offer: { readonly end: number }
   pull: { readonly cursor: number; readonly known: VersionVector }
   page: {

@@ -74,16 +74,17 @@ export class Proposer {
   }
 
   onState(from: string, state: Body<'state'>): void {
-    // Invariant 2: in the second round, ignore a reply from a process that has not stopped voting
-    // (is not sealed). Its reported state may lack a grant that it votes for later.
+    // In the second round, ignore a reply from a process that has not stopped voting in the earlier
+    // epochs (`sealed` is missing). It could still vote for a grant that its reply does not
+    // mention, and the new epoch would not know that grant (invariant 2).
     if (state.round !== this.round || (this.proposal !== undefined && !state.sealed)) return
     this.answers.set(from, state)
     this.parts.replication.onOffer(from, state)
   }
 
   /**
-   * Sends the requests that are due, and moves to the next round if possible. Returns the new epoch
-   * once it may begin.
+   * Sends or repeats this attempt's requests, and moves from the first round of requests to the
+   * second once enough processes have replied. Returns the new epoch once it may begin.
    */
   advance(): Outcome | undefined {
     const { host, epochs } = this.parts
@@ -100,22 +101,26 @@ export class Proposer {
   }
 
   /**
-   * Begins the second round.
-   * @param present the current acceptors, which are kept even if they have been silent for a short
-   * time
+   * Chooses the new epoch's acceptors and begins the second round of requests, in which the
+   * processes stop voting in earlier epochs. Does nothing if too few of the chosen acceptors are
+   * reachable.
+   * @param present the current acceptors, which are kept even if they have been unresponsive for a
+   * short time
    */
   private propose(present: readonly string[]): void {
     const { host, epochs } = this.parts
     const acceptors = chooseAcceptors(this.parts, present)
     const number = nextNumber(epochs.highest, host.self)
     const proposal = { number, acceptors, minimum: host.minimum(), lineage: number }
-    // Do not propose an epoch if a majority of its acceptors is unreachable. Such an epoch could
-    // only be replaced by a recovery, which goes ahead without a majority and may lose claims.
+    // Only propose an epoch if a majority of its acceptors, and at least `minimum`, is reachable.
+    // Otherwise the epoch could only be replaced by a recovery, which goes ahead without a majority
+    // and may lose claims.
     const able = acceptors.filter((id) => host.statusOf(id) === 'up' || this.answers.has(id))
     if (able.length < Math.max(majorityOf(proposal), proposal.minimum)) return
     this.proposal = proposal
-    // Invariant 2: add the proposal to the epochs that may have made decisions. Later proposers
-    // cannot know whether it began, so they need a majority of its acceptors too.
+    // From now on, treat the proposal as an epoch that may have made decisions. A later proposer
+    // cannot know whether it began, and so needs replies from a majority of its acceptors too
+    // (invariant 2).
     epochs.merge({ open: [proposal], current: 0, established: 0 })
     this.round++
     for (const id of this.answers.keys()) if (id !== host.self) this.answers.delete(id)
@@ -123,11 +128,12 @@ export class Proposer {
   }
 
   /**
-   * Whether the first round may end without the leader's reply. It may if the leader's event loop
-   * has long been blocked, and the leader and this process are the only acceptors. Such a leader
-   * replies only once between two blocks, so two rounds would cost two blocks. The first round
-   * exists to avoid stopping other acceptors from voting in vain, and here there is no third
-   * acceptor. The second round still waits for the leader.
+   * Whether to skip the leader's reply in the first of the two rounds of requests. We do so if the
+   * leader's event loop has long been blocked, and the leader and this process are the only
+   * acceptors. Such a leader replies only once between two blocks, so two rounds would cost two
+   * blocks. The first round is a trial run, so that other acceptors do not stop voting for an
+   * attempt that then fails, and here there is no third acceptor. The second round still waits for
+   * the leader.
    */
   private lacksOnlyBlockedLeader(): boolean {
     const { host, epochs, liveness } = this.parts
@@ -148,8 +154,8 @@ export class Proposer {
   }
 
   /**
-   * Sends or repeats this round's request. Processes that have replied are asked again too, which
-   * tells them that this attempt is still running.
+   * Sends or repeats the request for each process's state. Processes that have replied are asked
+   * again too, so that they know this attempt is still running and do not start their own.
    */
   private ask(): void {
     const { host, replication } = this.parts
@@ -182,10 +188,10 @@ export class Proposer {
   }
 
   /**
-   * Whether the replies contain everything that the new epoch must know. Normally a quorum is
-   * enough, but acceptors that were stalled for long (`isDoubtful`) do not count towards it. The
-   * other processes may have started a new epoch during the stall, and the stalled acceptors would
-   * not know any claim or lease granted since (invariant 2).
+   * Whether the replies contain everything that the new epoch must know. Normally the replies of a
+   * quorum of acceptors are enough. But an acceptor that was stalled for long (`isDoubtful`) is not
+   * counted. The other processes may have started a new epoch during its stall, and it would not
+   * know any claim or lease granted since (invariant 2).
    */
   private hasEnough(): boolean {
     if (!this.hasAnswered(this.parts.host.self)) return false
@@ -193,10 +199,10 @@ export class Proposer {
   }
 
   /**
-   * The normal condition for a new epoch (invariant 2): `counts` returns true for a majority of
-   * each earlier epoch's acceptors. That majority overlaps with any half of the acceptors that has
-   * made a decision. Once the majority stops voting, too few acceptors are left to make further
-   * decisions.
+   * The normal condition for a new epoch: `counts` returns true for a majority of each earlier
+   * epoch's acceptors, and for at least `minimum` of them. Every decision had the votes of at least
+   * half of the acceptors, so some acceptor in that majority knows it. And once that majority stops
+   * voting, too few acceptors are left to make further decisions (invariant 2).
    */
   private hasQuorums(counts: (id: string) => boolean): boolean {
     const { earlier } = this
@@ -206,61 +212,67 @@ export class Proposer {
   }
 
   /**
-   * The fallback condition for a new epoch: every process that is not lost has replied. It applies
-   * to the first epoch, after a long stall, and when a majority is lost. In those cases no quorum
-   * is known to have all earlier decisions.
+   * The fallback condition for a new epoch: every process has replied, except those that are lost
+   * or that `maySkip` allows us to skip. It applies to the first epoch, after a long stall, and
+   * when no majority of the acceptors remains. In those cases no quorum is known to have all
+   * earlier decisions.
    */
   private hasEverybody(): boolean {
     const { host, liveness } = this.parts
     const living = host.peers().filter(({ id }) => !liveness.isLost(id))
     const silent = living.filter(({ id }) => !this.hasAnswered(id))
     if (!this.maySkip(silent, living.length)) return false
-    // Invariant 3: this process may begin an epoch without a majority only once it has finished
-    // joining. Until then it has not met all members, and those may already have an epoch.
+    // This process must have finished joining before it begins the first epoch, or an epoch without
+    // a majority of the previous acceptors. Until then it has not met all members, and those
+    // members may already have an epoch (invariant 3).
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
-    // Acceptors that were stalled for long do count towards a majority here, because we have asked
-    // all processes. If a new epoch had begun during the stall, some reply would have reported it.
+    // Unlike in `hasEnough`, acceptors that were stalled for long do count towards a majority here,
+    // because we have asked all processes. If another epoch had begun during the stall, some reply
+    // would have reported it.
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
     return this.earlier.length > 0 ? this.earlier.every(isSettled) : isReady
   }
 
   /**
-   * Whether the proposal may proceed without the `silent` processes, which gossip lists but which
-   * have not replied. Always waiting would be safe, but then one closed link port would stop the
-   * whole cluster. The checks below protect invariant 1.
+   * Whether the new epoch may begin without the `silent` processes, which gossip lists but which
+   * have not replied. Always waiting for them would be safe, but then one process behind a firewall
+   * would stop the whole cluster. The checks below make sure that skipping them loses no decision
+   * and creates no second epoch (invariant 1).
    */
   private maySkip(silent: readonly Peer[], livingCount: number): boolean {
     const { host, liveness } = this.parts
-    // Proceed only if more than half of the living processes have replied. Otherwise, if two groups
-    // had no link between them, each group would skip the other and begin its own epoch.
+    // Proceed only if more than half of the processes that are not lost have replied. Otherwise, if
+    // two groups had no link between them, each group would skip the other and begin its own epoch.
     if (2 * silent.length >= livingCount) return false
     // Wait for a process that is only slow, because it may be about to report a lease or a later
     // epoch.
     if (silent.some(({ id }) => !liveness.isOverdue(id))) return false
-    // If a silent process is the only one that knows some claim, the new epoch would lack that
-    // claim, and its key could be won a second time.
+    // Wait for an unresponsive process that may be the only one to know some claim. The new epoch
+    // would lack that claim, and its key could be won a second time.
     if (silent.some(({ id }) => this.mayHaveLastCopy(id))) return false
-    // Make sure that the silent processes are not granting claims and leases in an epoch of their
-    // own. That is impossible if they are fewer than `minimum`, the votes that a decision needs.
+    // Make sure that the processes that have not replied are not granting claims and leases in an
+    // epoch of their own. That is impossible if they are fewer than `minimum`, because every
+    // decision needs at least that many votes.
     if (silent.length < host.minimum()) return true
     return !this.mayHaveUnknownEpoch() || this.canDoWithout(silent)
   }
 
-  /** Whether a silent process may know a claim that is missing from all replies. */
+  /** Whether a process that has not replied may know a claim that is missing from all replies. */
   private mayHaveLastCopy(id: string): boolean {
     const { host, epochs, liveness } = this.parts
     // If we know no epoch but gossip says that the process has claims, there was an epoch that we
     // have missed.
     if (epochs.current === undefined && host.hasClaims(id)) return true
     return this.earlier.some((epoch) => {
-      // Fewer than half of the acceptors have replied, so all acceptors that voted for some claim
-      // may be missing. The winner of a claim stores it too. If the silent process is that winner,
-      // it may be the only process left that knows the claim.
+      // If fewer than half of the acceptors have replied, all acceptors that voted for some claim
+      // may be missing. The process that won that claim stores it too. So the process `id` may be
+      // the only one left that knows the claim, unless the missing acceptors handed their claims
+      // over.
       if (!this.hasHalf(epoch)) return this.lostWithClaims(epoch).length > 0
-      // At least half of the acceptors have replied. If they are no majority, the other half,
-      // including the leader, may have decided claims without them. If that leader left while it
-      // had no link to us, it may have handed those claims to the silent process.
+      // At least half of the acceptors have replied. If that is not a majority, the leader and the
+      // rest of the other half may have decided claims that no reply mentions. And if that leader
+      // left while it had no link to us, it may have handed those claims to the process `id`.
       return liveness.handoverOf(epoch.acceptors[0]) === 'elsewhere' && !this.hasMajority(epoch)
     })
   }
@@ -283,39 +295,43 @@ export class Proposer {
   }
 
   /**
-   * Whether the replies rule out that the silent processes have begun their own epoch. By
-   * invariants 2 and 3, they could have done so by a normal change of epoch or by a recovery.
+   * Whether the replies show that the `silent` processes, which have not replied, have not begun an
+   * epoch of their own. They could have done so in two ways: with a majority of the previous
+   * acceptors (a normal change of epoch), or without one (a recovery).
    */
   private canDoWithout(silent: readonly Peer[]): boolean {
     const { earlier } = this
-    // A normal change of epoch involves a majority of the previous acceptors. So if half of the
-    // acceptors have replied, at least one of them would have reported such a change. If there is
-    // no earlier epoch, this argument fails: the silent processes could have begun the very first
-    // epoch without any process that replied.
+    // A normal change of epoch involves a majority of the previous acceptors. So if half of those
+    // acceptors have replied, at least one of them took part in any such change, and would have
+    // reported it. If there is no earlier epoch, this argument fails: the processes that have not
+    // replied could have begun the very first epoch on their own.
     if (earlier.length === 0 || !earlier.every((epoch) => this.hasHalf(epoch))) return false
-    // A recovery (a new epoch that begins without a majority) would have waited for any acceptor
-    // that was not stalled, so such an acceptor would know about it.
+    // A recovery (a new epoch that begins without a majority) waits for every acceptor that is
+    // running. So if an acceptor that has not been stalled has replied, it would have reported any
+    // recovery.
     const wasAwake = (id: string): boolean => this.hasAnswered(id) && !this.isDoubtful(id)
     if (earlier.every(({ acceptors }) => acceptors.some(wasAwake))) return true
-    // Every acceptor that replied was stalled, so the silent processes may have begun an epoch
-    // during that stall. If our own stall broke the links to those processes, the links will
-    // reconnect, so keep waiting. A link that broke earlier may stay down forever, and is treated
-    // as a network split.
+    // Every acceptor that replied has been stalled, so the processes that have not replied may have
+    // begun an epoch in the meantime. If our links to them broke only during our own stall, the
+    // links will reconnect, so keep waiting. A link that broke earlier may stay down forever. We
+    // treat that as a network split, and continue without those processes.
     return silent.every(({ id }) => this.parts.liveness.wasSilentBeforeStall(id))
   }
 
   /**
-   * Whether the epoch has lost a majority of its acceptors, so that a new epoch may begin without
-   * that majority (invariant 3).
+   * Whether a new epoch may begin without a majority of this epoch's acceptors (a recovery,
+   * invariant 3). So many acceptors must be lost that no majority remains, and we must have the
+   * claims of those that remain.
    */
   private isBeyondRepair(epoch: Epoch): boolean {
     const { liveness } = this.parts
     // Do not give up on the epoch yet if we have just resumed from a stall, because our view of the
-    // acceptors may be out of date. Nor if another process still sees the leader working.
+    // acceptors may be out of date. Do not give up either if another process reports that the
+    // leader still works.
     if (liveness.isWaking || [...this.answers.values()].some(({ objects }) => objects)) return false
     const [leader] = epoch.acceptors
-    // An acceptor that is merely silent still counts (invariant 1). Otherwise the processes at both
-    // ends of a broken link would each start their own epoch.
+    // An acceptor that is only unreachable is not lost, and still counts as remaining (invariant
+    // 1). Otherwise the processes at both ends of a broken link would each start their own epoch.
     const remaining = epoch.acceptors.filter((id) => !liveness.isLost(id))
     // The leader has all claims, so its reply is enough. If the leader is lost, wait for all
     // remaining acceptors, because each may be the only one left that knows some claim.
@@ -324,9 +340,8 @@ export class Proposer {
   }
 
   /**
-   * Whether a process has replied and we have fetched its claims. A reply does not count before
-   * that (invariant 2), because the new epoch would lack those claims and let their keys be won
-   * again.
+   * Whether a process has replied and we have fetched its claims. The reply alone is not enough,
+   * because the new epoch would lack those claims and let their keys be won again (invariant 2).
    */
   private hasAnswered(id: string): boolean {
     const state = this.answers.get(id)
@@ -334,8 +349,9 @@ export class Proposer {
   }
 
   /**
-   * Whether a process has replied without objecting. It objects while it sees the leader working,
-   * so that one bad link cannot depose a leader.
+   * Whether a process has replied and does not object to a new epoch. A process objects while it
+   * can still reach a working leader, so that one proposer with a bad link cannot depose that
+   * leader.
    */
   private agrees(id: string): boolean {
     return this.hasAnswered(id) && this.answers.get(id)?.objects === false
@@ -360,16 +376,17 @@ export class Proposer {
     const missing = recovered.flatMap((epoch) => this.lostWithClaims(epoch))
     const lost = [...new Set([...missing, ...this.possibleFounders()])]
     if (lost.length > 0) table.incompleteUntil = now + INCOMPLETE_MS
-    // The lost acceptors may still be running behind a network split. So an epoch that begins
-    // without a majority gets a new `lineage` number, which tells the two sides to merge their
-    // claims and leases when they meet again.
+    // The lost acceptors may still be running on the other side of a network split. So an epoch
+    // that begins without a majority gets a new `lineage` number. When the two sides meet again,
+    // their different numbers tell them to merge their claims and leases.
     const lineage = recovered.length > 0 ? undefined : epochs.current?.lineage
     return { epoch: { ...proposal, lineage: lineage ?? proposal.number }, table, lost }
   }
 
   /**
-   * Adds the leases that their holders report themselves (invariant 4). Every acceptor that voted
-   * for a lease may be lost, and the name would then be granted again while its holder still runs.
+   * Adds the leases that the replying processes say they hold. This is needed when a new epoch
+   * begins without a majority of the previous acceptors. Every acceptor that voted for a lease may
+   * then be lost, and the name would be granted again while its holder still runs (invariant 4).
    */
   private addHolders(table: LeaseTable, sealed: ReadonlyMap<string, Sealed>): void {
     const now = this.parts.host.now()
@@ -379,10 +396,11 @@ export class Proposer {
   }
 
   /**
-   * Whether the new epoch must grant nothing for the length of one lease. With a `minimum` above 1,
-   * we promise that a holder stops before its lease is granted again (invariant 4), even across a
-   * network split. If the replies may lack earlier decisions, an unreachable process may hold a
-   * lease that we do not know. That holder cannot renew, so it stops within one lease.
+   * Whether the new epoch must grant no new lease for the length of one lease. With a `minimum`
+   * above 1, we promise that a holder stops before its lease is granted again, even across a
+   * network split (invariant 4). If the replies may lack earlier decisions, an unreachable process
+   * may hold a lease that we do not know. That holder cannot get `minimum` votes to renew, so it
+   * stops within one lease length.
    */
   private mustWaitOut(proposal: Epoch): boolean {
     if (proposal.minimum === 1) return false
@@ -392,8 +410,8 @@ export class Proposer {
   }
 
   /**
-   * While no epoch is known, returns the silent and failed processes. They may have begun an epoch
-   * that none of the replying processes has heard of.
+   * Returns the unresponsive and failed processes, as long as this process knows no epoch. They may
+   * have begun an epoch that none of the replying processes has heard of.
    */
   private possibleFounders(): string[] {
     const { host, epochs, liveness } = this.parts
@@ -404,9 +422,10 @@ export class Proposer {
   }
 
   /**
-   * Returns the missing acceptors to name in the warning about lost claims (invariant 3). No claim
-   * is lost if half of the acceptors have replied including the leader, which has all claims, or if
-   * the missing acceptors handed their claims over.
+   * Returns the missing acceptors that may have been the only ones to store some claims, so that a
+   * warning can name them (invariant 3). The list is empty if the leader, which has all claims, has
+   * replied along with enough acceptors for a decision. It leaves out the acceptors that left
+   * normally and handed their claims over.
    */
   private lostWithClaims(epoch: Epoch): string[] {
     const missing = epoch.acceptors.filter((id) => !this.hasAnswered(id))

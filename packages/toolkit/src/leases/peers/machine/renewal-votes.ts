@@ -14,8 +14,8 @@ export class RenewalVotes {
   private readonly liveness: PeerLiveness
   private readonly tally = new Tally()
   /**
-   * The send time of the latest renewal that was confirmed by an acceptor that is sure that its
-   * epoch is still current. An acceptor cannot be sure of that after a long stall.
+   * The send time of the latest renewal that was confirmed by an acceptor with no recent long
+   * stall. After such a stall, an acceptor cannot be sure that its epoch is still current.
    */
   private vouchedFor = Number.NEGATIVE_INFINITY
 
@@ -26,8 +26,8 @@ export class RenewalVotes {
   }
 
   /**
-   * Records a vote. Returns the stamp of the latest renewal that enough acceptors have confirmed,
-   * if there is one.
+   * Records an acceptor's vote for a renewal. Returns the send time of the latest renewal that
+   * enough acceptors have confirmed, if there is one.
    */
   add(from: string, { stamp, isDoubtful }: Body<'renewed'>): number | undefined {
     const { epoch } = this
@@ -45,9 +45,9 @@ export class RenewalVotes {
    */
   private beyondDoubt(): number {
     const { epoch, host, liveness, tally } = this
-    // An acceptor that has confirmed its goodbye is not waited for, even if gossip seems to list
-    // it. After a restart, gossip lists the same name again, and only a link would show that the
-    // name now belongs to a new process.
+    // Do not wait for an acceptor that has confirmed its exit, even if gossip seems to list it.
+    // After a restart, gossip lists the same name again, and only a link would show that the name
+    // now belongs to a new process.
     const remains = (id: string): boolean =>
       host.statusOf(id) !== 'absent' && !liveness.hasEnded(id)
     const stamps = epoch.acceptors.flatMap((id, voter) => (remains(id) ? tally.stampOf(voter) : []))

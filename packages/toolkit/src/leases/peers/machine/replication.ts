@@ -3,7 +3,10 @@ import type { Host } from './host.ts'
 import type { Body } from './messages.ts'
 import type { Tokens } from './tokens.ts'
 
-/** How long a pull may stay unanswered before the next offer causes it to be repeated. */
+/**
+ * If a request for a page of claims has had no reply for this long, it is repeated when the other
+ * process next offers its claims.
+ */
 const RETRY_MS = 1_000
 
 /**
@@ -12,7 +15,7 @@ const RETRY_MS = 1_000
 class CopyProgress {
   fetched = 0
   delivered = 0
-  /** The end position of the other process's log, according to its latest offer. */
+  /** The end position of the other process's claim log, according to its latest `offer` message. */
   offered = 0
   pulledAt = Number.NEGATIVE_INFINITY
 }
@@ -42,16 +45,16 @@ export class Replication {
   }
 
   /**
-   * Gives the tokens from the other side of a network split a position in the log, so that they are
-   * offered and pulled together with the claims.
+   * Gives the fencing tokens from the other side of a network split a position in the claim log, so
+   * that other processes copy them together with the claims.
    */
   shareTokens(): void {
     this.tokensAt = ++this.log.end
   }
 
   /**
-   * Whether this process has copied another process's log up to the cursor, which defaults to the
-   * end of the latest offer.
+   * Whether this process has copied another process's claim log up to the position `cursor`. The
+   * default is the latest end position that the other process has reported.
    */
   hasFetched(id: string, cursor = this.progressOf(id).offered): boolean {
     return id === this.host.self || this.progressOf(id).fetched >= cursor
@@ -89,8 +92,8 @@ export class Replication {
     const now = this.host.now()
     const progress = this.progressOf(from)
     if (after !== progress.fetched) return
-    // Drop the page if there is no memory for it. The sender will offer its log again, and copying
-    // resumes once claims have expired here.
+    // Drop the page of claims if there is no memory for it. The sender will offer its claims again,
+    // and copying resumes once enough claims have expired here.
     const bytes = this.log.bytesToAdd(claims)
     if (bytes > 0 && !this.host.hasRoom('copy', bytes)) return
     for (const entry of claims) this.log.merge(now, entry)
@@ -114,8 +117,8 @@ export class Replication {
   }
 
   /**
-   * Drops the entries of absent processes. `forget` is not enough, because any later lookup of a
-   * process recreates its entry.
+   * Drops the copying progress of processes that gossip no longer lists. Calling `forget` at their
+   * departure is not enough, because any later call of `progressOf` recreates the entry.
    */
   sweep(): void {
     for (const id of this.peers.keys()) if (this.host.statusOf(id) === 'absent') this.forget(id)

@@ -13,8 +13,8 @@ import { type Outcome, Proposer, type ProposerParts } from './proposer.ts'
 type Reason = 'forced' | 'vacant'
 
 /**
- * Each candidate waits this much longer than the one ahead of it, so that usually only one process
- * proposes an epoch.
+ * Each process that could become the leader waits this much longer than the one ahead of it before
+ * it proposes an epoch, so that usually only one of them does.
  */
 const STAGGER_MS = 1_000
 /**
@@ -23,8 +23,8 @@ const STAGGER_MS = 1_000
  */
 const SEALED_MS = 2_000
 /**
- * A process that wants a new epoch lets an older proposer go first. It stops deferring once it has
- * wanted the epoch for this long.
+ * A process that wants to start a new epoch pauses whenever an older process is already trying to.
+ * It stops pausing once it has wanted the new epoch for this long.
  */
 const GIVE_WAY_MS = 15_000
 const OUTRANKED_MS = 300
@@ -66,7 +66,10 @@ export class Succession {
     return this.proposer?.advance()
   }
 
-  /** Abandons the current attempt, because the state that it has collected is out of date. */
+  /**
+   * Abandons this process's attempt to start a new epoch, because the replies that it has collected
+   * are out of date.
+   */
   restart(): void {
     this.proposer = undefined
     this.wantedSince = undefined

@@ -3,8 +3,8 @@ import type { Body } from './messages.ts'
 import { textBytes } from './text-bytes.ts'
 
 /**
- * A request for a lease that waits in the leader's queue. When the client repeats the request, the
- * repeat replaces it and keeps its place.
+ * A request for a lease that waits in the leader's queue. When the client sends the request again,
+ * the new copy replaces the old one and keeps its place.
  */
 export interface Waiter {
   readonly client: string
@@ -39,8 +39,9 @@ const DOUBTED_MS = 50
  */
 const FORGET_MS = 10_000
 /**
- * Some requests want a lease only if it is free now. The leader keeps such a request for this long
- * while it asks the holder whether the lease is still in use, and then refuses the request.
+ * Some requests want a lease only if it is free now. The leader keeps such a request while it asks
+ * the holder whether the lease is still in use. If the holder has not answered after this long, the
+ * request is refused.
  */
 const CHECK_MS = 1_000
 /**
@@ -99,9 +100,9 @@ export class WaitQueues {
   }
 
   /**
-   * Removes and returns the first waiter whose process has been heard from recently. If there is
-   * such a waiter, it gets the lease, so the other requests that only wanted a free lease are
-   * refused.
+   * Removes and returns the first waiter whose process has repeated its request recently. That
+   * waiter is about to get the lease, so the other queued requests that wanted the lease only if it
+   * was free are refused.
    */
   takeFirst(name: string): Waiter | undefined {
     const { host } = this
@@ -146,9 +147,9 @@ export class WaitQueues {
   }
 
   /**
-   * Drops the requests of clients that have stopped asking. Also refuses the requests that only
-   * wanted a free lease and have been queued for longer than `CHECK_MS`. Returns the names that
-   * still have waiters.
+   * Drops the requests of clients that have stopped repeating them. Also refuses the requests that
+   * wanted a lease only if it was free, once they have been queued for longer than `CHECK_MS`.
+   * Returns the names that still have waiters.
    */
   sweep(): string[] {
     const { queues } = this
