@@ -106,14 +106,16 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * `rebalance` means that keys may have new owners. Call `owns` again for the keys that you use.
+   * The `rebalance` event means that keys may have new owners. Call `owns` again for the keys that
+   * you use.
    */
   on(event: 'rebalance', listener: () => unknown, options?: ListenerOptions): Stop
   on(event: MemberEvent, listener: MemberListener, options?: ListenerOptions): Stop
-  /** `health` reports each change of the status, or of the reasons for it. */
+  /** The `health` event reports each change of the health status, or of the reasons for it. */
   on(event: 'health', listener: (health: Health) => unknown, options?: ListenerOptions): Stop
   /**
-   * `error` receives errors thrown by listeners and singletons. Without a listener they are logged.
+   * The `error` event receives errors thrown by listeners and singletons. Without an `error`
+   * listener, they are logged.
    */
   on(
     event: 'error',
@@ -139,7 +141,7 @@ export class Cluster implements AsyncDisposable {
   /**
    * Resolves once the given number of processes have joined, including this one. By then, this
    * process can reach the subscriptions and handlers that each of them registered right after
-   * joining, before its next `await`. Agents and other programs do not count.
+   * joining, before its next `await`. Agents and other programs are not counted.
    * @throws HearsayError ERR_TIMEOUT, ERR_CLOSED
    */
   ready(wanted: ReadyOptions): Promise<void> {
@@ -231,9 +233,11 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Waits for the lock, runs `work` while renewing the lease, releases it, and returns the result.
-   * Calls in one process exclude each other too, so a nested call with the same name waits forever.
-   * @throws HearsayError ERR_TIMEOUT, ERR_ABORTED, ERR_CLOSED before the work; ERR_LEASE_LOST after it
+   * Waits for the lock, runs `work` while renewing the lock's lease, releases the lock, and returns
+   * the result. Calls in one process exclude each other too, so a nested call with the same name
+   * deadlocks.
+   * @throws HearsayError ERR_TIMEOUT, ERR_ABORTED, ERR_CLOSED before the work; ERR_LEASE_LOST after
+   * it
    */
   lock<Result>(
     name: string,
@@ -267,8 +271,8 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Streams that one process produces and every process can read, from the beginning or from where
-   * a reader left off.
+   * Returns a collection of streams. One process produces each stream, and every process can read
+   * it, from the beginning or from where a reader left off.
    * @throws HearsayError ERR_NAME, ERR_CONFIG
    */
   streams<Data = unknown>(name: string, options: StreamsOptions = {}): Streams<Data> {

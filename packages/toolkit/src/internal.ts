@@ -28,7 +28,10 @@ export { AddressJoiner } from './runtime/member/address-joiner.ts'
 export { Servers } from './runtime/servers/servers.ts'
 
 export interface ConnectOptions {
-  /** The TCP port for links. Default: the gossip port + 1000, or a free port if that is taken. */
+  /**
+   * The TCP port for links. Default: the first free one of the 100 ports from the gossip port +
+   * 1000, or any free port if all of them are taken.
+   */
   readonly linkPort?: number | undefined
   /** The link port that peers connect to, if the port is mapped. */
   readonly advertiseLinkPort?: number | undefined
@@ -41,9 +44,9 @@ export interface ConnectOptions {
 }
 
 /**
- * Opens a cluster node on top of an existing member, whose lifecycle the caller manages. The node's
- * features are not started. It can publish and send requests, but owns no keys, has no maps and
- * takes no part in claims.
+ * Opens a cluster node on top of an existing gossip member, which the caller must start and stop.
+ * The node's features are not started, so the node can publish and send requests, but owns no keys,
+ * has no maps and takes no part in claims.
  * @throws HearsayError ERR_START, with nothing left open
  */
 export async function connectCluster(

@@ -52,9 +52,9 @@ export async function joinCluster(options: JoinClusterOptions = {}): Promise<Clu
 }
 
 /**
- * Returns the cluster that an adapter should use, and joins only if the application has not. After
- * `leave()`, it returns the cluster that has left. If the application's join failed, it retries
- * with the same options.
+ * Returns the cluster that an adapter should use. It calls `joinCluster` if the application has not
+ * done so. After `leave()`, it returns the cluster that has left instead of joining again. If the
+ * application's `joinCluster` call failed, it retries with the same options.
  */
 export async function currentCluster(): Promise<Cluster> {
   const ended = shared[endedKey]
@@ -90,8 +90,8 @@ function captured(value: unknown, copies: Map<unknown, object>): unknown {
 }
 
 /**
- * Warns if a later `joinCluster` call passes different options, because they are ignored. The first
- * call may have come from an adapter.
+ * Warns if a later `joinCluster` call passes different options than the first, because those
+ * options are ignored. That is easy to miss, since an adapter may have made the first call.
  */
 function warnOfOthers(options: JoinClusterOptions, first: JoinClusterOptions): void {
   const [given, before] = [options, first].map((each) =>

@@ -31,8 +31,9 @@ async function open(options: JoinClusterOptions, leaving: () => void): Promise<C
   const isTest = settings.discovery.by === 'nobody' && settings.discovery.isTest === true
   const problem = settings.keys.length > 0 && !isTest ? outdatedRuntime() : undefined
   if (problem !== undefined) {
-    // No hearsay release could ever start on such an old Deno, so throwing breaks no existing
-    // application. On other outdated runtimes a single process works, so we only warn.
+    // On a Deno without BroadcastChannel, no release of hearsay has ever been able to start, so
+    // throwing breaks no existing application. On other outdated runtimes a single process works,
+    // so we only warn.
     if (lacksBroadcastChannel) throw new HearsayError('ERR_START', problem)
     settings.logger.warn(problem)
   }
@@ -43,8 +44,8 @@ async function open(options: JoinClusterOptions, leaving: () => void): Promise<C
   )
   const { cluster, node, started } = startOnRuntime(settings, runtime)
   node.stopping.add(leaving)
-  // Watch for the end of the process from now until the node has closed. A signal may arrive while
-  // it is joining, when peers already know it, or while it is leaving.
+  // Watch for signals and for the exit from now until the node has closed. That includes the time
+  // while it is joining, because peers may already know it then, and the time while it is leaving.
   node.closed.add(watchProcessEnd(node, node.use(Shutdown), settings.signals))
   if (!isTest) node.stopping.add(watchOtherThreads(settings.app, settings.logger))
   await started

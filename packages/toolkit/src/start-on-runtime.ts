@@ -45,8 +45,9 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
   const leasing = node.use(Leasing)
   const { backend } = leasing
   node.add(new Reachability(node))
-  // Skip the warning about another application if discovery is limited to this machine. In that
-  // case, the other application is only looking for a process that had our port before.
+  // Warn when a process of another application contacts us, except if we do not look for peers on
+  // the network. In that case nothing is misconfigured: the other application is just trying to
+  // reach a process that had our port before.
   if (discovery.by !== 'machine' && discovery.by !== 'nobody') {
     node.membership.otherApps.add((host) => {
       logger.warn(
@@ -54,9 +55,9 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
       )
     })
   }
-  // Only with these discovery sources does a leaving process have to search for a process that can
-  // take over its state. The other sources list every process, so a new process finds the leaving
-  // ones itself.
+  // With a `join` list or function, a new process may not know about this one, so this process has
+  // to search for a successor when it leaves. The other discovery sources list every process, so a
+  // new process finds the leaving ones itself.
   if (discovery.by === 'addresses' || discovery.by === 'function') {
     node.add(new SuccessorSearch(node, discovery.by === 'addresses' ? discovery.addresses : []))
   }

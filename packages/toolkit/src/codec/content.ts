@@ -4,8 +4,8 @@ import { HearsayError } from '../common/errors.ts'
 import { encodeOne, encodeValue, JSON_VALUES } from './values.ts'
 
 /**
- * Longer JSON text is converted to bytes, so that a pending request is stored outside the
- * JavaScript heap.
+ * JSON text that is longer than this is converted to bytes, so that a large pending request is
+ * stored outside the JavaScript heap.
  */
 const MOST_TEXT = 1_024
 const UNDEFINED = encodeOne(undefined)
@@ -26,8 +26,8 @@ export function encodeContent(value: unknown): OutgoingContent {
 }
 
 /**
- * Converts outgoing content to the form in which a link would deliver it. Used when a process asks
- * itself.
+ * Converts outgoing content to the form in which another process would receive it. It is used when
+ * a process sends a request to itself.
  */
 export function asReceived({ form, data }: OutgoingContent): Content {
   if (typeof data !== 'string') return { form, data }

@@ -19,12 +19,12 @@ export class RunBuilder implements Messages {
   form = JSON_VALUES
   count = 0
   /**
-   * The encoded run, which is complete only after `finish`. Until then, a run of byte arrays has
-   * only its first message here.
+   * The encoded batch, which is complete only after `finish`. Until then, a batch of byte arrays
+   * has only its first message here.
    */
   data: Uint8Array | string = ''
   unbatch: Publication['unbatch']
-  /** Collects the run's byte arrays as soon as there is more than one. */
+  /** Collects the messages of a batch of byte arrays, once there is more than one. */
   private list: ByteWriter | undefined
 
   get isFull(): boolean {
@@ -33,8 +33,9 @@ export class RunBuilder implements Messages {
   }
 
   /**
-   * Whether the message can be added to this batch. A large message gets its own batch, because the
-   * maximum frame is only slightly larger than the maximum message.
+   * Whether the message can be added to this batch. A large message gets a batch of its own. The
+   * limit for a frame is only slightly larger than the limit for a message, so it might not fit
+   * beside others.
    */
   takes(piece: Piece): boolean {
     const { length } = 'text' in piece ? piece.text : piece.data
@@ -42,8 +43,9 @@ export class RunBuilder implements Messages {
   }
 
   /**
-   * Appends a message. The application's bytes are copied, unless they fill the run on their own.
-   * In that case the caller must send the run immediately.
+   * Appends a message. A byte array is copied, unless it is large enough to fill a batch on its
+   * own. In that case the caller must send the batch immediately, before the application can change
+   * the array.
    */
   add(piece: Piece): void {
     const { data } = this
@@ -72,8 +74,8 @@ export function fillsRun(piece: Piece): boolean {
 }
 
 /**
- * Splits a run into single messages, for peers on link protocol version 1, which batches only plain
- * JSON.
+ * Splits a batch into single messages. Peers on version 1 of the link protocol need that, because
+ * they accept batches only of plain JSON.
  */
 function unbatch({ count, form, data }: Messages): ReturnType<typeof encodeOne>[] {
   return (decodeValues({ count, form, data }) ?? []).map(encodeOne)

@@ -132,7 +132,10 @@ function readByteArrays(reader: ByteReader, count: number): Uint8Array[] | undef
   return reader.failed ? undefined : all
 }
 
-/** The copy has an ArrayBuffer of its own, so that the application may use or transfer `buffer`. */
+/**
+ * Copies the bytes into a new ArrayBuffer, so that the application may use or transfer the result's
+ * `buffer`.
+ */
 function copyOf(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes)
 }
@@ -159,7 +162,9 @@ function parse(text: string): unknown {
   }
 }
 
-/** Returns undefined for a value that is nested too deeply. */
+/**
+ * Calls `revive`, and returns undefined if the value is nested so deeply that the stack overflows.
+ */
 function revived(value: unknown, attached: readonly Uint8Array[]): unknown {
   try {
     return revive(value, attached)
@@ -229,7 +234,8 @@ function isPlainAt(value: unknown, depth: number, anyNumber: boolean, path?: str
       throw notData(value, path)
     }
   }
-  // Leave `toJSON` to `mark`, which inspects its result, so that it is called only once.
+  // Do not call `toJSON` to inspect its result here. `mark` calls it later, and it should run only
+  // once.
   if (hasToJson(value)) return false
   let plain = true
   if (Array.isArray(value) && path === undefined) {
@@ -257,7 +263,8 @@ function hidesContent(value: object): boolean {
   if (Symbol.asyncIterator in value) return true
   if (Object.keys(value).length > 0) return false
   if (Symbol.iterator in value) return true
-  // The last prototype is `Object.prototype`, perhaps that of another realm, as in Jest.
+  // Look for methods along the prototype chain. Skip the last prototype, which is
+  // `Object.prototype`, possibly that of another realm, as in Jest.
   let prototype = Object.getPrototypeOf(value) as object | null
   while (prototype !== null) {
     const next = Object.getPrototypeOf(prototype) as object | null

@@ -10,7 +10,7 @@ export const RESERVED = 'hearsay:'
 /** The maximum encoded size of one presence entry: its key and its metadata. */
 const MAX_TRACKED_BYTES = 8_192
 
-/** Validates a presence entry. Its size is limited because every process stores a copy. */
+/** Validates a presence entry. Its size is limited because it is replicated to other processes. */
 export function checkTracked(key: string, meta: unknown): void {
   checkKey(key)
   const { length } = encodeOne({ key, meta }).data
@@ -22,9 +22,9 @@ export function checkTracked(key: string, meta: unknown): void {
 }
 
 /**
- * Rejects unknown options, and invalid durations and signals. Otherwise a misspelt option would be
- * ignored silently, so that a value with a misspelt `ttlMs` would never expire. A duration that is
- * a string or NaN would expire immediately.
+ * Rejects unknown options, and invalid durations and signals. Without this check, a misspelt option
+ * would be ignored silently: a value that is set with a misspelt `ttlMs` would never expire. A
+ * timeout that is a string or NaN would expire immediately.
  */
 export function checkOptionsOf(what: string, options: object, ...known: readonly string[]): void {
   const refuse = (text: string): never => {

@@ -79,8 +79,8 @@ export class Emitter<Arguments extends readonly unknown[]> {
   }
 
   /**
-   * Adds a listener. The same function may be added twice. Returns a function that removes the
-   * listener, and returns whether it was still registered.
+   * Adds a listener. The same function may be added twice. The returned function removes the
+   * listener, and returns whether the listener was still registered.
    */
   add(call: (...given: Arguments) => unknown): () => boolean {
     checkFunction(call)

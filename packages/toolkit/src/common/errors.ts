@@ -1,4 +1,4 @@
-/** All error codes of this package. A new code means a new minor release. */
+/** All error codes of this package. Adding a code requires a minor release. */
 export const errorCodes = [
   /**
    * An option, an argument or an environment variable is wrong. If `joinCluster` throws this,
@@ -15,7 +15,10 @@ export const errorCodes = [
    * stream is empty or too long.
    */
   'ERR_NAME',
-  /** There is no way to find the other processes here. The message says what to set. */
+  /**
+   * hearsay has no way to discover the other processes in this environment. The message says what
+   * to set.
+   */
   'ERR_DISCOVERY',
   /** Another running process already has this name. */
   'ERR_NAME_TAKEN',
@@ -38,8 +41,8 @@ export const errorCodes = [
   /** No member has this name. Nothing ran. */
   'ERR_UNKNOWN_MEMBER',
   /**
-   * The target member, or the process that held a stream, left, failed or restarted, or the stream
-   * has expired. The handler may have run.
+   * The target member, or the process that held a stream, has left, failed or restarted. The code
+   * is also used for a stream that has expired. The handler may have run.
    */
   'ERR_MEMBER_GONE',
   /**
@@ -54,14 +57,14 @@ export const errorCodes = [
   'ERR_HANDLER',
   /**
    * One of hearsay's limits is reached, or the target is too busy to answer in time. Nothing ran,
-   * unless a running stream ends with this code. Try again later.
+   * except when a stream that was already running ends with this code. Try again later.
    */
   'ERR_OVERLOAD',
   /** No longer thrown: a second singleton with the same name replaces the first. */
   'ERR_SINGLETON',
   /**
    * The lease of a lock, singleton or object expired or passed to another process before the work
-   * ended, or a fenced transaction is over.
+   * ended. The code is also used when a fenced transaction is used after it has ended.
    */
   'ERR_LEASE_LOST',
   /** The coordinator cannot be used. The message says why. */
@@ -81,7 +84,10 @@ export function detailOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error)
 }
 
-/** The message says what happened, what state is left and what to do. Programs can use `code`. */
+/**
+ * The error that hearsay throws. Its message says what happened, what state is left and what to do.
+ * Programs should check `code`.
+ */
 export class HearsayError extends Error {
   override readonly name = 'HearsayError'
   readonly code: ErrorCode

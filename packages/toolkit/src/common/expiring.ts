@@ -7,9 +7,9 @@ import type { Budget } from '@hearsay/memberlist/links'
 const CHECKED_PER_INSERT = 3
 const EVICTION_SAMPLE = 8
 /**
- * Below this many entries, an exhausted memory budget does not make the map count as full, since
- * other users of the budget may have exhausted it. The map still evicts when it reaches `bound`, or
- * when an entry's extra bytes grow while the budget is exhausted.
+ * The map may grow to this many entries even if the memory budget is exhausted, since other users
+ * of the budget may have exhausted it. A smaller map still evicts in two cases: when it reaches
+ * `bound`, and when an entry's `extraBytes` grow while the budget is exhausted.
  */
 const LEAST_ENTRIES = 256
 
@@ -20,7 +20,8 @@ export interface EntryBudget {
   /** The fraction of `share` that this map may use. */
   readonly part: number
   /**
-   * Returns the group that a key belongs to. A full map evicts entries only from the larger groups.
+   * Returns the group that a key belongs to. A full map does not evict from groups of less than
+   * half the average size.
    */
   readonly nameOf?: (key: string) => string
   /**
@@ -46,8 +47,8 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
   private cursor = this.entries.entries()
 
   /**
-   * @param bound the maximum number of entries. When it or the budget is reached, an insert samples
-   * a few entries and evicts the entry that expires first.
+   * @param bound the maximum number of entries. When the map is full or its budget is exhausted, an
+   * insert samples a few entries and evicts the one among them that expires first.
    */
   constructor(bound: number, budget?: EntryBudget) {
     const fitting = budget ? (budget.part * budget.share.maxBytes) / budget.entryBytes : bound
@@ -101,7 +102,7 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     this.cursor = this.entries.entries()
   }
 
-  /** Checks the next entries, and removes those that have expired. */
+  /** Checks the next `count` entries at the cursor, and removes those that have expired. */
   sweep(now: number, count: number): void {
     for (let left = Math.min(count, this.size); left > 0; left--) {
       const next = this.next()
@@ -146,8 +147,9 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
   }
 
   /**
-   * Returns the next candidate for eviction. It skips groups (see `nameOf`) of less than half the
-   * average size. Such groups hold fewer than half of all entries, so the loop ends.
+   * Returns the next candidate for eviction. It skips the entries of groups (see `nameOf`) that
+   * have less than half the average size. The loop ends because at least one group is not that
+   * small.
    */
   private nextEvictable(): readonly [string, Entry] {
     const { budget, sizeByName } = this

@@ -3,8 +3,8 @@ import type { Clock } from '../runtime/runtime.ts'
 import { repeatWhile } from './ticks.ts'
 
 /**
- * Sweeps for unused objects begin once the cache holds this many objects strongly, whether they are
- * in use or not.
+ * The cache starts to look for unused objects once it holds strong references to this many objects,
+ * used or not.
  */
 const MAX_IDLE = 10_000
 /**
@@ -46,7 +46,7 @@ export class Named<Item extends { readonly isInUse: boolean }> {
     return this.kept.get(name) ?? this.idle.get(name)?.deref()
   }
 
-  /** Holds the object strongly until a sweep finds that it is no longer in use. */
+  /** Keeps a strong reference to the object, until a sweep finds that it is no longer in use. */
   keep(name: string, item: Item): void {
     this.advanceSweep(this.sweepAt, SWEEP_STEP)
     this.kept.set(name, item)

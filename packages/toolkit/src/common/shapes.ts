@@ -40,7 +40,10 @@ export function tuple<Items extends unknown[]>(...checks: Checks<Items>): Check<
     Array.isArray(value) && checks.every((check, index) => check(value[index]))
 }
 
-/** With a type argument, the compiler requires a check for each field of that type. */
+/**
+ * Returns a validator for an object. If you pass a type argument, the compiler requires a check for
+ * each field of that type.
+ */
 export function fields<Value>(checks: Checks<Value>): Check<Value> {
   const entries = Object.entries<Check>(checks)
   return (value): value is Value => {

@@ -13,9 +13,10 @@ export function nextTurn(clock: Clock): Promise<void> {
 }
 
 /**
- * Repeats the task until it is cancelled. Intervals that are multiples of `TICK_MS` share a timer.
- * The first interval, and the first after the event loop was blocked, may therefore be up to half a
- * tick shorter or longer.
+ * Repeats the task until it is cancelled. If the interval is a multiple of `TICK_MS`, the task runs
+ * on a shared timer that fires at multiples of `TICK_MS`. To align with that timer, the first
+ * interval may be up to half a tick shorter or longer, and so may the first one after the event
+ * loop was blocked.
  */
 export function every(clock: Clock, intervalMs: number, task: () => void): CancelTimer {
   const schedule = (): CancelTimer =>

@@ -11,7 +11,10 @@ export interface TraceContext {
   readonly name: string
   /** The error that the operation threw. It is set just before the `error` event. */
   error?: unknown
-  /** @internal Set at `start` by a tracer that cannot use `bindStore`, to run the work in its context. */
+  /**
+   * @internal A function that runs the work inside a tracer's async context. A tracer that cannot
+   * use `bindStore` sets it during the `start` event.
+   */
   around?: <Result>(work: () => Result) => Result
 }
 
@@ -65,8 +68,8 @@ export const channels = {
  * Runs the work and publishes the same events as Node's `tracePromise`. We cannot use
  * `tracePromise` itself: it would expose every result to subscribers, and would delay the reply of
  * a synchronous handler.
- * @param showsResult whether subscribers may see the result, because it contains no application
- * data
+ * @param showsResult whether subscribers may see the result. Pass true only if it contains no
+ * application data.
  */
 export function trace<Context extends TraceContext, Result>(
   channel: Channel<Context>,

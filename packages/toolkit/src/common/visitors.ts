@@ -1,6 +1,6 @@
-// A visitor is a CLI command that found no agent and therefore joins the cluster briefly itself. It
-// holds no state, so it does no harm if it stops responding or fails. As in release 0.4, visitors
-// are recognized only by their name.
+// A visitor is a CLI command that found no agent to talk to, and therefore joins the cluster
+// briefly itself. It holds no state, so its failure does no harm. Visitors are recognized only by
+// their name, as they are in release 0.4.
 
 /** @param id eight hexadecimal digits */
 export function visitorName(id: string): string {

@@ -8,13 +8,14 @@ const MAX_PACKAGE_BYTES = 8 * 1_048_576
 /** Identifies this program among the other programs on the same machine. */
 export interface App {
   /**
-   * `name` of the nearest package.json that has one, within the checkout. Undefined if there is
-   * none.
+   * The `name` in the nearest package.json that has one. The search stops at the folder with
+   * `.git`. Undefined if there is no such name.
    */
   readonly name: string | undefined
   /**
-   * The nearest folder with `.git`, or failing that with package.json. Each checkout forms its own
-   * cluster.
+   * The nearest folder with `.git`. Without one, it is the folder of the package.json that supplied
+   * `name`, or else the starting folder. Processes that discover each other on one machine form a
+   * separate cluster for each checkout.
    */
   readonly checkout: string
   /**
@@ -44,7 +45,10 @@ export function findApp(folder: string): App {
   return { name, problem, checkout: packageFolder ?? folder }
 }
 
-/** Under Node's permission model, looking outside the allowed folders throws. */
+/**
+ * Like `existsSync`, but returns false where Node's permission model throws because the path is
+ * outside the allowed folders.
+ */
 function exists(path: string): boolean {
   try {
     return existsSync(path)

@@ -56,14 +56,14 @@ export interface JoinClusterOptions {
   /**
    * How many processes, including this one, must be in the cluster before this process owns, claims
    * or runs anything. If you set this to more than half of all processes, the smaller side of a
-   * partition stops once it notices the partition. Agents do not count. Default 1.
+   * partition stops once it notices the partition. Agents are not counted. Default 1.
    */
   readonly minimum?: number | undefined
   /** Allows running without a key on a network that others can reach. Default: false. */
   readonly insecure?: boolean | undefined
   /**
-   * Whether the member runs on a worker thread, so that it answers its peers even while the main
-   * thread is blocked. Default true.
+   * Whether the gossip protocol runs on a worker thread, so that the process answers its peers'
+   * probes even while the main thread is blocked. Default true.
    */
   readonly thread?: boolean | undefined
   /**
@@ -140,8 +140,9 @@ export interface ClusterSettings {
   readonly name: string | undefined
   readonly discovery: DiscoveryPlan
   /**
-   * The files through which processes of this checkout find each other on one machine, if that
-   * discovery is used. A process in a test only reads these files.
+   * The address files in the temporary folder, through which processes on one machine find each
+   * other. It is set if that kind of discovery is used, and in a test run, which only reads the
+   * files to see which ports to avoid.
    */
   readonly neighbours?: Neighbours
   readonly keys: readonly Uint8Array[]
@@ -197,8 +198,8 @@ export function clusterSettings(
   const hosts = bind.host === undefined ? defaultHosts : [bind.host]
   const joinAddresses = discovery.by === 'addresses' ? discovery.addresses : []
   const loopbackNames = mayUseNetwork ? [] : checkLoopback([...joinAddresses, ...hosts])
-  // A coordinator lists only advertised addresses, so we cannot derive ours from the route to a
-  // peer. On Fly.io, advertise the private address.
+  // Normally we advertise the local address of the route to a peer. A coordinator's list needs our
+  // address before we know any peer, so on Fly.io take the private address from the environment.
   const flyAddress =
     discovery.by === 'coordinator' && hosts.includes('::')
       ? environment['FLY_PRIVATE_IP']
@@ -209,8 +210,8 @@ export function clusterSettings(
   const { logger = onConsole } = given
   const log = logger === false ? silent : escaping(logger)
   calls.check('joinCluster', [options], log)
-  // The option and the variable are not merged, because that could enable an insecure setting that
-  // was left in the variable by mistake.
+  // The `settings` option replaces HEARSAY_SET instead of being merged with it. Merging could
+  // enable an insecure setting that was left in the variable by mistake.
   if (given.settings && environment['HEARSAY_SET']) {
     log.warn(
       'HEARSAY_SET is ignored, because the option `settings` replaces it as a whole. Put all settings in one of the two.',
@@ -220,8 +221,9 @@ export function clusterSettings(
   return {
     app,
     ...(discovery.by === 'machine' && { neighbours: new Neighbours(app, found.checkout) }),
-    // A test process belongs to no checkout of the application. So it avoids every port on which
-    // the processes of any checkout are still trying to reach a crashed peer.
+    // A test run must not take the port of a crashed development process, whose peers still try to
+    // reach it there. The empty checkout matches no real one, so the ports of all checkouts are
+    // avoided.
     ...(discovery.by === 'nobody' && discovery.isTest && { neighbours: new Neighbours(app, '') }),
     name: given.name ?? environment['HEARSAY_NAME'],
     discovery,
@@ -308,7 +310,8 @@ function staysOnMachine(discovery: DiscoveryPlan): boolean {
 function keysOf(given: JoinClusterOptions['key'], variable: string): Uint8Array[] {
   if (given === undefined) return splitList(variable).map(readKey)
   const texts = typeof given === 'string' ? splitList(given) : given
-  // An empty key is a mistake, and must not turn encryption off.
+  // If the option is an empty string or list, make `readKey` throw. That mistake must not turn
+  // encryption off.
   return (texts.length > 0 ? texts : ['']).map(readKey)
 }
 

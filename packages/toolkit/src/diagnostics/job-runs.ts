@@ -7,13 +7,16 @@ import type { ClusterNode } from '../node/node.ts'
 import { eachInSlices } from './listing.ts'
 
 /**
- * - `undecided`: no process learned in time whether the run was its own, so probably none ran it.
- * - `lost`: the process ended, or can no longer be reached, and has not reported the end of the run.
+ * The outcome of one run of a scheduled job.
+ *
+ * - `undecided`: no process learned in time whether it had won the claim for the run, so the job
+ *   probably did not run.
+ * - `lost`: the process exited or became unreachable before it reported the end of the run.
  */
 export type JobOutcome = 'running' | 'done' | 'failed' | 'undecided' | 'lost'
 
 export interface JobRun {
-  /** When the run was due, in ISO 8601. */
+  /** The time for which the run was scheduled, in ISO 8601. */
   readonly scheduledAt: string
   /**
    * The process that ran the job. For an undecided run, this is one of the processes that tried to
@@ -67,13 +70,15 @@ const CONFIRM_MS = 250
 const DROPS_PER_SCAN = 1_000
 
 /**
- * Records the last runs of the adapters' jobs. They are kept in an internal replicated map, so that
- * they outlive each process.
+ * Records the last runs of the scheduled jobs that adapters manage. The records are kept in an
+ * internal replicated map, so that they outlive each process.
  *
- * Each run has its own key, because runs in different processes overlap. A job reuses ten keys, so
- * it leaves no deleted keys behind. Undecided runs have ten separate keys: a process that is cut
- * off records a run as undecided after the others have recorded it as done, and the later write to
- * a shared key would win.
+ * Each run has its own key, because runs in different processes overlap. A job cycles through ten
+ * keys instead of deleting old ones, which would leave tombstones.
+ *
+ * Runs whose claim was not decided have ten separate keys. A process that is cut off may record a
+ * run as undecided after another process has recorded it as done. With a shared key, that later
+ * write would win.
  */
 export class JobRuns {
   private readonly node: ClusterNode
@@ -89,7 +94,8 @@ export class JobRuns {
   }
 
   /**
-   * Calls `claim`, and records the run as undecided if the claim of `key` ends without a decision.
+   * Calls `claim`. If it ends without learning which process has won `key`, records the run as
+   * undecided.
    */
   async claim(run: DueRun, key: string, claim: () => Promise<boolean>): Promise<boolean> {
     const stop = this.claims.undecided.add((undecided) => {
@@ -181,8 +187,9 @@ export class JobRuns {
   }
 
   /**
-   * Returns the key that already holds this run, or else an unused key of the job, or else the key
-   * of its oldest run. Returns undefined if every key holds a newer run.
+   * Chooses the key for a run's record. In order of preference, it is the key that already holds
+   * this run, an unused key of the job, or the key of the job's oldest run. Returns undefined if
+   * every key holds a newer run.
    */
   private keyFor({ job, scheduledAt, outcome }: RunRecord): string | undefined {
     const { map } = this
@@ -206,8 +213,8 @@ export class JobRuns {
       }
       const next = this.oldest.pop()
       if (next === undefined) return
-      // Since the scan, another process or this one may have dropped the run, or reused its key for
-      // a new run.
+      // Skip a stale entry. Since `oldest` was computed, any process may have dropped the run or
+      // reused its key for a new run.
       if (!map.has(next.key) || timeOf(map.get(next.key)) !== next.at) continue
       await map.delete(next.key, { acks: 0 })
       return

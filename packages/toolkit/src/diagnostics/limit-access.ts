@@ -20,7 +20,10 @@ export interface LimitState {
   readonly resetAfterMs: number
 }
 
-/** An adapter's limiter, under the name that the application gave it. */
+/**
+ * Lets an operator read and reset a rate limiter, such as an adapter's. `name` is the name that the
+ * application gave the limiter.
+ */
 export interface LimitSource {
   readonly name: string
   read(key: string): LimitState | Promise<LimitState>
@@ -30,8 +33,8 @@ export interface LimitSource {
 
 export interface LimitAnswer {
   /**
-   * The key's state, from before the reset if there was one. Undefined if no process has used a
-   * limiter of that name.
+   * The key's state. For a reset, this is the state before the reset. Undefined if no process that
+   * answered has used a limiter of that name.
    */
   readonly state: LimitState | undefined
   /** Some of the limiter names that the processes have used, as a hint if `state` is undefined. */
@@ -148,8 +151,8 @@ export function windowState(
 }
 
 /**
- * Returns the state that refuses the client for longest. Several limits may apply to one client,
- * and that one explains the refusal.
+ * Returns the state with the longest `retryAfterMs`. Several limits may apply to one client, and
+ * the one that blocks it longest explains why it is refused.
  */
 export function strictest(states: readonly LimitState[]): LimitState | undefined {
   return states.toSorted(

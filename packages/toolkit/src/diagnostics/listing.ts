@@ -57,7 +57,7 @@ export class OneAtATime {
   }
 
   /**
-   * Queues the work, and skips it if the requester has given up by its turn.
+   * Queues the work. It is skipped if the requester has given up before the work can start.
    * @throws HearsayError ERR_OVERLOAD
    */
   run<Result>(asking: Asking, work: () => Promise<Result>): Promise<Result | undefined> {

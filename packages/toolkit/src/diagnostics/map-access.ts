@@ -24,15 +24,15 @@ export interface MapAnswer {
   readonly entries: readonly { readonly key: string; readonly value: unknown }[]
   readonly isTruncated: boolean
   /**
-   * Some of the maps that have keys. It is set if the requested map had none, because its name may
-   * be misspelt.
+   * The names of some maps that have keys. They are included if the requested map was empty,
+   * because the operator may have misspelt its name.
    */
   readonly otherMaps?: readonly string[]
 }
 
 /**
- * Whether a member has its copy of the maps, and whether its application uses the map that the
- * request names.
+ * Whether a member has finished copying the replicated maps and is ready, and whether its
+ * application has opened the map that the request names.
  */
 interface MapStatus {
   readonly hasMaps: boolean
@@ -82,8 +82,9 @@ export class MapAccess {
   }
 
   /**
-   * Sends the request to the first process that reports having the maps.
-   * @throws HearsayError ERR_NAME; ERR_NO_HANDLER if no process does; any error of `requests.ask`
+   * Sends the request to the first process that reports that it has the replicated maps.
+   * @throws HearsayError ERR_NAME; ERR_NO_HANDLER if no process has them; any error of
+   * `requests.ask`
    */
   async ask(request: MapRequest, timeoutMs: number): Promise<MapAnswer> {
     checkName(request.map)
@@ -93,7 +94,8 @@ export class MapAccess {
         'No process of the application answered, so the maps were neither read nor changed. Releases before 0.4 do not know this request.'
       throw new HearsayError('ERR_NO_HANDLER', message)
     }
-    // A write waits up to a second for another process to confirm it.
+    // Add a second to the timeout, because a write waits that long for another process to confirm
+    // it.
     const asking = this.node.requests.ask(member, MAP, request, { timeoutMs: timeoutMs + 1_000 })
     return (await asking.catch(rethrowCause)) as MapAnswer
   }
@@ -168,8 +170,8 @@ export class MapAccess {
 }
 
 /**
- * Rethrows the map's own error, such as an invalid key. That is the caller's mistake, and not a
- * failure of the handler.
+ * Unwraps an error that the remote map threw, such as for an invalid key. Such an error is the
+ * caller's mistake, so it keeps its own code instead of ERR_HANDLER.
  */
 function rethrowCause(error: HearsayError): never {
   const { code, message = '' } = Object(error.cause) as Partial<HearsayError>

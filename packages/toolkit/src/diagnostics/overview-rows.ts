@@ -48,10 +48,14 @@ export interface ObjectOverview {
   /** The number of calls that are waiting for the object. */
   readonly queued: number
   /**
-   * How long the object's oldest call, `open` or `close` has been running. 0 if the object is idle.
+   * How long the object's oldest running operation (a method call, `open` or `close`) has been
+   * running. 0 if the object is idle.
    */
   readonly runningMs: number
-  /** Whether that call, `open` or `close` has been running for longer than `timeoutMs`. */
+  /**
+   * Whether a method call, `open` or `close` of the object has been running for longer than
+   * `timeoutMs`.
+   */
   readonly stuck: boolean
 }
 
@@ -68,7 +72,8 @@ export interface Overview {
   readonly objects: readonly ObjectOverview[]
   readonly jobs: readonly JobOverview[]
   /**
-   * The members that did not answer, or run a release without this request. Their rows are missing.
+   * The members that did not answer, or that run a release which does not know this request. Their
+   * rows are missing.
    */
   readonly silent: readonly string[]
   /** The lists that had more rows than `limit`. */
@@ -82,8 +87,8 @@ export interface Query extends Readonly<Record<ListName, boolean>> {
   readonly search: string
   readonly limit: number
   /**
-   * Selects only long-held locks, failing singletons, stuck objects, and jobs whose last run went
-   * wrong.
+   * Selects only long-held locks, failing singletons, stuck objects, and jobs whose last completed
+   * run did not succeed.
    */
   readonly troubled: boolean
 }
@@ -109,7 +114,7 @@ export interface Report extends Omit<Overview, 'locks' | 'singletons' | 'silent'
   readonly locks: readonly HeldLock[]
   readonly singletons: readonly HeldSingleton[]
   readonly waiting: readonly Pick<LockOverview, 'name' | 'waiting'>[]
-  /** Whether the process has joined, and so has its copy of the runs of all jobs. */
+  /** Whether the process has finished joining, and so has its copy of the job history. */
   readonly knowsJobs: boolean
 }
 

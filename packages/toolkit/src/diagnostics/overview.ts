@@ -42,8 +42,8 @@ export const overviewLimits = { rows: 1_000, mostRows: 5_000, timeoutMs: 2_000 }
 const OVERVIEW = 'hearsay:overview'
 
 /**
- * Asks each process which locks, singletons and objects it holds. That works the same way with
- * every lease store.
+ * Builds the overview by asking each process which locks, singletons and objects it holds. Unlike
+ * reading the lease store, this works the same way with or without a coordinator.
  */
 export class Overviews {
   private readonly node: ClusterNode
@@ -70,8 +70,8 @@ export class Overviews {
       isAnswer: isReport,
       take: (_member: string, report: Report) => merged.add(report),
     }
-    // Every joined process has the runs of all jobs, so they are read only from the first process
-    // that answers.
+    // The job history is replicated to every process that has joined, so one copy is enough. Ask
+    // the processes for it one at a time, until one answers.
     const jobsQuery = { ...query, locks: false, singletons: false, objects: false }
     let jobs = Promise.resolve(!query.jobs)
     const withoutJobs: string[] = []
@@ -119,7 +119,7 @@ class MergedReports {
       this.waiting.set(name, (this.waiting.get(name) ?? 0) + waiting)
     }
     for (const { name, holder, heldMs, failedStarts = 0 } of report.singletons) {
-      // Release 0.4 lists all its singletons, even when it is asked only for the troubled ones.
+      // Apply the `troubled` filter again, because release 0.4 ignores it for singletons.
       if (this.query.troubled && failedStarts === 0) continue
       const known = this.singletons.get(name)
       const isBetter = known?.holder === undefined || heldMs > known.heldMs

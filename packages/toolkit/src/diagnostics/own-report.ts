@@ -18,7 +18,10 @@ import {
   type SingletonOverview,
 } from './overview-rows.ts'
 
-/** `doctor` reports a lock with waiting calls once it has been held for this long. */
+/**
+ * A lock that has been held for this long matches the `troubled` filter. `hearsay doctor` reports
+ * such a lock if calls are waiting for it.
+ */
 const LONG_HELD_MS = 60_000
 
 export interface ReportSources {
@@ -94,8 +97,8 @@ function addLocks(
 }
 
 /**
- * Counts this process's waiting calls for each lock. No limit applies, because only the holders
- * know which locks will be listed.
+ * Counts this process's waiting calls for each lock. The query's row limit is not applied, because
+ * we do not know which locks the other processes will list.
  */
 async function countWaiters(
   node: ClusterNode,
@@ -110,8 +113,9 @@ async function countWaiters(
 }
 
 /**
- * Adds this process's singletons. Those that run elsewhere are listed too, in case their holder
- * does not answer or there is none.
+ * Adds the singletons that this process has registered. That includes those it does not run, so
+ * that a singleton is listed even if the process that runs it does not answer, or if no process
+ * runs it.
  */
 async function addSingletons(
   node: ClusterNode,

@@ -44,7 +44,7 @@ export interface ClusterStats extends RequestStats {
   readonly malformed: number
 }
 
-/** Agents fetch the statistics of a process by a request of this name. */
+/** The name of the request with which agents fetch a process's statistics. */
 export const STATISTICS = 'hearsay:stats'
 /** The response to an agent lists at most this many topics, the busiest first. */
 export const TOPICS_TOLD = 1_000

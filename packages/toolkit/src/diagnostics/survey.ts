@@ -16,10 +16,12 @@ export interface Survey<Answer> {
 }
 
 /**
- * Sends a request at once to all members except visitors, this one included. Resolves with the
- * names of the members that gave no valid answer in time, or run a release without the request.
- * Members that left meanwhile, and agents without the handler, are not named. A failed request does
- * not make it reject.
+ * Sends a request in parallel to this member and its peers, except CLI commands that have joined
+ * briefly (see `visitors.ts`). A failed request does not make the call reject.
+ *
+ * Resolves with the names of the members that gave no valid answer in time, including processes
+ * whose release does not know the request. Members that left meanwhile, and agents without the
+ * handler, are not in that list.
  */
 export async function askEveryone<Answer>(
   node: ClusterNode,
@@ -36,8 +38,8 @@ export async function askEveryone<Answer>(
 }
 
 /**
- * Sends the request to one member. Resolves with true if it has answered, or is an agent without
- * that handler and so has nothing to report.
+ * Sends the request to one member, and resolves with whether it gave a valid answer. An agent that
+ * lacks the handler has nothing to report, so the result is true for it too.
  */
 export async function askOne<Answer>(
   node: ClusterNode,

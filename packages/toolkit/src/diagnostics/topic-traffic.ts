@@ -17,7 +17,7 @@ export interface TopicRate {
   /** The number of messages that are published on the topic each second. */
   readonly perSecond: number
   /**
-   * The number of messages that the present members have published on the topic since they joined.
+   * The number of messages that the current members have published on the topic since they joined.
    */
   readonly published: number
   /** The number of members that subscribe to the topic. */
@@ -31,7 +31,7 @@ export interface TopicRates {
   readonly silent: readonly string[]
 }
 
-/** One member's answer, with its own share of each topic's figures. */
+/** One member's answer, which counts only its own messages and subscriptions. */
 type MemberRates = Omit<TopicRates, 'silent'>
 const isMemberRates = fields<MemberRates>({
   topics: list(fields({ name: text, perSecond: amount, published: amount, subscribers: amount })),
@@ -126,7 +126,10 @@ export class TopicTraffic {
     return { topics, isTruncated }
   }
 
-  /** Compares each topic with the sample, and then updates the sample. */
+  /**
+   * Returns the topics whose counters have grown most since `sample` was taken, and stores the
+   * current counters in `sample`.
+   */
   private async changes(sample: Sample, limit: number): Promise<FirstItems<Change>> {
     const busiest = new FirstItems(limit, byTraffic)
     await eachInSlices(this.node, this.topics.all, (topic) => {

@@ -13,8 +13,8 @@ const MAX_LOST = 1_000
 const MAX_KNOWN = 256
 
 /**
- * Answers the agents' requests for `hearsay doctor` with this process's known members, failed
- * members and health.
+ * Registers the handler that agents call for `hearsay doctor`. It returns this process's health,
+ * the members that it knows, and those that it has seen fail.
  */
 export function reportVisibility(node: ClusterNode): void {
   const { clock, membership, requests } = node

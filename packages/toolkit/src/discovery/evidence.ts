@@ -25,17 +25,17 @@ export interface Reason {
 const PROBLEMS_SHOWN = 3
 
 /**
- * Whether the lookup succeeded and every listed address gave a definite result, so that no unknown
- * process can be running at any of them.
+ * Whether the lookup succeeded, and every listed address was either joined, found to be our own, or
+ * found to have no process. No unknown process is then believed to run at any of them.
  */
 export function isConclusive({ failure, outcomes }: Round): boolean {
   return failure === undefined && outcomes.every(isSettled)
 }
 
 /**
- * Whether a process that starts later will find this process, either directly or through a member
- * that the source lists. A list of only loopback addresses counts too, so that startup on a single
- * machine never waits.
+ * Whether a process that starts later will find this process. That is so if the source lists this
+ * process, or a member that we have joined. The result is also true if the source lists only
+ * loopback addresses, so that startup on a single machine does not wait.
  */
 export function isListed({ outcomes }: Round): boolean {
   if (outcomes.some(({ result }) => result === 'self' || result === 'joined')) return true
@@ -66,9 +66,9 @@ export function hasFoundOthers({ outcomes }: Round): boolean {
 }
 
 /**
- * Returns the health problems that a discovery round shows.
- * @param isInDoubt whether this process may have failed to find its cluster. If not, dead addresses
- * are not reported, because every deploy leaves some in DNS for a while.
+ * Returns the health problems that one lookup and its join attempts have revealed.
+ * @param isInDoubt whether this process may have failed to find its cluster. If it is false, dead
+ * addresses are not reported, because every deploy leaves some in DNS for a while.
  */
 export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): Reason[] {
   const { description, warning } = source
@@ -84,8 +84,9 @@ export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): 
   }
   if (!isInDoubt) return []
   if (unsettled.length > 0) {
-    // A registry lists the addresses that processes advertise, and a process cannot tell that its
-    // own advertised address is unreachable. So point the user to HEARSAY_ADVERTISE.
+    // A source with `withdraw` is a registry, in which each process enters its own advertised
+    // address. If such an address is unreachable, the likely cause is that process's
+    // HEARSAY_ADVERTISE, which it cannot check itself.
     const suspect =
       source.withdraw === undefined ? description : 'the HEARSAY_ADVERTISE of those processes'
     const message = `Some addresses could not be joined: ${problemsOf(unsettled)} If their processes have ended, this warning ends when ${description} stops listing them. If they run, check ${suspect} and the firewall.`

@@ -1,13 +1,13 @@
-// Without a gossip key, anybody who can reach a process can send it anything. Such a process may
-// therefore listen on and join only loopback addresses.
+// Without a gossip key, anybody who can reach a process can send it anything. Unless `insecure` is
+// set, a process without a key may therefore listen on and join only loopback addresses.
 import { isLoopback } from '@hearsay/input'
 import { shown } from '@hearsay/memberlist'
 import { HearsayError } from '../common/errors.ts'
 
 /**
- * Rejects addresses that are not loopback addresses. Host names that start with "127.", such as
- * `127.0.0.1.example.net`, were accepted by earlier releases. They are returned, so that
- * `confirmLoopback` can resolve them.
+ * Rejects addresses that are not loopback addresses, with one exception. Earlier releases accepted
+ * any host name that starts with "127.", such as `127.0.0.1.example.net`. Such names are returned
+ * instead of rejected, so that `confirmLoopback` can check what they resolve to.
  * @throws HearsayError ERR_CONFIG
  */
 export function checkLoopback(addresses: readonly string[]): string[] {

@@ -18,8 +18,9 @@ import { systemClock } from '@hearsay/memberlist/internal'
 import { messageOf } from '../common/errors.ts'
 
 /**
- * The delay before a deleted address file is restored. It lets a temp-file cleaner finish with the
- * folder, and is too short for another process to start meanwhile.
+ * The delay before we restore our address file after it was deleted. It gives a temp-file cleaner
+ * time to finish with the folder. It is shorter than the startup of a process, so a new process is
+ * unlikely to miss the file.
  */
 const RESTORE_AFTER_MS = 50
 
@@ -34,8 +35,9 @@ interface Neighbour {
  * reads the files of the other processes. A new process therefore finds all earlier ones, provided
  * that each restores its file if a temp-file cleaner deletes it.
  *
- * The file of a crashed process stays while other processes of its checkout run, because they keep
- * trying its port. If a process of another checkout took that port, it would join their cluster.
+ * A crashed process leaves its file behind, and its peers keep trying to reach its port. If a
+ * process of another checkout took that port, they would pull it into their cluster. So processes
+ * of other checkouts avoid the port for as long as any of those peers runs (see `awaitedPorts`).
  */
 export class Neighbours {
   /** The reason why the last attempt to use the folder failed, if it did. */
@@ -57,7 +59,8 @@ export class Neighbours {
   meet(address: string): string[] {
     try {
       mkdirSync(this.folder, { recursive: true, mode: 0o700 })
-      // Another user may have created the folder in order to redirect us to other addresses.
+      // Check the owner. Another user could have created the folder first, with address files that
+      // lead us to that user's processes.
       if (!isOurs(this.folder)) throw new Error(`${this.folder} belongs to another user`)
       this.register(address)
       this.problem = undefined
@@ -79,8 +82,8 @@ export class Neighbours {
   }
 
   /**
-   * The ports to avoid, because the processes of another checkout or application are still trying
-   * to reach a crashed peer there.
+   * The ports that this process must not bind. Each belonged to a crashed process of another
+   * checkout or application, whose peers are still running and trying to reach it there.
    */
   get awaitedPorts(): number[] {
     try {
@@ -124,7 +127,7 @@ export class Neighbours {
  * instead.
  */
 function watchFile(file: string, changed: () => void): FSWatcher | undefined {
-  // On Deno a watcher may keep the process alive.
+  // Do not watch on Deno, where a file watcher may keep the process alive.
   if (process.versions['deno'] !== undefined) return undefined
   const check = (): void => void systemClock.after(RESTORE_AFTER_MS, changed)
   try {

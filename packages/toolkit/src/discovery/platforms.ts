@@ -11,12 +11,15 @@ export type DiscoveryPlan =
   | {
       readonly by: 'nobody'
       readonly why: string
-      /** True in a test or a build, where hearsay must not keep the process alive. */
+      /**
+       * True in a test or a build. Subscriptions and handlers then do not keep the process alive
+       * while it has met no other member.
+       */
       readonly isTest?: boolean
     }
 
 export interface Circumstances {
-  /** There is a gossip key, or `insecure` is set. */
+  /** True if there is a gossip key, or `insecure` is set. */
   readonly mayUseNetwork: boolean
   readonly hasCoordinator: boolean
 }
@@ -57,8 +60,8 @@ export function discover(
     if (hasCoordinator) return isolatedOn(platform, SET_KEY)
     throw new HearsayError('ERR_DISCOVERY', `${platform} ${advice}`)
   }
-  // Check the hosting platforms last, because serverless platforms built on them set the same
-  // variables.
+  // Check the general hosting platforms last. A serverless platform that is built on one of them
+  // sets its variables too, and must be recognized first.
   for (const [variable, platform] of hostingPlatforms) {
     if (environment[variable] === undefined) continue
     return isolatedOn(platform, hasCoordinator ? SET_KEY : SET_KEY_AND_SOURCE)
@@ -88,8 +91,8 @@ interface ReplicaPlatform {
 }
 
 /**
- * Platforms that run replicas, and may offer a DNS name that lists them. A single replica must
- * still start without any setting.
+ * Platforms that run replicas, and may offer a DNS name that lists them. If that name cannot be
+ * used, we warn instead of throwing, because a single replica must start without any setting.
  */
 const replicaPlatforms: readonly ReplicaPlatform[] = [
   { platform: 'Railway', marker: 'RAILWAY_REPLICA_ID', nameVariable: 'RAILWAY_PRIVATE_DOMAIN' },
@@ -98,8 +101,8 @@ const replicaPlatforms: readonly ReplicaPlatform[] = [
 ]
 
 /**
- * Hosting platforms that do not list their replicas. A single replica must still start without any
- * setting.
+ * Hosting platforms that do not list their replicas. On these we warn instead of throwing, because
+ * a single replica must start without any setting.
  */
 const hostingPlatforms: readonly (readonly [variable: string, platform: string])[] = [
   ['CLOUD_RUN_WORKER_POOL', 'a Cloud Run worker pool'],

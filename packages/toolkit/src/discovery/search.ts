@@ -40,24 +40,27 @@ const JOINING_INTERVAL_MS = 1_000
 const INTERVAL_MS = 5_000
 const LOOKUP_TIMEOUT_MS = 10_000
 /**
- * How long to wait when joining the unlikely addresses that a source reports through `suggest`.
- * They are usually dead, and would delay startup.
+ * How long we wait when joining addresses that a source has only suggested (see
+ * `DiscoveryContext.suggest`). They are usually dead, so a longer wait would mostly delay startup.
  */
 const SUGGESTED_MS = 1_000
 /**
- * If one source is known to list every process, the other sources are still considered for this
- * long after startup, and at least until their first round ends. They may lead to an agent that has
- * the only copy of the maps, and a DNS resolver retries a lost query after 5 s.
+ * If one source is known to list every process, dead addresses from the other sources should not
+ * delay joining. We still wait for those sources for this long after startup, and at least until
+ * their first lookup and join attempts have finished. The reason is that they may list an agent
+ * that has the only copy of the maps. The time allows for a DNS resolver that retries a lost query
+ * after 5 s.
  */
 const REDUNDANT_MS = 6_000
 /**
- * How long addresses must refuse connections before we believe that no process is there. A network
- * outage of under 5 s must not make a job run twice, and the extra time allows for fast clocks.
+ * How long addresses must refuse connections before we believe that no process is there. A process
+ * that wrongly believed it was alone could run a job a second time, and a network outage of under 5
+ * s must not cause that. The extra half second allows for clocks that run fast.
  */
 const OUTAGE_MS = 5_500
 /**
- * How long a process that finds only itself waits to be contacted. It may be a restarted seed,
- * which the surviving members try to reach twice a second.
+ * How long a new process waits to be contacted if discovery lists only its own address. It may be
+ * the restarted seed of a running cluster, whose members try to reach that address twice a second.
  */
 const SEED_GRACE_MS = 700
 /**
@@ -68,20 +71,22 @@ const USUAL_JOIN_MS = 15_000
 interface Poll {
   readonly source: Discovery
   /**
-   * The number of the latest round (a lookup and its join attempts). Rounds are numbered, so that a
-   * slow round cannot replace the result of a later one.
+   * The number of the latest round that has started. A round is one lookup and the attempts to join
+   * its addresses. Rounds overlap, and are numbered so that a slow one cannot replace the result of
+   * a later one.
    */
   started: number
   finished: number
   round?: Round
-  /** When the round stored in `round` began. */
+  /** The time at which the lookup for the result in `round` began. */
   roundAt: number
   /**
-   * The time since which, in every round, all listed addresses gave a definite result and some
-   * non-loopback address refused the connection.
+   * The time since which some non-loopback address has refused connections in every poll, while
+   * every listed address gave a definite result (see `isConclusive`). Undefined if the latest poll
+   * does not fit that pattern.
    */
   refusedSince?: number | undefined
-  /** The start time of the last round that reached every listed non-loopback address. */
+  /** The start time of the last lookup after which we reached every listed non-loopback address. */
   reachedAllAt?: number
   isWaiting?: boolean
   /** Cancels the running lookup, or the wait for the next one. */
@@ -90,8 +95,8 @@ interface Poll {
 
 /**
  * Polls the discovery sources for the addresses of other processes, and joins those addresses. One
- * lookup with its join attempts is a round. The rounds also provide the evidence that a starting
- * process has met every running process.
+ * lookup with its join attempts is called a round. A starting process also uses the results to
+ * decide whether it has met every running process.
  */
 export class Search {
   private readonly host: SearchHost
@@ -109,7 +114,7 @@ export class Search {
   }
 
   /**
-   * Resolves after the first round, which takes as long as its slowest address.
+   * Resolves once every source has been looked up and each listed address has been tried.
    * @throws HearsayError ERR_NAME_TAKEN
    */
   async start(): Promise<void> {
@@ -123,30 +128,32 @@ export class Search {
     )
   }
 
-  /** Whether there is evidence that this process has met every other running process. */
+  /** Whether the discovery results show that this process has met every other running process. */
   get isExhaustive(): boolean {
     const isEarly = this.host.clock.now() < this.startedAt + REDUNDANT_MS
     const counts = ({ source, round }: Poll): boolean =>
       isEarly || !this.isRedundant(source) || round === undefined || isConclusive(round)
     const rounds = this.polls.filter(counts).map(({ round }) => round)
     if (!rounds.every((round) => round !== undefined)) return false
-    // Being alone proves nothing yet in two cases. A member may have answered and then seemed to
-    // fail, as happens when it advertises a wrong address. Or this process may be a restarted seed
-    // that the other members are about to contact.
+    // In two cases, having no peers does not prove that we are the first process. A member may have
+    // answered our join and then been declared failed, as happens when it advertises a wrong
+    // address. Or this process may be a restarted seed that the other members are about to contact.
     if ((this.hasFoundOthers || this.mayBeRestartedSeed) && this.isAlone) return false
     return rounds.length === 0 || (rounds.every(isConclusive) && rounds.some(isListed))
   }
 
   /**
-   * Whether the evidence that no other process runs depends on addresses that refuse connections.
+   * Whether we assume that a listed address has no process only because it refuses connections. A
+   * network outage could have the same effect.
    */
   get isRefused(): boolean {
     return this.polls.some(({ refusedSince }) => refusedSince !== undefined)
   }
 
   /**
-   * Whether listed addresses have been refusing connections for longer than a short network outage
-   * would explain. Also true if no address refuses connections.
+   * Whether the listed addresses that refuse connections have done so for longer than `OUTAGE_MS`,
+   * so that a short network outage is ruled out. Also true if we do not rely on any such address
+   * (see `isRefused`).
    */
   get hasOutlastedOutage(): boolean {
     return this.polls.every(
@@ -155,7 +162,10 @@ export class Search {
     )
   }
 
-  /** Whether another member is known to run, even if gossip cannot reach it. */
+  /**
+   * Whether the latest join attempts found another member at a non-loopback address. That member is
+   * running, even if gossip cannot reach it.
+   */
   get hasFoundOthers(): boolean {
     return this.polls.some(({ round }) => round !== undefined && hasFoundOthers(round))
   }
@@ -180,8 +190,8 @@ export class Search {
   }
 
   /**
-   * The address of another process that has our name, if any. The members ignore us until that
-   * process is gone.
+   * The address of another process that has our name, if any. The other members ignore us until
+   * that process has left or failed.
    */
   get nameHolder(): string | undefined {
     return this.polls.find(({ round }) => round?.nameHolder)?.round?.nameHolder
@@ -214,8 +224,9 @@ export class Search {
   }
 
   /**
-   * Whether we have just started and every source lists only this process. Running members may then
-   * be about to contact us. This does not apply to a registry, which would list them.
+   * Whether we have just started, and every source lists only this process. We may then be the
+   * restarted seed of a running cluster whose members are about to contact us. That is not a
+   * concern if a source is a registry, because a registry would list those members.
    */
   private get mayBeRestartedSeed(): boolean {
     if (this.host.clock.now() >= this.startedAt + SEED_GRACE_MS) return false
@@ -226,8 +237,8 @@ export class Search {
   }
 
   /**
-   * Whether another source is known to list every process. Extra addresses from this source are
-   * then usually stale, as in DNS after a deploy.
+   * Whether a source other than this one is known to list every process. Addresses that only this
+   * source lists are then usually stale, as they are in DNS after a deploy.
    */
   private isRedundant(source: Discovery): boolean {
     return source !== (this.host.completeSource() ?? source)
@@ -260,7 +271,8 @@ export class Search {
     poll.isWaiting = false
     const startedAt = clock.now()
     let suggested: readonly string[] = []
-    // The next round does not wait for the join: a dead address must not delay finding a new one.
+    // Schedule the next lookup as soon as this lookup ends, without waiting for the join attempts.
+    // A dead address that times out must not delay the discovery of a new address.
     const round: Round = await this.lookUp(poll, (addresses) => (suggested = addresses))
       .finally(() => this.schedule(poll))
       .then((addresses) => (this.isStopped ? { outcomes: [] } : this.join(addresses, suggested)))
@@ -307,8 +319,8 @@ export class Search {
           controller.abort()
         }
         const { cancel } = poll
-        // Defer the timeout, because after the event loop was blocked, timers fire before a waiting
-        // reply is read.
+        // Check for the timeout only after pending I/O has been handled. If the event loop was
+        // blocked, the timer fires before a reply that has already arrived is read.
         cancelTimer = clock.after(LOOKUP_TIMEOUT_MS, () => clock.defer(() => isRunning && cancel()))
         poll.source
           .lookup({ name, host, port, signal: controller.signal, suggest })
@@ -321,14 +333,14 @@ export class Search {
   }
 
   private report(): void {
-    // Leave out `address-unreachable` here, because the gossip member logs its own warning about
-    // that problem.
+    // Use `sourceReasons` instead of `reasons`, which adds `address-unreachable`. The gossip member
+    // logs its own warning about that problem.
     const reasons = this.sourceReasons().filter(
       ({ code }) => code !== 'seeds-unreachable' || !this.isAboutToJoin,
     )
     for (const { code, message } of reasons) {
-      // Do not warn during shutdown, when the DNS name or the connection pool of a `join` function
-      // may already be gone.
+      // Do not warn once the last search before leaving has begun. The DNS name, or the connection
+      // pool that a `join` function uses, may already have been removed by the shutdown.
       if (!this.warned.has(code) && this.lastSearch === undefined) this.host.logger.warn(message)
     }
     this.warned = new Set(reasons.map(({ code }) => code))

@@ -4,8 +4,8 @@ import type { Discovery } from './discovery.ts'
 import type { Neighbours } from './neighbours.ts'
 
 /**
- * Creates the discovery sources for the settings. A coordinator's source is created by its
- * connection instead.
+ * Creates the discovery sources for the settings. The source that lists processes through a
+ * coordinator is not among them: it is created when we connect to the coordinator.
  */
 export function sourcesOf({
   discovery,
@@ -26,7 +26,7 @@ export function sourcesOf({
 
 /**
  * Creates the source for a fixed list of addresses. DNS names in the list are returned unresolved,
- * because the member resolves them again in every round of discovery.
+ * because the gossip member resolves them each time it is asked to join them.
  */
 function listSource(addresses: readonly string[]): Discovery {
   return { description: '`join` (HEARSAY_JOIN)', lookup: () => Promise.resolve(addresses) }

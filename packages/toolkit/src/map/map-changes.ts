@@ -30,8 +30,8 @@ export class MapChanges {
   }
 
   /**
-   * Queues a change for delivery in a microtask. Listeners may write to the map, which the store
-   * does not allow in the middle of a change.
+   * Queues a change for delivery in a microtask. It cannot be delivered at once, because a listener
+   * may write to the map, and the store does not allow a write while it is reporting a change.
    */
   add(change: Change): void {
     if (this.recent.push(change) === 1) void Promise.resolve().then(() => this.deliver())
@@ -59,9 +59,10 @@ export class MapChanges {
 }
 
 /**
- * The queue of changes for the listeners of one map. When it exceeds its memory budget, it records
- * only which keys have changed, and later delivers their current values. This bounds its size,
- * because each recorded key either is in the map or is known to the listeners.
+ * The queue of changes for the listeners of one map. When the queue exceeds its memory budget, it
+ * records only which keys have changed, and later delivers their current values. A key that is
+ * added and deleted again before the listeners see it is forgotten. So the recorded keys are
+ * limited to those that are in the map or that the listeners have seen.
  */
 class ChangeBacklog implements Job {
   isScheduled = false

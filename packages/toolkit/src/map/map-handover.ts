@@ -7,12 +7,13 @@ const STAYS = 'hearsay:map-stays'
 const STAYS_TIMEOUT_MS = 500
 
 /**
- * The result of transferring the maps to one peer. With `leaving` and `silent`, the peer has
- * received all data but might not keep it: it is leaving too, or did not say whether it stays.
+ * The result of transferring the maps to one peer. In two cases the peer has received all data but
+ * might not keep it: `leaving` means that it is leaving too, and `silent` that it did not answer
+ * whether it is.
  */
 type Outcome = 'running' | 'kept' | 'leaving' | 'silent' | 'stalled'
 
-/** Delays a leaving process until a peer that is staying has received all of its map data. */
+/** Delays a leaving process until all of its map data has reached a peer that is not leaving. */
 export class MapHandover {
   private readonly node: ClusterNode
   private readonly store: EmbeddedStore
@@ -37,8 +38,8 @@ export class MapHandover {
   }
 
   /**
-   * Whether a transfer is running, or all staying processes are still loading their copy of the
-   * maps.
+   * Whether exiting now could lose map data. That is so while a transfer is running, and while all
+   * the peers that could take over are still joining, and so may have only part of the maps.
    */
   get isUnfinished(): boolean {
     const { successors, store, node } = this
@@ -74,8 +75,8 @@ export class MapHandover {
     }, deadline)
     stopWatching()
     this.isRunning = false
-    // Peers that left gracefully do not cause a warning: when all processes stop, losing the maps
-    // is expected.
+    // Warn only about unfinished transfers to peers that remain or have failed. If all peers left
+    // gracefully, the whole cluster is stopping, and losing the maps is expected.
     const lacking = [...this.successors, ...failed].filter((name) => {
       const outcome = outcomes.get(name)
       return outcome === 'running' || outcome === 'stalled'
@@ -95,9 +96,10 @@ export class MapHandover {
   }
 
   /**
-   * Transfers the maps to a peer, and then asks whether that peer is staying. Two processes that
-   * leave together must not rely on each other. Asking after the transfer prevents that: if the
-   * peer starts to leave later, it asks us and learns that we are leaving.
+   * Transfers the maps to a peer, and then asks whether that peer is leaving too. Two processes
+   * that leave together must not each rely on the other to keep the maps. Asking after the transfer
+   * prevents that: if the peer starts to leave after it has answered, it asks us in turn and learns
+   * that we are leaving.
    */
   private async transferTo(name: string): Promise<Outcome> {
     if (!(await this.store.handOver(name))) return 'stalled'

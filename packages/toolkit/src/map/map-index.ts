@@ -37,7 +37,8 @@ export class MapIndex {
         const name = decodeURIComponent(prefix.slice(0, -1))
         if (prefixOf(name) === prefix) yield name
       } catch {
-        // An agent can write keys that belong to no map.
+        // Skip a prefix that is not a valid encoded name. A client of an agent can write any key to
+        // the store.
       }
     }
   }
@@ -57,8 +58,8 @@ export class MapIndex {
   }
 
   /**
-   * Records that the key has a new value. Pass the decoded value to cache it, if the application
-   * has seen it.
+   * Records that the key has a new value. Pass the decoded value to cache it. Otherwise it is
+   * decoded when it is first read.
    */
   put(prefix: string, key: string, isNewKey: boolean, value?: unknown): void {
     const values = this.byPrefix.get(prefix) ?? new SegmentedMap()
@@ -95,8 +96,8 @@ export class MapIndex {
 }
 
 /**
- * Returns the prefix of a map's keys in the store. The name is URL-encoded, so it may contain any
- * character.
+ * Returns the prefix of a map's keys in the store. The name is URL-encoded, so that a slash in the
+ * name cannot be mistaken for the end of the prefix.
  */
 export function prefixOf(name: string): string {
   return `${encodeURIComponent(name)}/`

@@ -57,8 +57,8 @@ export class MapWriter {
     node.keepAlive.began()
     try {
       holders = await store.write(key, value, { ttlMs, acks, timeoutMs })
-      // Writes that began together also time out together, so spread their completion over several
-      // turns.
+      // Many unconfirmed writes may time out at the same moment. Complete them in time slices, so
+      // that they do not block the event loop.
       if (holders < acks) await new Promise<void>((resolve) => this.waits.endings.run(resolve))
     } catch (cause) {
       node.memory.shares[map.startsWith(RESERVED) ? 'records' : 'maps'].refuse()
@@ -98,8 +98,9 @@ export class MapWriter {
     const { store } = this
     if (acks === 0 || (acks === undefined && store.peers.length === 0)) return undefined
     const wait = store.isBusy ? undefined : this.waits.begin(map)
-    // If too many writes are waiting, a write without `acks` does not wait for confirmation. The
-    // writes that already wait will reveal whether peers respond.
+    // If too many writes are waiting, a write without `acks` goes ahead without waiting for
+    // confirmation. If the peers do not respond, the writes that are already waiting will time out
+    // and report that.
     if (wait !== undefined || acks === undefined) return wait
     throw tooManyCalls(`other processes to confirm writes to the map ${JSON.stringify(map)}`)
   }
@@ -122,7 +123,8 @@ export class MapWriter {
     const { clock, logger } = this.node
     this.counts.unconfirmed++
     if (!this.warnings.admit(clock.now())) return
-    // Reset the flag, so that the last surviving process warns once instead of every minute.
+    // Reset the flag. Otherwise a process whose last peer has crashed would repeat this warning
+    // every minute, for as long as it writes.
     this.mayBeCutOff = false
     logger.warn(
       `No other process confirmed a write to the map ${JSON.stringify(map)}, so it may be lost if this one ends. Check the network; with { acks: 1 } such a write rejects.`,

@@ -110,8 +110,8 @@ export class Maps implements Feature {
   }
 
   /**
-   * Whether this process has finished copying the maps from its peers after joining. A full store
-   * counts as finished, because it cannot catch up. `reasons` reports that problem.
+   * Whether this process has copied the maps from every peer that it can reach. A store that is
+   * full is treated as synced, because it could never catch up. `reasons` reports that problem.
    */
   private isSynced(): boolean {
     const { store, node } = this
@@ -144,7 +144,9 @@ export class Maps implements Feature {
     }
   }
 
-  /** Whether the application has opened this map with `cluster.map`. */
+  /**
+   * Whether this process has opened the map, by `cluster.map` or to answer an operator's request.
+   */
   isOpen(name: string): boolean {
     return this.opened.get(prefixOf(name)) !== undefined
   }
@@ -160,8 +162,9 @@ export class Maps implements Feature {
   }
 
   /**
-   * Whether an operator's delete should be carried out. It may be needed even for a key that is
-   * absent here, because the key's write may not have arrived yet.
+   * Whether an operator's delete should be carried out: the key must be valid, and the store must
+   * have room to record the delete. A key that is absent here is deleted too, because a write to it
+   * may still be on its way from another process.
    */
   admitsDelete(name: string, key: string): boolean {
     const storedKey = prefixOf(name) + key
@@ -214,7 +217,8 @@ export class Maps implements Feature {
   }
 
   private changed(storedKey: string, bytes: Uint8Array | undefined, isNewKey: boolean): void {
-    // An agent can write keys that belong to no map, and values that cannot be decoded.
+    // A client of an agent can write any key and value to the store. Ignore a key that has no map
+    // prefix, and treat a value that cannot be decoded as deleted.
     const end = storedKey.indexOf('/') + 1
     if (end === 0) return
     const value = bytes && decodeStored(bytes)

@@ -19,8 +19,8 @@ export interface MapChange<Value> {
 
 export interface DeleteOptions {
   /**
-   * Rejects with ERR_TIMEOUT unless this many other processes have the write. 0 does not wait. By
-   * default, the call waits for one other process, and only warns if none confirms.
+   * The call rejects with ERR_TIMEOUT unless this many other processes confirm the write. With 0,
+   * it does not wait. By default, it waits for one other process, and only warns if none confirms.
    */
   readonly acks?: number | undefined
   /** How long to wait for other processes. Default 5,000 with `acks`, else 1,000; at most 30,000. */

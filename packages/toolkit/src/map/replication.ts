@@ -42,8 +42,9 @@ export function replicate(node: ClusterNode, store: EmbeddedStore): void {
   }
   for (const member of membership.peers) present(member)
   membership.present.add(present)
-  // Remove a member only when its failure is confirmed. Until then it must get every write,
-  // including those that precede the release of a lease.
+  // Stop replicating to a member only when its failure is confirmed. An early failure report may be
+  // wrong, and the member must then not miss any write, least of all one that was made before a
+  // lease was released.
   provisional.confirmed.add((name) => {
     replica.absent(name)
     for (const successor of membership.peers) if (successor.name === name) present(successor)

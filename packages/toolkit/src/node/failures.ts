@@ -9,7 +9,10 @@ export interface ErrorOrigin {
    * The kind of callback that threw. `cluster` means a listener of `cluster.on`, or hearsay itself.
    */
   readonly source: 'topic' | 'presence' | 'map' | 'singleton' | 'object' | 'stream' | 'cluster'
-  /** The name of the topic, presence, map, singleton, objects or streams. */
+  /**
+   * The name of the topic, presence, map or singleton, or the name that was passed to
+   * `cluster.objects` or `cluster.streams`.
+   */
   readonly name: string | undefined
   /**
    * The text that would have been logged without an `error` listener, such as `A listener of the

@@ -1,33 +1,36 @@
 import type { HealthReason } from './health.ts'
 
 /**
- * Which clients to disconnect. `polling` means only the clients that need new connections, because
- * the servers are about to stop listening.
+ * Which of an adapter's clients to disconnect. `polling` selects only the clients that keep opening
+ * new connections, as HTTP long polling does. They must go first, because the servers are about to
+ * stop listening.
  */
 export type Clients = 'polling' | 'all'
 
 /**
- * The lifecycle hooks of a feature, in the order in which the node calls them. Every hook is
- * optional.
+ * The lifecycle hooks of a feature, roughly in the order in which the node calls them. Every hook
+ * is optional. `lifecycle/phases.ts` has the exact order for a shutdown.
  */
 export interface Feature {
   /**
-   * Called when the member is open and discovery is about to begin. Agents never call this hook.
+   * Called when the gossip member is open and discovery is about to begin. An agent's node never
+   * calls this hook.
    */
   start?(): void | Promise<void>
   /** Returns the feature's current problems, for `health()`. */
   reasons?(): readonly HealthReason[]
   /**
-   * Called after a shutdown signal, while the servers still listen, but only if hearsay ends the
-   * process itself. The feature moves anything that clients are routed to, such as objects, to
-   * other processes.
-   * @param startsAt the end of the shutdown delay, when the time limit for running work starts
+   * Moves anything that clients are routed to, such as live objects, to other processes. It is
+   * called after a shutdown signal while the servers still listen, but only if hearsay itself is
+   * going to exit the process.
+   * @param startsAt the time at which the shutdown delay ends, and from which the time limit for
+   * running work is counted
    */
   vacate?(startsAt: number, deadline: number): Promise<unknown>
   /**
    * Winds down the application's work while the process still owns its keys. The node waits for
-   * this only during the grace period. This hook and the next two are called again if there may be
-   * new work or state (see `lifecycle/phases.ts`).
+   * this hook for at most the shutdown's `graceMs`. `drain`, `findSuccessor` and `handOver` are
+   * called again if new work or state may have appeared since (see `lifecycle/phases.ts`).
    */
   drain?(deadline: number): Promise<unknown>
   /**
@@ -41,20 +44,21 @@ export interface Feature {
    */
   handOver?(deadline: number, graceMs: number): Promise<unknown>
   /**
-   * Called with `polling` before the servers stop listening, and with `all` when running work is
-   * done and the process is about to end. An adapter disconnects its framework's clients, so that
-   * they reconnect elsewhere. If the hook resolves with true for `all`, the node runs the handover
-   * again.
+   * Asks an adapter to disconnect its framework's clients, so that they reconnect to another
+   * process. It is called with `polling` before the servers stop listening, and with `all` when
+   * running work is done and the process is about to exit. It resolves with whether it disconnected
+   * any clients. If it did for `all`, the node repeats the handover, because disconnecting may have
+   * changed state.
    */
   disconnect?(clients: Clients): Promise<boolean>
   /**
-   * Called by `leave()` after all handovers. The feature rejects new work, and waits for work in
-   * progress.
+   * Called when the process leaves the cluster, after all handovers. The feature rejects new work,
+   * and waits for work in progress.
    */
   completeWork?(deadline: number): unknown
   /**
-   * Called when the process is about to end. Describes any shared state of which no remaining
-   * process has a copy.
+   * Called when the process is about to exit. Returns a description of any shared state that no
+   * remaining process has a copy of, for a warning.
    */
   lastCopy?(): string | undefined
   /**
@@ -62,8 +66,8 @@ export interface Feature {
    */
   stop?(): void | Promise<void>
   /**
-   * Called when the process exits without `stop`, so only synchronous work has any effect.
-   * Describes any state that other processes need and that is lost, such as "12 counts".
+   * Called when the process exits without `stop`, so only synchronous work has any effect. Returns
+   * a description of any state that could not be handed over, such as "12 counts", for a warning.
    */
   exit?(): string | undefined
 }

@@ -24,8 +24,9 @@ export function healthOf(phase: Phase, found: readonly HealthReason[]): Health {
 }
 
 /**
- * Puts a name conflict first, and hides the unreachable links that it causes. Members refuse links
- * from a process with a duplicate name, which looks like a closed port.
+ * Puts a name conflict first, and drops the `link-unreachable` reasons that it causes. Members
+ * refuse links from a process with a duplicate name, and that process cannot distinguish this from
+ * a closed port.
  */
 function causeFirst(reasons: readonly HealthReason[]): readonly HealthReason[] {
   const conflict = reasons.find(({ code }) => code === 'name-conflict')

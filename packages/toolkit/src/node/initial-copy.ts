@@ -11,9 +11,9 @@ interface CopySource {
 }
 
 /**
- * Stops a new process from taking a lease before it has copied the maps, because work under that
- * lease would miss the previous holder's writes. The process waits before it requests the lease, so
- * it does not delay other processes.
+ * Stops a new process from acquiring a lease before it has copied the maps, because work under that
+ * lease would miss the previous holder's writes. The wait comes before the lease is requested, so
+ * other processes can acquire the lease in the meantime.
  */
 export class InitialCopy {
   private readonly node: ClusterNode
@@ -27,8 +27,8 @@ export class InitialCopy {
 
   constructor(node: ClusterNode) {
     this.node = node
-    // End the wait for good once we have joined. Otherwise the first process would later wait for a
-    // copy from the second.
+    // Once we have joined and have nothing left to copy, never wait again. Otherwise the first
+    // process of a cluster would wait for a copy of the maps as soon as a second one appeared.
     node.view.changes.add(() => {
       this.isOver ||= node.phase !== 'joining' && this.awaited().length === 0
     })
@@ -43,8 +43,8 @@ export class InitialCopy {
   }
 
   /**
-   * Returns the reason why no lease may be taken yet, if any. The time limit starts when a reason
-   * is first returned.
+   * Returns the reason why no lease may be acquired yet, if any. After `LONGEST_WAIT_MS`, counted
+   * from the first call that returned a reason, it warns and gives up waiting.
    */
   obstacle(): string | undefined {
     const awaited = this.isOver ? [] : this.awaited()
@@ -63,8 +63,9 @@ export class InitialCopy {
   }
 
   /**
-   * The members whose maps we still wait for. An unreachable member may only be busy, so it is
-   * skipped only if another member has supplied the maps.
+   * The members whose maps we still wait for. Until a process that has finished joining has sent us
+   * all its maps, we wait even for unreachable members, because they may only be busy. After that
+   * we wait only for reachable members, and only while we are still joining.
    */
   private awaited(): string[] {
     const { node } = this

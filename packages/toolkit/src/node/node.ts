@@ -121,7 +121,7 @@ export class ClusterNode {
   malformed = 0
   /** True if the node has a key, but still sends or accepts unencrypted traffic. */
   allowsPlaintext = false
-  /** False for an agent's node, whose features never start. */
+  /** True once the features have started. It stays false for an agent's node. */
   isStarted = false
   isClosed = false
   private readonly runtime: Runtime
@@ -213,12 +213,18 @@ export class ClusterNode {
     return this.links?.states ?? []
   }
 
-  /** Whether there is a link to the member, or no reason to think that connecting would fail. */
+  /**
+   * Whether the member should answer a request promptly: it neither refuses our connections, nor
+   * has left a probe or a connection attempt unanswered for too long.
+   */
   canReach(name: string): boolean {
     return name === this.self.name || this.links?.canReach(name) === true
   }
 
-  /** Whether connecting to the member has failed for so long that waiting for it is pointless. */
+  /**
+   * Whether our connections to the member have failed, or it has not answered, for so long that
+   * waiting for it is pointless.
+   */
   isLost(name: string): boolean {
     return this.links?.isLost(name) ?? false
   }
@@ -236,8 +242,8 @@ export class ClusterNode {
   }
 
   /**
-   * Flushes the pending data for these members now, before the application can block the thread
-   * again.
+   * Writes the data that is queued for these members to their sockets now. Otherwise it could be
+   * delayed if the application blocks the thread.
    */
   writeNow(names: readonly string[]): void {
     this.links?.writeNow(names)
@@ -269,7 +275,8 @@ export class ClusterNode {
   }
 
   /**
-   * Opens the member and its links. An agent passes no request, since it runs its member itself.
+   * Opens the gossip member and the links. An agent passes no `request`, because it has already
+   * created its gossip member.
    * @throws HearsayError ERR_START; the caller then has to stop the node
    */
   async open(request: OpenRequest | undefined, options: LinkOptions): Promise<void> {
@@ -278,8 +285,9 @@ export class ClusterNode {
     const isEnforced = security.verifyIncoming && security.verifyOutgoing
     this.allowsPlaintext = Boolean(security.keyring?.size) && !isEnforced
     this.state.start(name)
-    // Without a port mapping for links, the local link port must equal the advertised one, so
-    // derive it from the advertised gossip port.
+    // Choose the gossip port from which the default link port is derived. Without `advertisePort`,
+    // peers are told the link port that we bind, so base it on the gossip port that they see.
+    // Otherwise base it on the gossip port that we have bound.
     const gossipPort = options.advertisePort === undefined ? port : this.membership.boundPort
     const opening = this.runtime.openLinks({
       name,
@@ -306,7 +314,7 @@ export class ClusterNode {
     })
     messages?.attach(this.links)
     this.pubsub.attach(name, this.links)
-    // Some members may have found us before the links were ready.
+    // Connect to the members that joined us before the links were open.
     for (const member of this.membership.peers) this.connect(member)
     this.membership.announceLinks(options.advertisePort ?? this.links.port)
   }
@@ -358,8 +366,8 @@ export class ClusterNode {
   }
 
   /**
-   * Says goodbye while the process exits. Blocks for at most the given time, plus `GIVE_UP_MS` if
-   * the gossip thread has not finished by then.
+   * Says goodbye to the peers while the process exits. It blocks for at most `timeoutMs`, plus
+   * `GIVE_UP_MS` if the gossip thread has not finished by then.
    */
   stopNow(timeoutMs: number): void {
     if (this.isClosed) return
@@ -381,8 +389,8 @@ export class ClusterNode {
   }
 
   /**
-   * Our goodbye packet and its recipients. Agents and plain memberlist users are excluded, because
-   * they would treat the packet as an application message.
+   * The content and recipients of our goodbye packet. Agents and programs that use memberlist
+   * directly are excluded, because they would treat the packet as an application message.
    */
   private get bye(): Bye {
     const names = this.membership.peers.map(({ name }) => name)
@@ -407,7 +415,7 @@ export class ClusterNode {
     this.keepAlive.end()
   }
 
-  /** Calls a hook of all features at once, and waits for them for a limited time. */
+  /** Calls a hook on all features in parallel, and waits up to `timeoutMs` for them to finish. */
   async callAll(timeoutMs: number, hook: (feature: Feature) => unknown): Promise<void> {
     const call = async (feature: Feature): Promise<unknown> => await hook(feature)
     const failed = (error: unknown): void => this.failed('Leaving', error)
@@ -419,8 +427,9 @@ export class ClusterNode {
   }
 
   /**
-   * Warns if shared state is lost with this process. A process that was always alone on loopback is
-   * probably a developer's, and gets no warning.
+   * Warns if shared state is lost because this process has the last copy. There is no warning for a
+   * process on loopback that has never met another member, because it is probably running on a
+   * developer's machine.
    */
   private warnOfLastCopies(): void {
     if (!this.leaving.isDeploy || !this.isStarted) return

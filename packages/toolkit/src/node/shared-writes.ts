@@ -10,7 +10,8 @@ export interface WriteBarrier {
   readonly mark: number
   /**
    * Returns a promise for each member. It resolves with true once the member has the writes made
-   * after `mark`, or with false after `patienceMs` without progress.
+   * after `mark`, or is no longer a member. It resolves with false after `patienceMs` without
+   * progress.
    */
   wait(mark: number, patienceMs: number): ReadonlyMap<string, Promise<boolean>>
   /** Sends the member all data that this process has now, and resolves with whether it arrived. */
@@ -42,8 +43,8 @@ export class SharedWrites {
   private barrier: WriteBarrier | undefined
   private readonly warnings = new WarningInterval()
   /**
-   * The members that have not confirmed our latest map writes, each with the deadline by which it
-   * must acknowledge our notice that it is missing them.
+   * The members that are slow to confirm our map writes. The value is the deadline by which the
+   * member must acknowledge our request to fetch them. It is undefined once the member has done so.
    */
   private readonly lagging = new Map<string, number | undefined>()
   /**
@@ -51,7 +52,7 @@ export class SharedWrites {
    * writes.
    */
   private readonly senders = new Set<string>()
-  /** The members that did not answer the latest fetch. */
+  /** The members from which our latest attempt to fetch map writes has failed. */
   private readonly silent = new Set<string>()
   private notices = 0
   private fetching: Promise<void> | undefined
@@ -75,14 +76,17 @@ export class SharedWrites {
     return this.barrier?.mark ?? 0
   }
 
-  /** Whether work under a lease that was just granted has to wait for `catchUp`. */
+  /**
+   * Whether this process may be missing map writes that a previous lease holder made. If so, work
+   * under a newly granted lease has to wait for `catchUp`.
+   */
   get isBehind(): boolean {
     return this.fetching !== undefined || this.node.membership.hasUnreadNotice
   }
 
   /**
-   * Resolves when we have fetched all map writes that other members have so far told us we are
-   * missing, or the fetch has failed.
+   * Resolves when we have fetched the map writes that other members have so far reported as missing
+   * here, or when that fetch has failed.
    */
   async catchUp(): Promise<void> {
     const { node } = this
@@ -97,8 +101,8 @@ export class SharedWrites {
   async passOn(mark: number): Promise<void> {
     const { capabilities, clock, membership } = this.node
     const receipts = [...(this.barrier?.wait(mark, PATIENCE_MS) ?? [])]
-    // Tell slow members to fetch the writes only once another member has a copy, because this
-    // process may exit before they fetch.
+    // Ask slow members to fetch the writes only after some other member has confirmed them. This
+    // process may exit before they fetch, and they can then get the writes from that member.
     const copies = receipts.filter(([name]) => capabilities.has(name, 'writeNotices'))
     const isCopied = anyHolds(
       copies.map(async ([name, receipt]) => (await receipt) && membership.get(name) !== undefined),
@@ -136,8 +140,9 @@ export class SharedWrites {
     })
     const isSettled = (): boolean => outcome !== undefined
     if (!lagging.has(name) && (await changed.until(isSettled, NOTICE_MS))) return false
-    // Keep the first deadline, so that an unreachable member delays only the first lease releases.
-    // Each later release still sends one notice, in case the member is back.
+    // If the member has not acknowledged an earlier packet, keep the earlier deadline. An
+    // unreachable member then delays only the first lease releases, instead of every one. Each
+    // later release still sends one packet, in case the member is back.
     const deadline = lagging.get(name) ?? until
     lagging.set(name, deadline)
     const id = instanceId + (++this.notices).toString(36)

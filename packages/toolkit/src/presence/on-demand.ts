@@ -31,11 +31,11 @@ export const isTracked = tuple(text, text, anything)
 
 export interface OnDemandHost {
   isOpen(name: string): boolean
-  /** Whether there is memory for another process's key. */
+  /** Whether the memory budget allows storing this key from another process. */
   hasRoom(value: unknown): boolean
   /**
-   * Called when any process starts, updates or ends a `track` call. The values are as passed to
-   * `set`.
+   * Called when any process starts, updates or ends a `track` call. `by` identifies that call.
+   * `value` is undefined if it has ended, and `former` is undefined if it has just started.
    */
   update(by: string, value: Tracked | undefined, former: Tracked | undefined): void
 }
@@ -51,14 +51,15 @@ interface Room {
 
 /**
  * Implements `onDemand` presence, whose keys are sent only to the processes that have opened that
- * presence. Each presence keeps its keys in a separate `MemberState`, called a room. The remaining
- * processes learn only which members have a room.
+ * presence. A process keeps the keys that it tracks in each such presence in a separate
+ * `MemberState`, called a room. Processes that have not opened the presence learn only which
+ * members have a room for it.
  */
 export class OnDemand {
   private readonly node: ClusterNode
   private readonly host: OnDemandHost
   private readonly rooms = new Map<string, Room>()
-  /** The rooms that have changed since the last `flush`. */
+  /** The presences in which our own tracked keys have changed since the last `flush`. */
   private readonly changed = new Set<Room>()
   /** The other processes that track keys, by the name of the presence. */
   private readonly trackers = new Map<string, Set<string>>()
@@ -89,7 +90,9 @@ export class OnDemand {
     })
   }
 
-  /** Tracks a key under this id, or replaces its value. Undefined ends the tracking. */
+  /**
+   * Adds or replaces the value of the `track` call with this id. An undefined value ends that call.
+   */
   set(name: string, id: string, value: Tracked | undefined): void {
     const room = this.rooms.get(name) ?? this.createRoom(name)
     const wasTracked = room.state.get(this.node.self.name, id) !== undefined
@@ -103,7 +106,7 @@ export class OnDemand {
     this.node.state.set(ROOM + name, undefined)
   }
 
-  /** Sends the changes of this turn now. */
+  /** Sends the pending changes now, instead of at the end of this turn of the event loop. */
   flush(): void {
     for (const room of this.changed) {
       this.changed.delete(room)
@@ -176,8 +179,8 @@ export class OnDemand {
         const page = await node.requests.request(member, READ, [name, after]).catch(() => undefined)
         return isChange(page) ? page : undefined
       },
-      // Nothing to do: the node's main member state detects a restart, and the new process
-      // announces its room again.
+      // Nothing to do here. `node.state` detects the restart, and the new process then announces
+      // again that it tracks keys in this presence.
       restarted: () => undefined,
       addressOf: () => undefined,
       countMalformed: () => node.countMalformed(),
@@ -192,8 +195,9 @@ export class OnDemand {
   }
 
   /**
-   * Sends a change to a reader. If that fails, keeps telling the reader that it missed a change,
-   * until it responds or is gone.
+   * Sends a change to a process that has opened the presence. If that fails, we keep telling that
+   * process that it has missed a change, so that it fetches our keys again. The retries stop when
+   * it responds, leaves or fails, or when we track no more keys there.
    */
   private async send(
     name: string,

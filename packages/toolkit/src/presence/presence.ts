@@ -107,9 +107,10 @@ export class Presence<Meta = unknown> {
   }
 
   /**
-   * Keeps this key online until the returned function is called. A key may be tracked many times. A
-   * process that receives our next message or request already finds the key in `list`. With
-   * `onDemand`, that process must first await `ready` if this is our first key in the presence.
+   * Keeps this key online until the returned function is called. A key may be tracked many times.
+   * Any process that receives a later message or request from this process already finds the key in
+   * `list`. With `onDemand` there is an exception: if this is the first key that this process
+   * tracks in the presence, the receiver must await `ready` before it calls `list`.
    * @throws HearsayError ERR_CONFIG, ERR_DATA, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   track(key: string, meta: Meta): Tracking<Meta> {
@@ -130,18 +131,18 @@ export class Presence<Meta = unknown> {
     const [firstLeavesAt = Number.POSITIVE_INFINITY] = this.leaving.values()
     const now = this.host.clock.now()
     if (firstLeavesAt > now) return all
-    // Hide keys whose grace period has ended but whose timer has not fired yet, as with `graceMs:
-    // 0`.
+    // Hide keys whose grace period has ended but whose timer has not fired yet. That happens, for
+    // example, when `graceMs` is 0.
     return all.filter(({ key }) => (this.leaving.get(key) ?? Number.POSITIVE_INFINITY) > now)
   }
 
-  /** `update` means that the metadata of keys has changed, while they stay online. */
+  /** The `update` event reports keys that have stayed online, but whose metadata has changed. */
   on(
     event: 'update',
     listener: (update: PresenceUpdate) => unknown,
     options?: ListenerOptions,
   ): Stop
-  /** `change` means that keys have gone online or offline. */
+  /** The `change` event reports keys that have gone online or offline. */
   on(
     event: 'change',
     listener: (change: PresenceChange) => unknown,
@@ -237,12 +238,12 @@ export class Presence<Meta = unknown> {
   private expire(): void {
     const left: string[] = []
     for (const [key, at] of this.leaving) {
-      // Timers may be a millisecond early.
+      // Allow 2 ms of tolerance, because a timer may fire slightly early.
       if (at > this.host.clock.now() + 2) break
       this.leaving.delete(key)
       this.keys.delete(key)
       this.updated?.delete(key)
-      // A key that came and went before listeners were called is not reported.
+      // Do not report a key as offline if the listeners have not yet been told that it came online.
       if (!this.joined.delete(key)) left.push(key)
     }
     this.timer = this.scheduleExpiry()

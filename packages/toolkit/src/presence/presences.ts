@@ -12,8 +12,9 @@ import { type Announcement, Presence, type PresenceOptions } from './presence.ts
 
 const TRACKS = 'tracks:'
 /**
- * The memory check is stricter by this factor for our own keys, so that `track` usually fails
- * before peers have to drop keys.
+ * The memory check is stricter by this factor for the keys that this process tracks than for those
+ * of its peers. When memory runs short, `track` then usually throws here before any peer has to
+ * drop a key.
  */
 const OWN_WEIGHT = 1.5
 
@@ -120,8 +121,9 @@ export class Presences implements Feature {
   private hasRoom(name: string, weight: number): boolean {
     const { bytes = 0 } = this.byName.get(name) ?? this.unread.get(name) ?? {}
     const share = this.node.memory.shares.members
-    // Treat this presence as using at least a quarter of the bytes in use in the memory share, so
-    // that many small presences are limited too.
+    // `admit` limits each presence by its own size, which many small presences would never reach.
+    // So pass at least a quarter of the memory that all member state uses, which also limits their
+    // total.
     return share.admit(0, weight * Math.max(bytes, share.bytes / 4))
   }
 

@@ -59,7 +59,8 @@ function pickOwner(node: ClusterNode, key: string, handler: string): string | un
 function pickAny(node: ClusterNode, handler: string): string | undefined {
   const all = node.view.candidates(handler)
   const reachable = all.filter((name) => node.canReach(name))
-  // A joining or leaving process is not a candidate, but can still handle its own request.
+  // If no candidate is reachable, use our own handler if we have one. This process may be missing
+  // from the candidates only because it is joining or leaving.
   if (reachable.length === 0 && node.state.get(node.self.name, HANDLES + handler) !== undefined) {
     return node.self.name
   }
@@ -68,7 +69,8 @@ function pickAny(node: ClusterNode, handler: string): string | undefined {
 }
 
 /**
- * Validates a target. A common mistake is undefined, from a search for a member that found none.
+ * Validates a target. A common mistake is to pass undefined, after looking for a member and finding
+ * none.
  */
 function checkTarget(to: unknown): void {
   const isText = typeof to === 'string' && to !== ''

@@ -16,7 +16,8 @@ export function applicationClock(): Clock {
     const source = 'clock' in globalThis.setTimeout ? globalThis.performance : performance
     if (source !== performance) {
       const leadMs = source.now() - real
-      // A fake clock starts at 0 when it is installed.
+      // Add the time by which the fake clock has gained on the real one since we last looked. A
+      // newly installed fake clock started at 0, so all of its time is added.
       skippedMs += Math.max(0, leadMs - (last?.source === source ? last.leadMs : -real))
       last = { source, leadMs }
     }

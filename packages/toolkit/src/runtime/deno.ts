@@ -1,5 +1,5 @@
 // Support for Deno, which has its own APIs for signal listeners and for exiting. Node's `process`
-// object does not reveal their use.
+// object does not show whether the application uses those APIs.
 
 type SignalListener = () => void
 type Listen = (signal: string, listener: SignalListener) => void
@@ -17,17 +17,21 @@ interface DenoGlobal {
 const scope = globalThis as unknown as DenoGlobal
 
 /**
- * True on Deno up to 2.5 without the flag for BroadcastChannel, where opening a channel ends the
- * process.
+ * True on Deno up to 2.5 if it runs without the flag that enables BroadcastChannel. Opening a
+ * channel there terminates the process.
  */
 export const lacksBroadcastChannel = scope.Deno !== undefined && !('BroadcastChannel' in scope)
 
-/** A placeholder for the signal listeners that were added before we started watching. */
+/**
+ * A stand-in for the Deno signal listeners that the application added before `watchDenoSignals` was
+ * called.
+ */
 const EARLIER: SignalListener = () => undefined
 
 /**
- * The key of the listener table, which all copies of this module share, because only the first copy
- * can detect earlier listeners.
+ * The `globalThis` key of the table of Deno signal listeners. If this module is loaded more than
+ * once, all copies must share the table, because only the first copy can detect listeners that were
+ * added earlier.
  */
 const key = Symbol.for('hearsay.deno-signals')
 const shared = globalThis as { [key]?: Map<string, Set<SignalListener>> }
@@ -51,8 +55,8 @@ export function watchDenoSignals(signals: readonly string[]): void {
     signals.map((signal) => [signal, new Set(isListenedFor(signal) ? [EARLIER] : [])]),
   )
   shared[key] = listeners
-  // `process.on` also calls these functions, right after `newListener`. Skip those listeners, since
-  // `process.listenerCount` includes them.
+  // On Deno, `process.on` also calls `Deno.addSignalListener`, right after it emits `newListener`.
+  // Do not count those listeners, since `process.listenerCount` already includes them.
   const ofProcess = new WeakSet<SignalListener>()
   let announced: string | symbol | undefined
   process.on('newListener', (event: string | symbol) => {
@@ -80,8 +84,8 @@ export function watchDenoSignals(signals: readonly string[]): void {
 }
 
 /**
- * Detects existing listeners by adding one of ours. Deno opens a resource only for the first
- * listener of a signal.
+ * Detects whether the signal already has a Deno listener. Deno opens a resource only for the first
+ * listener of a signal, so we add one of ours and check whether the number of resources grows.
  */
 function isListenedFor(signal: string): boolean {
   const { Deno } = scope
@@ -103,15 +107,15 @@ function isListenedFor(signal: string): boolean {
 let isWatchingExit = false
 
 /**
- * Calls `exiting` in the cases where Deno ends without an `exit` event: `Deno.exit()` and uncaught
- * errors.
+ * Calls `exiting` in the cases where Deno exits without emitting `exit` on `process`: `Deno.exit()`
+ * and uncaught errors.
  */
 export function watchDenoExit(exiting: () => void): void {
   if (scope.Deno === undefined || isWatchingExit) return
   isWatchingExit = true
   let isDispatching = false
-  // Wrap `dispatchEvent` to see the outcome, because the application may handle an error in a
-  // listener that runs after ours.
+  // Wrap `dispatchEvent` to see whether an error event stays unhandled. A listener could not tell,
+  // because the application may handle the error in a listener that runs after ours.
   const dispatch = scope.dispatchEvent.bind(scope)
   scope.dispatchEvent = (event) => {
     isDispatching = event.type === 'unload'
@@ -120,8 +124,8 @@ export function watchDenoExit(exiting: () => void): void {
     if (isUnhandled && isUncaughtError(event)) exiting()
     return isUnhandled
   }
-  // Skip an `unload` that comes through `dispatchEvent`. The program has then run out of work, and
-  // also gets `exit`.
+  // Ignore an `unload` event that comes through `dispatchEvent`. Deno dispatches it that way when
+  // the program has run out of work, and then also emits `exit` on `process`.
   scope.addEventListener('unload', () => {
     if (!isDispatching) exiting()
   })

@@ -16,7 +16,7 @@ export function senderOf(signal: NodeJS.Signals, env = process.env): Sender {
   const isPm2 = env['pm_id'] !== undefined && signal === (env['PM2_KILL_SIGNAL'] ?? 'SIGINT')
   const timeoutMs = Number(env['kill_timeout']) || Number(env['PM2_KILL_TIMEOUT'])
   return {
-    // nodemon restarts by SIGUSR2.
+    // nodemon sends SIGUSR2 to restart a process.
     isWatcher: signal === 'SIGUSR2' || isWatched(),
     killTimeoutMs: isPm2 ? timeoutMs || PM2_KILL_TIMEOUT_MS : undefined,
   }
@@ -28,13 +28,14 @@ export function senderOf(signal: NodeJS.Signals, env = process.env): Sender {
  * SIGTERM.
  */
 export function isHurried(signal: NodeJS.Signals, { isWatcher }: Sender): boolean {
-  // SIGHUP says that the terminal has closed.
+  // SIGHUP means that the developer's terminal has closed.
   return isWatcher === true || signal === 'SIGHUP' || (signal === 'SIGINT' && hasTerminal())
 }
 
 function hasTerminal(): boolean {
   if ([0, 1, 2].some((descriptor) => isatty(descriptor))) return true
-  // Runners of npm scripts, such as concurrently, put pipes between a script and its terminal.
+  // Tools that run npm scripts, such as concurrently, connect the script to pipes instead of the
+  // terminal. So under npm, also check whether the process has a controlling terminal.
   if (process.env['npm_lifecycle_event'] === undefined) return false
   return (
     process.platform === 'win32' ||

@@ -8,8 +8,8 @@ export function nextOwnsExit(): boolean {
 }
 
 /**
- * Replaces `process.exit` with a function that returns, and exits only after `prepare` has
- * finished.
+ * Replaces `process.exit` with a function that calls `prepare` and returns. The process then exits
+ * once `prepare` has finished.
  * @returns a function that exits immediately
  */
 export function deferExit(prepare: () => Promise<unknown>): (code: number) => void {

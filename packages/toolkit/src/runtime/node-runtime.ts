@@ -9,7 +9,8 @@ const resolved = Promise.resolve()
 
 /** The runtime of a real process. */
 export function nodeRuntime(startMember: Runtime['startMember']): Runtime {
-  // The timer does nothing. Switching it on and off is the cheapest way to keep the process alive.
+  // The timer does nothing. Calling its `ref` and `unref` is the cheapest way to control whether
+  // the process stays alive.
   const timer = setInterval(() => undefined, LONGEST_TIMEOUT_MS).unref()
   return {
     clock: applicationClock(),

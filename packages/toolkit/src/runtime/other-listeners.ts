@@ -7,8 +7,8 @@ export interface Reporter {
 }
 
 /**
- * How long the process waits for other signal listeners after our shutdown. `HURRIED_MS` applies
- * when a developer is waiting.
+ * How long the process waits, after our own shutdown, for the application's other listeners for the
+ * same signal. `HURRIED_MS` applies instead when a developer has stopped the process.
  */
 const WAIT_MS = 5_000
 const HURRIED_MS = 250
@@ -26,7 +26,7 @@ export class OtherListeners {
   private readonly waitMs: number
   private readonly reporter: Reporter
   private unfinished: number
-  /** The signals that the process has sent to itself, and that have not arrived yet. */
+  /** The number of signals that the process has sent to itself and that have not arrived yet. */
   private onTheirWay = 0
   private finished: (() => void) | undefined
 
@@ -46,7 +46,10 @@ export class OtherListeners {
     process.prependListener('exit', this.warnOfExit)
   }
 
-  /** Whether this signal comes from the process itself. */
+  /**
+   * Whether the process has sent this signal to itself. If so, the signal is recorded as having
+   * arrived.
+   */
   hasRaised(signal: NodeJS.Signals): boolean {
     if (this.onTheirWay === 0 || signal !== this.signal) return false
     this.onTheirWay--
@@ -54,8 +57,8 @@ export class OtherListeners {
   }
 
   /**
-   * Waits for the other listeners after our shutdown. The wait does not keep the process alive, so
-   * an idle process exits immediately.
+   * Called after our own shutdown. Waits for the application's other signal listeners to finish.
+   * The wait does not keep the process alive, so an idle process exits immediately.
    */
   finish(): Promise<void> {
     process.off('exit', this.warnOfExit)

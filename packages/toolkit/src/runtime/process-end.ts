@@ -43,12 +43,13 @@ const GOODBYE_MS = 1_000
  */
 const DUPLICATE_MS = 500
 
-/** The signals that always ask the process to end. */
+/** The signals that always start a shutdown, even if the application also listens for them. */
 const endSignals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
 /**
- * The signals that end the process unless the application listens for them. nodemon restarts with
- * SIGUSR2. SIGQUIT, SIGALRM and SIGXCPU are left alone, because they are meant for a hung process,
- * where no listener could run.
+ * The signals that start a shutdown only if the application does not listen for them. SIGUSR2 is
+ * included because nodemon sends it to restart a process. SIGQUIT, SIGALRM and SIGXCPU are left
+ * alone: they are meant to kill a hung process, and a listener, which could not run there, would
+ * prevent that.
  */
 const otherSignals = ['SIGHUP', 'SIGUSR2', 'SIGPWR'] as const
 const signals = [...endSignals, ...otherSignals].filter((signal) => signal in constants.signals)
@@ -63,23 +64,26 @@ const nodes = new Set<LeavingNode>()
 const signalled = new Map<LeavingNode, Shutdown>()
 
 /**
- * The key of a global count of the copies of this module that listen for signals. Their listeners
- * only exist to end the process, as do those of the popular package signal-exit, which waits until
- * it is the last listener. Neither kind counts as the application handling a signal.
+ * The `globalThis` key of a count of the loaded copies of this module that listen for signals. We
+ * need it to decide whether the application has a signal listener of its own. Listeners of other
+ * copies are not the application's. Neither are those of the popular package signal-exit, which
+ * kills the process only if it is the last listener.
  */
 const key = Symbol.for('hearsay.signals')
 const shared = globalThis as { [key]?: { copies: number } }
 shared[key] ??= { copies: 0 }
 const listening = shared[key]
 
-/** Set once a signal has begun to end the process. */
+/** Set once a signal has started a shutdown after which the process exits. */
 let ending: Ending | undefined
 
 /**
- * Makes sure that the peers are notified whenever the process can still run code as it ends,
- * including after `process.exit` or when it runs out of work. On a signal, the node hands over what
- * it owns. If the application does not listen for the signal, we then end the process. Node would
- * do that by default, but not as PID 1 in a container.
+ * Makes sure that the peers are notified whenever the process exits in a way that still lets it run
+ * code. That includes `process.exit` and running out of work.
+ *
+ * On a signal, the node hands over its work and state. If the application does not listen for the
+ * signal, we then exit the process. Without any listener Node would exit too, except as PID 1 in a
+ * container.
  * @returns a function that stops watching
  */
 export function watchProcessEnd(
@@ -107,8 +111,8 @@ function watchSignals(node: LeavingNode, shutdown: Shutdown): void {
   if (signalled.size === 0) {
     watchDenoSignals(signals)
     listening.copies++
-    // Our listener must run first to count the others, because a `once` listener is removed before
-    // it is called.
+    // Prepend our listener, because it counts the application's listeners. If it ran after a `once`
+    // listener, that listener would already have been removed.
     for (const [signal, listener] of listeners) process.prependListener(signal, listener)
   }
   signalled.set(node, shutdown)
@@ -213,8 +217,8 @@ async function end(code: number | undefined, others?: OtherListeners): Promise<v
   await handlers
   const until = performance.now() + GOODBYE_MS
   const exit = (): void => {
-    // Wait for the links to flush. The goodbye is queued behind their data, and without it the
-    // peers would report a gap.
+    // Wait briefly until the links have sent their queued data. Our goodbye would be queued behind
+    // that data and get lost, and the peers would then report that they may have missed messages.
     const isWaiting = Array.from(nodes).some((node) =>
       node.linkStates.some(({ waitingBytes }) => waitingBytes > 0),
     )
@@ -240,8 +244,8 @@ function endWithNext(): void {
 }
 
 /**
- * Hands over when the node:cluster primary disconnects this worker, which then ends once its work
- * is done.
+ * Hands over work and state when the node:cluster primary disconnects this worker. The worker then
+ * exits by itself once its work is done.
  */
 function onPrimaryDisconnect(): void {
   void handOver(nodes)

@@ -19,7 +19,7 @@ export interface Runtime {
    * schedule.
    */
   readonly afterPromises: (task: () => void) => void
-  /** Starts the gossip member, which has the gossip sockets and resolves DNS names. */
+  /** Starts the gossip member, which opens the gossip sockets and resolves DNS names. */
   startMember(receive: (message: FromMember) => void): MemberThread
   /** Opens the port for links. */
   openLinks(options: LinkNodeOptions): Promise<LinkNode>

@@ -32,8 +32,8 @@ export class CallOrder {
       leave: ordered,
       topic: this.onResult({ subscribe: announce, publish: ordered }),
       limiter: this.onResult({ take: ordered }),
-      // A write must start immediately, because its own process can read the value right after the
-      // call.
+      // Unlike other calls, a write does not wait for earlier handlers and subscriptions to spread.
+      // Its own process must be able to read the value right after the call.
       map: this.onResult({ set: delivered, delete: delivered }),
     })
   }

@@ -74,7 +74,9 @@ export class Deployment extends VirtualWorld implements AsyncDisposable {
     })
   }
 
-  /** Ends all partitions and packet loss, including the faults of coordinators. */
+  /**
+   * Removes all partitions and packet loss, and all faults that were injected into coordinators.
+   */
   heal(): void {
     this.network.heal()
     for (const coordinator of this.coordinators) coordinator.restore()

@@ -31,8 +31,9 @@ export class MemoryStore {
   }
 
   /**
-   * Grants a lease if it is free. The current holder keeps its token, and a new token is based on
-   * the time in microseconds.
+   * Grants a lease if it is free, or if the requester already holds it. A holder that asks again
+   * keeps its fencing token. A new token is the time in microseconds, or one more than the previous
+   * token if that is larger.
    */
   acquire({ name, holder }: LeaseRequest, leaseMs: number): Grant | undefined {
     const { now } = this.clock

@@ -73,7 +73,7 @@ export interface TestNetwork extends AsyncDisposable {
   coordinator(options?: TestCoordinatorOptions): TestCoordinator
   /** Lets virtual time pass. Handlers, locks and singletons can call it in order to sleep. */
   advance(durationMs: number): Promise<void>
-  /** Ends every process. */
+  /** Makes every process leave gracefully, and closes the network. */
   close(): Promise<void>
 }
 
@@ -131,8 +131,9 @@ class VirtualTestNetwork implements TestNetwork {
   }
 
   crash(cluster: Cluster): void {
-    // The application's code keeps running in the test, so the node still shuts down, but its peers
-    // receive nothing from it.
+    // We cannot kill the application's code, which runs inside the test. So cut the process off
+    // from the network first, and then stop its node, which aborts its signals without notifying
+    // the peers.
     const { machine, runtime, node } = this.find(cluster)
     machine.endProcess()
     runtime.setActivity('stopped')

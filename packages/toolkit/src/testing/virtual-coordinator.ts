@@ -87,7 +87,10 @@ export class VirtualCoordinator implements Coordinator {
     this.disturbances.clear()
   }
 
-  /** @param runtime the calling process, which gets its answers only while it is awake */
+  /**
+   * @param runtime the calling process. Replies are delayed while its main thread is blocked or
+   * paused.
+   */
   connect(context: CoordinatorContext, runtime?: VirtualRuntime): Promise<CoordinatorConnection> {
     const { world } = this
     const { app } = context

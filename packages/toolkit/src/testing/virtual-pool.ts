@@ -6,8 +6,8 @@ const CALL_TIMEOUT_MS = 10_000
 /** A statement whose caller has given up keeps its connection for this long at most. */
 const CANCEL_MS = 2_000
 /**
- * After the event loop was blocked, the timeout waits this long for a reply that arrived in the
- * meantime.
+ * The last part of the call timeout runs as a second timer of this length. If the event loop was
+ * blocked past the timeout, a reply that arrived meanwhile can then still be read.
  */
 const GRACE_MS = 250
 
@@ -35,8 +35,8 @@ export class VirtualPool {
   }
 
   /**
-   * Runs a call, synchronously if a connection is free. A call that is aborted or times out while
-   * queued is never sent.
+   * Runs a call, and starts it synchronously if a connection is free. A call that is aborted or
+   * times out while queued is never sent.
    */
   run<Result>(
     send: () => Promise<Result>,

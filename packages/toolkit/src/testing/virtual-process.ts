@@ -16,7 +16,10 @@ const EPOCH_MS = Date.UTC(2030, 0, 1)
 const GOODBYE_MS = 1_000
 
 export interface MachineOptions {
-  /** The IP address. Default: a new one. Pass that of an ended process to restart in its place. */
+  /**
+   * The IP address. Default: a new one. To simulate a restart, pass the address of a process that
+   * has exited.
+   */
   readonly host?: string
   /** How long DNS takes to list the process, and to drop it when it has ended. Default 0. */
   readonly dnsLagMs?: number
@@ -106,8 +109,9 @@ export class VirtualProcess {
   }
 
   /**
-   * Simulates a synchronous step of the application's code. The caller continues before any timer
-   * or message that has become due, so steps without a `turn` between them form one long block.
+   * Simulates synchronous work by the application. The caller continues before the timers and
+   * messages that were delayed meanwhile. Consecutive calls therefore form one long block, unless
+   * the caller awaits `turn` between them.
    */
   async work(durationMs: number): Promise<void> {
     this.block(durationMs)

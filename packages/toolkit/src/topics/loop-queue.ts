@@ -9,7 +9,7 @@ const DECODED_FACTOR = 3
 /** A string needs at most two bytes per character. */
 const TEXT_FACTOR = 2
 
-/** A message that some loops have not read yet. */
+/** A message that at least one `for await` loop has not read yet. */
 export interface Unread<Data> {
   readonly data: Data
   /**
@@ -45,8 +45,9 @@ export class LoopQueue<Data> {
   }
 
   /**
-   * Keeps a message for one more loop. If memory is short, the loops that are furthest behind lose
-   * their messages and get a gap.
+   * Stores a message for a loop. If another loop has just stored the same message, the two share
+   * it. If memory is short, the loops that are furthest behind lose their unread messages, and the
+   * topic emits `gap`.
    */
   hold(data: Data, delivery: Unread<Data>['delivery'], wireBytes: number): Unread<Data> {
     if (this.last?.delivery === delivery) {

@@ -7,7 +7,7 @@ export interface ReaderHost {
   readonly share: Share
   /** For each running `for await` loop, the function that ends it. */
   readonly readers: Set<() => void>
-  /** Resolves in a later slice. No message is delivered until then. */
+  /** Resolves when the next time slice begins. No message is delivered until then. */
   nextSlice(): Promise<void>
   warn(text: string): void
 }
@@ -15,7 +15,7 @@ export interface ReaderHost {
 /** A message, as a `for await` loop over a topic receives it. */
 export interface Message<Data> {
   readonly data: Data
-  /** Name of the member that published it. */
+  /** The name of the member that published the message. */
   readonly from: string
 }
 
@@ -25,8 +25,8 @@ type Missed = (gap: { readonly from: string; readonly reason: 'missed' }) => voi
 /** How many messages may wait for a slow loop. */
 const MAX_WAITING = 10_000
 /**
- * Once this many messages are waiting, delivery pauses frequently, so that a fast loop can catch
- * up.
+ * Once this many messages are waiting for a loop, delivery pauses after each batch to let promises
+ * run. A loop that is fast enough can then catch up.
  */
 const BEHIND = 1_000
 const BEHIND_BYTES = 1024 * 1024
@@ -80,7 +80,7 @@ export class TopicReader<Data> implements Reader {
     const { slices } = this.host
     if (this.waiting >= MAX_WAITING) this.drop()
     const unread = this.queue.hold(data, delivery, wireBytes)
-    // A listener for the gap may have ended the loop.
+    // Dropping messages emits `gap`, and a listener for that event may have ended this loop.
     if (this.isOver) {
       this.queue.release(unread)
       return

@@ -17,7 +17,7 @@ import { type Message, type ReaderHost, TopicReader } from './topic-reader.ts'
 
 /** Information about a message's origin. */
 export interface Delivery {
-  /** Name of the member that published it. */
+  /** The name of the member that published the message. */
   readonly from: string
 }
 
@@ -65,7 +65,7 @@ export interface TopicHost extends ReaderHost {
   warnOfSelf(topic: string, given: unknown): void
   member(): string
   readonly totals: Record<keyof MessageStats, number>
-  /** Called when the first listener subscribes, and when the last one ends. */
+  /** Called when the topic gets its first listener, and when its last listener is removed. */
   setListening(topic: Topic<unknown>, isListening: boolean): void
   failed(what: string, error: unknown, topic: string): void
 }
@@ -105,8 +105,8 @@ export class Topic<Data> {
 
   /**
    * Sends a message to every subscribed process, including this one. Resolves with the number of
-   * receivers once every connection has accepted the message. A process that does not keep up can
-   * delay this once, by a second.
+   * receivers once every connection has accepted the message. If a process does not keep up, the
+   * call waits for it for a second. Later calls do not wait for that process while it stays behind.
    * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_CLOSED; nothing was sent then
    */
   publish(
@@ -116,8 +116,8 @@ export class Topic<Data> {
       readonly self?: boolean | undefined
     },
   ): Promise<{ readonly receivers: number }> {
-    // This method is not `async`, which would allocate a promise per message. This way a whole
-    // batch shares one promise.
+    // This method is not `async`, because that would allocate a promise for each message. Instead,
+    // all messages of a batch share one promise.
     try {
       if (options !== undefined) checkOptionsOf('publish', options, 'self')
       const self = options?.self ?? true
@@ -174,7 +174,7 @@ export class Topic<Data> {
   }
 
   /**
-   * Resolves when every linked process knows of this subscription, so that all messages they
+   * Resolves when every connected process knows of this subscription, so that all messages they
    * publish from then on arrive. A process that does not answer delays this by at most 2 s. Call it
    * after `subscribe`.
    */
@@ -215,7 +215,10 @@ export class Topic<Data> {
     }, signal)
   }
 
-  /** `gap` means that messages may have been missed: reload whatever you built from this topic. */
+  /**
+   * The `gap` event means that messages may have been missed. Reload any state that you have built
+   * from this topic.
+   */
   on(event: 'gap', listener: (gap: Gap) => unknown, options?: ListenerOptions): Stop {
     checkEvent(event, 'gap')
     this.gaps ??= this.gapEmitter()
@@ -224,8 +227,8 @@ export class Topic<Data> {
   }
 
   /**
-   * @internal Like `on('gap')`, for a listener that does not recover the lost messages, so the gap
-   * still counts as unhandled.
+   * @internal Like `on('gap')`, for a listener that does not recover the lost messages. With only
+   * such listeners, the topic still reports the gap as unhandled.
    */
   onGapQuietly(listener: (gap: Gap) => unknown): Stop {
     this.quietGaps ??= this.gapEmitter()

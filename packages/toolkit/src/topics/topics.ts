@@ -91,8 +91,8 @@ export class Topics implements Feature {
    */
   private onUnhandledGap(name: string, { from, reason }: Gap): void {
     const { clock, logger } = this.node
-    // After leaving, we miss the goodbyes of processes that leave at the same time. Those gaps are
-    // harmless, since we have no subscribers.
+    // Once we have left, we miss the goodbyes of processes that leave at the same time, and the
+    // links report that as a gap. It is harmless, since nothing is listening any more.
     if (this.node.isClosed) return
     if (!name.startsWith(RESERVED) || !this.warnings.admit(clock.now())) return
     logger.warn(
@@ -116,8 +116,8 @@ export class Topics implements Feature {
 
   private subscribe(topic: Topic<unknown>): void {
     const { node } = this
-    // For adapters, do not freeze messages or keep the process alive. Their framework modifies
-    // messages, and decides itself when the process may end.
+    // For an adapter's topic, do not freeze the messages or keep the process alive. The adapter's
+    // framework modifies messages, and decides itself when the process may exit.
     const isOfAdapter = topic.name.startsWith(RESERVED)
     node.checkOpen(`it cannot subscribe to "${topic.name}"`)
     node.pubsub.subscribe(topic.name, new TopicSubscription(topic, isOfAdapter), false)

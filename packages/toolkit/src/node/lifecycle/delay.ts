@@ -4,7 +4,9 @@ import type { Sender } from '../../runtime/hurry.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 import type { Servers } from '../../runtime/servers/servers.ts'
 
-/** The minimum time that must remain for the rest of the shutdown after the delay. */
+/**
+ * The minimum time that must remain between the end of the shutdown delay and PM2's kill timeout.
+ */
 const ROOM_MS = 1_000
 
 /**
@@ -22,8 +24,9 @@ export function allowedDelay(delayMs: number, { killTimeoutMs }: Sender, logger:
 
 /**
  * Starts the delay between a signal and the shutdown, in an application or an agent. The servers
- * keep serving, but turn off HTTP keep-alive. A load balancer picks a server only for new
- * connections, so a client with a persistent connection would otherwise stay until it is refused.
+ * keep serving, but turn off HTTP keep-alive, so that clients reconnect. A load balancer picks a
+ * server only for new connections, so a client with a persistent connection would otherwise keep
+ * using this process until it closes.
  * @returns undefined if there is no delay
  */
 export function beginDelay(

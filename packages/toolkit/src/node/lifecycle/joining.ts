@@ -7,57 +7,60 @@ import { type Process, UNSURE } from '../members/view.ts'
 import type { ClusterNode } from '../node.ts'
 
 /**
- * `joinCluster` resolves this long after the start, even if the process is still joining then. That
- * keeps it within five seconds, unless the start itself was slow (see `join`).
+ * `joinCluster` resolves at most this long after the node was created, even if the process is still
+ * joining then. The call thus takes under five seconds, unless opening the node was slow (see
+ * `join`).
  */
 const RESOLVE_MS = 4_500
 /**
- * If the process does not depend on its peers, `joinCluster` resolves once no new data has arrived
- * from them for this long.
+ * If a coordinator makes all lease decisions, the process can work without its peers. `joinCluster`
+ * then resolves early, once no new member or data has arrived for this long.
  */
 const QUIET_MS = 600
 const FAST_POLL_MS = 10
 const SLOW_POLL_MS = 100
 const LATE_TIMER_MS = 1_000
-/** A copy of the peers' state counts as stalled if it has not grown for this long. */
+/** Copying the peers' state is considered stalled if no new data has arrived for this long. */
 const STALLED_MS = 5_000
 /**
- * The maximum extra time for a copy that keeps growing. A limit is needed because new writes also
- * look like progress.
+ * The maximum time by which `bootstrapTimeoutMs` is extended while the peers' state is still being
+ * copied. A limit is needed because new writes also look like progress, and may never stop.
  */
 const LONGEST_EXTENSION_MS = 300_000
 /**
- * The longest time for which a call's timeout is paused while the process is "unsure": it has
- * joined, but a short outage may be hiding older processes from it. That phase usually lasts about
- * 6 s.
+ * The longest time for which the timeout of a `claim` or `lock` call is paused while `isUnsure` is
+ * true. In that phase the process has joined, but has not ruled out that a short network outage
+ * hides older processes. The phase usually lasts about 6 s.
  */
 const LONGEST_HOLD_MS = 8_000
 
 /**
- * Decides when a starting process has joined. Knowing of no peers does not prove that there are
- * none. The process must either meet its peers and receive their state, or have evidence that it is
- * the first.
+ * Decides when a starting process has joined. A process that knows no peers cannot conclude that
+ * there are none. It must either meet its peers and receive their state, or have evidence that it
+ * is the first process.
  *
- * Refused connections are such evidence, but a firewall or a proxy that is down refuses connections
- * too. A process that joins on that evidence alone is therefore "unsure", and makes no decisions
- * until its connections have been refused for longer than a short outage would last.
+ * If the other listed addresses refuse connections, that is such evidence. But a firewall, or a
+ * proxy that is down, refuses connections too. A process that joins on that evidence alone is
+ * therefore "unsure" until the addresses have refused connections for longer than a short outage
+ * would last. Its claims and leases wait until then, unless a coordinator decides all of them.
  */
 export class Joining implements Feature {
   /** Whether `join` has resolved. The process may still be joining. */
   hasResolved = false
   /**
-   * The time at which the process had joined and had also stopped waiting for older processes that
-   * an outage might hide (see `isUnsure`).
+   * The time at which joining was completely over. If the process also had to rule out that a
+   * network outage hides older processes (see `isUnsure`), this is the end of that wait.
    */
   endedAt: number | undefined
   /**
-   * True if joining ended because `bootstrapTimeoutMs` ran out, or while addresses still refused
-   * connections.
+   * True if other processes may be running that we have not met. It is set if `bootstrapTimeoutMs`
+   * ran out, or if we relied on refused connections to conclude that nothing runs at some listed
+   * addresses.
    */
   mayHaveMissedOthers = false
   /**
-   * Whether there is any discovery source. With `join: []`, being alone does not show that no other
-   * process runs.
+   * Whether there is any discovery source. With `join: []` there is none, so having no peers does
+   * not show that no other process runs.
    */
   looksForOthers = false
   search: Search | undefined
@@ -69,8 +72,8 @@ export class Joining implements Feature {
   private leftMs = 0
   private sourceNames = ''
   /**
-   * True if joining timed out without evidence about other processes, and none has been found
-   * since.
+   * True if joining timed out, and we have since neither met a joined process nor learned that
+   * there is none.
    */
   private isUnconfirmed = false
   private unsureAt: number | undefined
@@ -82,11 +85,11 @@ export class Joining implements Feature {
   }
 
   /**
-   * Starts discovery. Resolves when the process has joined, or when it continues joining in the
-   * background.
-   * @param completeSource returns the coordinator's discovery source, once the record in the
-   * coordinator's store says that every process uses that coordinator. This process can then decide
-   * about its jobs before it has joined.
+   * Starts discovery. Resolves when the process has joined, or earlier if joining is slow, in which
+   * case it continues in the background.
+   * @param completeSource returns the coordinator's discovery source once the coordinator's store
+   * records that every process uses it, and undefined before. From then on the coordinator alone
+   * decides claims and leases, so this process can run jobs before it has joined.
    * @throws HearsayError ERR_NAME_TAKEN
    */
   async join(
@@ -128,23 +131,27 @@ export class Joining implements Feature {
   }
 
   /**
-   * Keeps the process in the joining phase until a copy of the peers' state is complete. The
-   * timeout is extended while the copy grows, because a deploy stops the processes that have the
-   * original as soon as this one is ready.
+   * Keeps the process in the joining phase until it has copied some state, such as the maps, from
+   * its peers. The bootstrap timeout is extended while data keeps arriving. Giving up could lose
+   * that state, because a deploy stops the old processes as soon as this one reports that it is
+   * ready.
    * @param measure returns the size copied so far, or undefined once the copy is complete
    */
   waitForCopy(measure: () => number | undefined): void {
     this.copies.push({ measure, size: 0 })
   }
 
-  /** Whether the process has joined, but a short outage may be hiding older processes from it. */
+  /**
+   * Whether the process has joined, but has not yet ruled out that a short network outage hides
+   * older processes from it.
+   */
   get isUnsure(): boolean {
     return this.unsureAt !== undefined && this.endedAt === undefined
   }
 
   /**
-   * How long a call made at `calledAt` has been delayed while the process waited to rule out that
-   * an outage hides older processes. This time does not count against the call's timeout.
+   * How much of the time since `calledAt` was spent in the phase in which `isUnsure` is true.
+   * Claims and locks cannot be decided in that phase, so callers add this time to their timeout.
    */
   heldMs(calledAt: number): number {
     const { unsureAt } = this
@@ -191,8 +198,9 @@ export class Joining implements Feature {
   }
 
   /**
-   * Resolves when no new data has arrived for `QUIET_MS` and the process does not depend on its
-   * peers. It counts polls instead of time, so that a blocked event loop does not use up the wait.
+   * Resolves when no new member or data has arrived for `QUIET_MS`, provided that a coordinator
+   * makes all lease decisions. It counts polls instead of elapsed time, so that a blocked event
+   * loop does not use up the wait.
    */
   private async untilQuiet(): Promise<void> {
     const { node, needsNoPeers } = this
@@ -231,8 +239,8 @@ export class Joining implements Feature {
   }
 
   /**
-   * Waits for the condition, or until `bootstrapTimeoutMs` is over. A copy of the peers' state that
-   * is still growing extends that timeout.
+   * Waits for the condition, or until `bootstrapTimeoutMs` is over. The timeout is extended while
+   * we are still receiving the peers' state.
    */
   private async poll(isDone: () => boolean, fastUntil: number): Promise<void> {
     const { node } = this
@@ -252,8 +260,9 @@ export class Joining implements Feature {
   }
 
   /**
-   * Waits, and subtracts the time from the bootstrap timeout. Time in which the process was paused
-   * or blocked is mostly not counted, because it could not look for peers then.
+   * Waits, and subtracts the time from the bootstrap timeout. If the timer is late because the
+   * process was paused or blocked, at most `LATE_TIMER_MS` of the delay is subtracted, since the
+   * process could not look for peers meanwhile.
    */
   private async wait(timeoutMs: number, event?: Promise<unknown>): Promise<void> {
     const { clock } = this.node
@@ -274,8 +283,8 @@ export class Joining implements Feature {
 
   private isComplete(): boolean {
     const { node } = this
-    // Keep waiting if the main threads of all joined processes are blocked. Their claims cannot be
-    // copied now, and would be lost.
+    // Keep waiting if the main thread of every joined process is blocked. We cannot copy their
+    // claims now, and if we went on without them, those claims could be lost.
     if (node.view.joined.length > 0 && node.view.active.length === 0) return false
     if (!this.hasEvidence() || !this.hasStates()) return false
     return this.copies.every(({ measure }) => measure() === undefined)
@@ -289,17 +298,19 @@ export class Joining implements Feature {
   }
 
   /**
-   * Whether we have met a joined process, or all processes. Meeting only an agent or another
-   * joining process does not prove that no others exist.
+   * Whether we have met a process that has finished joining, or have met every process that
+   * discovery lists. Meeting only an agent or another joining process does not prove that no others
+   * exist.
    */
   private hasEvidence(): boolean {
     return this.met.length > 0 || this.hasMetAll()
   }
 
   /**
-   * Whether we can rule out that an outage hides older processes. It is enough to meet a process
-   * that has ruled this out itself. If there is none, the oldest process must wait until the
-   * addresses that refuse connections have done so for longer than a short outage.
+   * Whether we can rule out that a network outage hides older processes from us. It is enough to
+   * meet a process that has already ruled that out. Otherwise only the oldest known process can
+   * decide: it waits until the addresses that refuse connections have done so for longer than a
+   * short outage would last.
    */
   private isSure(): boolean {
     const { view, self } = this.node

@@ -16,8 +16,9 @@ export class KeepAlive {
   private readonly report: (activity: Activity) => void
 
   /**
-   * @param isAlone true if the process looks for no peers, as in a test. Subscriptions then keep it
-   * alive only after a peer has appeared, since no message could arrive before that.
+   * @param isAlone true in a test run, where the process looks for no peers. Subscriptions then
+   * keep it alive only after a peer has appeared, since no other process could send it a message
+   * before that.
    */
   constructor(report: (activity: Activity) => void, isAlone = false) {
     this.report = report
@@ -40,7 +41,9 @@ export class KeepAlive {
     this.update()
   }
 
-  /** Called when the process is asked to end. From now on, only work in progress keeps it alive. */
+  /**
+   * Called when the process begins to leave. From then on, only work in progress keeps it alive.
+   */
   ending(): void {
     this.isEnding = true
     this.update()
@@ -67,7 +70,7 @@ export class KeepAlive {
     })
   }
 
-  /** Registers work in progress, which keeps the process alive even after it was asked to end. */
+  /** Registers work in progress, which keeps the process alive even after it has begun to leave. */
   began(): void {
     this.working++
     this.update()

@@ -7,13 +7,13 @@ const POLL_MS = 5
 const SHORTEST_STEP_MS = 500
 
 /**
- * The deadlines and wait helpers that a leaving process uses for its work and transfers. It also
- * logs what the process had to give up.
+ * The state of a shutdown that the features share: its deadlines, a helper for waiting, and a log
+ * of warnings without duplicates.
  */
 export class Leaving {
   /**
-   * Notified when a piece of work ends. Polling alone could miss the idle moment before the next
-   * piece begins.
+   * Notified when a piece of work ends, so that `until` checks its condition at once. Polling alone
+   * could miss the idle moment before the next piece begins.
    */
   readonly idle: Condition
   /** True once health reports `leaving`, although the process may still be serving normally. */
@@ -24,8 +24,8 @@ export class Leaving {
    */
   isDeploy = false
   /**
-   * Whether this process is reading a hearsay stream. If so, an open HTTP response may be
-   * forwarding that stream to a client.
+   * Whether the application is reading a stream from `cluster.streams`. If so, an open HTTP
+   * response may be forwarding that stream to a client, and the shutdown gives it time to finish.
    */
   isRelaying = (): boolean => false
   /** The deadline for the whole shutdown. */
@@ -58,7 +58,7 @@ export class Leaving {
 
   /**
    * Resolves with true once `isDone` returns true, and with false at the deadline or after a stall.
-   * @param isDone is polled, so it may also send pending work
+   * @param isDone is called repeatedly, so it may also be used to start or send pending work
    * @param stallsAt returns the time at which to give up unless there is progress before then
    */
   async until(

@@ -43,21 +43,21 @@ interface Application {
  */
 export type Cause = 'planned' | 'unhandled' | 'handled' | 'leave'
 
-/** The state of one pass through the `phases` table. */
+/** The state of one call of `Shutdown.run`, which works through the `phases` table. */
 export interface Run {
   readonly node: StoppingNode
   readonly shutdown: Application
   /** How long request handlers get to finish, and features get to wind down their work. */
   readonly graceMs: number
-  /** The end of the shutdown delay. `totalMs` counts from this time. */
+  /** The time at which the shutdown delay ends. `totalMs` is counted from then. */
   readonly startsAt: number
   readonly totalMs: number
   delay?: Promise<void> | undefined
   /** The deadline of the current handover. */
   deadline: number
   /**
-   * True if this pass has handed over the state, and nothing that could change the state has
-   * happened since.
+   * True if this run has handed over the process's state to its peers, and nothing that could
+   * change the state has happened since.
    */
   isHandedOver: boolean
 }
@@ -65,14 +65,14 @@ export interface Run {
 export type Step = (run: Run) => Promise<unknown> | undefined
 
 /**
- * The fractions of `drainTimeoutMs` after which the handover begins, and after which requests are
- * cut off.
+ * Fractions of `drainTimeoutMs`. The handover waits for running requests for at most
+ * `HANDOVER_SHARE` of it, and requests that still run after `REQUESTS_SHARE` of it are cut off.
  */
 export const HANDOVER_SHARE = 0.2
 export const REQUESTS_SHARE = 0.8
 /**
- * The longest time that the shutdown waits for objects to move to other processes, before it goes
- * on to the delay and stops listening.
+ * The longest time that the shutdown waits for live objects to move to other processes. It then
+ * waits out the rest of `delayMs`, and stops listening.
  */
 const MOVE_MS = 1_000
 /**
@@ -82,7 +82,10 @@ const MOVE_MS = 1_000
 const LINGER_MS = 250
 /** How long a client has to close its side of the connection. */
 const CLOSE_MS = 500
-/** The time allowed for finding a successor and receiving its member state. */
+/**
+ * The time allowed for finding a process that can take over our state, and for receiving the state
+ * that it publishes about itself.
+ */
 const SUCCESSOR_MS = 3_000
 /**
  * Extra time after the deadline, in which a feature can warn about state that it could not hand
@@ -91,7 +94,7 @@ const SUCCESSOR_MS = 3_000
 const REPORT_MS = 1_500
 
 const ANY: readonly Cause[] = ['planned', 'unhandled', 'handled', 'leave']
-/** The causes for which hearsay ends the process itself, and therefore also closes the servers. */
+/** The causes for which hearsay itself exits the process, and therefore also closes the servers. */
 const EXITS: readonly Cause[] = ['planned', 'unhandled']
 const LEAVES: readonly Cause[] = ['planned', 'leave']
 const ENDS: readonly Cause[] = ['planned', 'unhandled', 'leave']
@@ -123,7 +126,7 @@ export const phases: readonly (readonly [Step, readonly Cause[]])[] = [
   [afterLeave, ['planned']],
 ]
 
-/** From here on, `joinCluster` no longer returns this cluster. */
+/** Emits `stopping`. From here on, `joinCluster` no longer returns this cluster. */
 function announceLeave({ node }: Run): undefined {
   node.stopping.emit()
 }
@@ -136,8 +139,8 @@ function turnUnready(run: Run): undefined {
 }
 
 /**
- * Moves objects away before the port closes, because clients are routed to the process that hosts
- * an object.
+ * Moves live objects to other processes before the servers stop listening. Clients are routed to
+ * the process that hosts an object, and would otherwise be sent to a closed port.
  */
 function moveObjects({ node, startsAt, totalMs }: Run): Promise<void> {
   return node.callAll(Math.min(MOVE_MS, HANDOVER_SHARE * totalMs), (each) =>
@@ -196,8 +199,9 @@ function waitForLongRequests(run: Run): Promise<boolean> {
 }
 
 /**
- * Repeats the handover if needed. If the application handled the signal itself, it may since have
- * started new work that clients are waiting for.
+ * Repeats the handover if this run has not done one itself. That happens when the application
+ * handled the signal and calls `leave()` later. In between, it may have started new work that
+ * clients are waiting for.
  */
 function finishLateWork(run: Run): Promise<void> {
   return handOverChanges(run)
@@ -212,7 +216,7 @@ async function closeConnections(run: Run): Promise<void> {
   const { servers } = shutdown
   if (servers.size === 0 && servers.connections.size === 0) return
   run.isHandedOver = false
-  // A connection that was idle may have brought another request meanwhile.
+  // Wait again, because another request may have arrived on an idle connection in the meantime.
   if (!(await untilIdle(run))) shutdown.warnOfCut(shutdown.describeRequests())
   servers.endConnections()
   await untilDisconnected(run, CLOSE_MS)
@@ -228,8 +232,8 @@ function beforeLeave(run: Run): Promise<void> {
 }
 
 /**
- * Repeats the handover if requests, departing clients or hooks may have started work or changed
- * state since the last one.
+ * Repeats the handover if new work or state may have appeared since the last one. Requests, clients
+ * that disconnect, and the application's hooks can all cause that.
  */
 async function handOverChanges(run: Run): Promise<void> {
   if (run.isHandedOver) return

@@ -55,7 +55,8 @@ const SHORTEST_HOOK_MS = 1_000
 const GRACE_MS = 2_000
 const SWEEP_MS = 100
 /**
- * When a developer stops the process, how long to wait for handlers that may no longer be running.
+ * When a developer stops the process, this is how long we wait for a handler whose client has
+ * disconnected. We cannot tell whether such a handler is still running.
  */
 const HURRIED_MS = 1_000
 /**
@@ -111,8 +112,9 @@ export class Shutdown {
   }
 
   /**
-   * Whether an SSE response may be forwarding a hearsay stream. This is only a guess, so it is
-   * ignored when a developer stops the process with Ctrl-C or a file watcher.
+   * Whether an SSE response may be forwarding a stream from `cluster.streams`, so that the shutdown
+   * should wait for it. This is only a guess, so it is false when a developer stops the process
+   * with Ctrl-C or a file watcher.
    */
   private get isRelaying(): boolean {
     const { connections } = this.servers
@@ -120,8 +122,9 @@ export class Shutdown {
   }
 
   /**
-   * How long we assume that work may still run after its last activity, if we cannot see when it
-   * ends. An example is an HTTP handler whose client has disconnected.
+   * For some work we cannot see when it ends, such as an HTTP handler whose client has
+   * disconnected. We assume that such work may still be running for this long after its last
+   * activity.
    */
   private get maxAgeMs(): number {
     const limitMs = REQUESTS_SHARE * this.node.drainTimeoutMs
@@ -129,10 +132,10 @@ export class Shutdown {
   }
 
   /**
-   * Work whose end we cannot see, such as a handler whose client has disconnected, delays the
-   * shutdown phases only if its last activity is more recent than this. Such work gets as much time
-   * as a short request, counted from the signal or from its last activity, whichever is later. The
-   * remaining time is reserved for the application's hooks.
+   * The shutdown phases wait for work whose end we cannot see, such as a handler whose client has
+   * disconnected, but only if its last activity was within this time. The effect is that such work
+   * gets as much time as a short request, counted from the signal or from its last activity,
+   * whichever is later. Waiting longer would use up the time that the application's hooks need.
    */
   private get holdingAgeMs(): number {
     const { clock, drainTimeoutMs } = this.node
@@ -168,8 +171,8 @@ export class Shutdown {
     this.plans.push(plan)
     for (const target of targets) {
       this.servers.add(isServer(target) ? target : target.server)
-      // Close the application last. Its plugins close their pools, which jobs and objects may need
-      // until the process has left.
+      // Close the framework application in `afterLeave`. Its plugins close their connection pools,
+      // which jobs and objects may need until the process has left.
       if (!isServer(target)) this.plans.push({ afterLeave: () => target.close() })
     }
     this.planned.emit()

@@ -7,9 +7,10 @@ import type { ClusterNode } from '../node.ts'
 const RECENT_MS = 600_000
 
 /**
- * Before the last known process leaves, looks for another process that can take over its state. A
- * process may have restarted at a seed address, but it knows no members until a member contacts it
- * again. A process that has always been alone skips the search.
+ * Lets a leaving process that knows no other process look for one that can take over its state.
+ * Such a process may exist: one that has restarted at a seed address knows no members until a
+ * member contacts it again. The search is skipped unless a member has left or failed within
+ * `RECENT_MS`.
  */
 export class SuccessorSearch implements Feature {
   private readonly node: ClusterNode
@@ -27,13 +28,15 @@ export class SuccessorSearch implements Feature {
     if (clock.now() >= this.departedAt + RECENT_MS) return
     if (this.successors.length === 0) {
       let isOver = false
-      // Also join the configured addresses, because only that kind of join tries the ports after a
-      // host's default port. A process that PM2 has restarted listens on one of those ports.
+      // Besides the search of known addresses, join the configured addresses, because only that
+      // join also tries the ports after a host's default port. A process that PM2 has restarted
+      // listens on one of those ports.
       const round = within(clock, SEARCH_MS, membership.join(this.joinAddresses))
       void Promise.all([round, membership.join('search')]).then(() => (isOver = true))
       await leaving.until(() => isOver || this.successors.length > 0, deadline)
     }
-    // Claims are only offered to a process whose state has arrived.
+    // Wait until a successor's member state has arrived, because we cannot hand our claims to it
+    // before then.
     const isKnown = (name: string): boolean => state.instanceOf(name) !== undefined
     await leaving.until(
       () => this.successors.length === 0 || this.successors.some(isKnown),

@@ -38,7 +38,10 @@ export class Lag {
     return Math.max(this.lastMs, this.lateMs())
   }
 
-  /** Whether the thread was just blocked for so long that the peers were told it is stuck. */
+  /**
+   * Whether the thread was just blocked for longer than `STUCK_MS`. If gossip runs on a worker
+   * thread, that thread has then told the peers that this process is stuck.
+   */
   get isStuck(): boolean {
     return this.ms > STUCK_MS
   }

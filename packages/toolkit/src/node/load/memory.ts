@@ -9,13 +9,13 @@ import type { HealthReason } from '../health.ts'
  */
 const TOTAL = 1 / 2
 /**
- * The fraction of the heap limit that is guaranteed to each share, however full the other shares
- * are.
+ * The fraction of the heap limit that is guaranteed to each share (each part of the memory budget),
+ * however full the other shares are.
  */
 const GUARANTEED = 1 / 64
 /**
- * A share of the memory budget, or one name (such as a topic) within it, is under pressure once it
- * uses this fraction of the memory available to it.
+ * The fraction at which memory pressure is reported. It applies to each share of the memory budget
+ * as a whole, and to the allowance of each single topic, handler or the like within a share.
  */
 const PRESSURE = 0.8
 /**
@@ -25,8 +25,8 @@ const PRESSURE = 0.8
 const PRESSURE_MS = 5_000
 
 /**
- * The maximum size of each share, as a fraction of the heap limit. The fractions add up to more
- * than `TOTAL`, because few applications fill several shares.
+ * The maximum size of each share of the memory budget, as a fraction of the heap limit. The
+ * fractions add up to more than `TOTAL`, because few applications fill several shares at once.
  */
 export const memoryShares = {
   /** Calls of this process that wait for their result. */
@@ -46,7 +46,9 @@ export const memoryShares = {
   members: 1 / 4,
   maps: 1 / 4,
   limiters: 1 / 4,
-  /** The claims and leases that the peers remember. */
+  /**
+   * The claims and leases that this process stores for the cluster when there is no coordinator.
+   */
   leases: 1 / 8,
   /** Open objects and singletons. */
   objects: 1 / 16,
@@ -92,14 +94,18 @@ export class Share {
   readonly maxBytes: number
   bytes = 0
   refused = 0
-  /** Whether this share also limits each name (such as a topic or handler) through `admit`. */
+  /**
+   * True once `admit` was called, which limits each single topic, handler or the like within this
+   * share.
+   */
   hasNames = false
   private readonly pool: Pool
   private readonly meters: { readonly read: () => number; bytes: number }[] = []
   private pressedAt = Number.NEGATIVE_INFINITY
   /**
-   * When one name (such as a topic) comes close to its limit, this records the bytes that all other
-   * names use. The field is cleared when that name can no longer be close to the limit.
+   * Set when one user of this share, such as a topic, comes close to the allowance that `admit`
+   * gives it. It records the bytes of all other users, so that `isUnderPressure` can estimate that
+   * user's size later. It is cleared when the estimate is no longer close to the allowance.
    */
   private othersBytes: number | undefined
 
@@ -109,7 +115,10 @@ export class Share {
     this.pool = pool
   }
 
-  /** How many more bytes this share can take now. Growth of other shares can reduce this. */
+  /**
+   * How many more bytes fit in this share now. The shares draw from one pool, so this can shrink
+   * when another share grows.
+   */
   get room(): number {
     const { pool } = this
     this.measure()
@@ -134,10 +143,10 @@ export class Share {
   }
 
   /**
-   * Reserves bytes for a name, such as a topic, that already uses `heldBytes`. The reservation is
-   * refused if the name uses at least as much memory as is still free, whatever the size of the
-   * reservation. One name thus gets about half of the share, and a name that uses little memory
-   * still finds room beside many busy ones.
+   * Reserves bytes for one user of this share, such as a topic or handler, which already uses
+   * `heldBytes`. The reservation is refused if `heldBytes` is at least as large as the memory that
+   * is still free. The size of the reservation plays no part. A single user thus gets about half of
+   * the share, and one that needs little memory still finds room beside many busy ones.
    */
   admit(bytes: number, heldBytes: number): boolean {
     const { room } = this
@@ -189,7 +198,7 @@ export class Share {
   }
 }
 
-/** The memory budget of a node, which covers all data that the node keeps. */
+/** The memory budget of a node. It is divided into the shares in `memoryShares`. */
 export class Memory {
   readonly shares: Readonly<Record<ShareName, Share>>
   private readonly maxBytes: number

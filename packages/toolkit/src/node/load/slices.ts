@@ -5,20 +5,21 @@ import type { Clock, Runtime } from '../../runtime/runtime.ts'
 /** The minimum time that the application's callbacks get in each turn of the event loop. */
 const SLICE_MS = 10
 /**
- * The maximum time that callbacks get in one turn of the event loop. They get as much time as the
- * application's other work took, up to this limit.
+ * The maximum time that listeners, handlers and other callbacks get in one turn of the event loop.
+ * Up to this limit, they get as much time as the application spent on its other work.
  */
 const LONGEST_SLICE_MS = 2_500
 /**
- * After callbacks have run for longer than this, we check whether leases need renewing. Shorter
- * runs need no check, because a lease has enough slack for them in addition to the synchronous work
- * of its holder.
+ * If callbacks have run for longer than this without a break, we check whether leases need
+ * renewing. A shorter time needs no check: a lease lasts long enough to cover it, on top of the
+ * time for which its holder may block the event loop.
  */
 const LONG_RUN_MS = 100
 /**
  * The maximum number of async callbacks that are started before pending promises get to run. The
- * code after a callback's `await` runs later, when we cannot check the clock, so we limit the count
- * instead. At 1 ms per callback, a batch takes 50 ms.
+ * code after a callback's `await` runs later, in a microtask, where we cannot stop it when the time
+ * is up. So we limit the number of such callbacks instead. At 1 ms per callback, a batch takes 50
+ * ms.
  */
 export const BATCH = 50
 
@@ -33,8 +34,8 @@ export interface Job {
 export interface Limit {
   /**
    * Returns how much longer callbacks may run.
-   * @param turnMs how long the application's latest synchronous work and this turn's callbacks have
-   * taken together
+   * @param turnMs how long the event loop has been busy: the application's other work in this turn
+   * or the previous one, whichever took longer, plus this turn's callbacks
    */
   spareMs(turnMs: number): number
   /**
@@ -46,14 +47,15 @@ export interface Limit {
 
 /**
  * Limits how long the application's callbacks, such as listeners and handlers, run in each turn of
- * the event loop. That time is called a slice. Work that does not fit waits in jobs, which take
- * turns. Timers and hearsay's own messages run between slices, so leases are renewed however much
- * work is waiting.
+ * the event loop. That time is called a slice. Work that does not fit is queued in jobs (see
+ * `Job`), which are served round-robin. Timers and hearsay's own messages run between slices, so
+ * leases are renewed however much work is waiting.
  *
  * A slice may last as long as the application's other work took since the previous slice, within
- * the bounds of `SLICE_MS`, `LONGEST_SLICE_MS` and `limit`. A **run** is the time from a callback
- * until the promises that follow it have run, and it counts against the slice. All other time
- * counts as the application's, but only while a deferred task keeps the event loop from sleeping.
+ * the bounds of `SLICE_MS`, `LONGEST_SLICE_MS` and `limit`. A **run** is the time from the start of
+ * a callback until the promise callbacks that it triggered have finished. Runs use up the slice.
+ * All other time is attributed to the application's other work. That time is measured only while
+ * one of our deferred tasks is pending, because the event loop cannot be idle then.
  */
 export class Slices {
   limit: Limit | undefined
@@ -72,8 +74,8 @@ export class Slices {
    */
   private runEndsAt: number | undefined
   /**
-   * When the current run of callbacks started. Between runs, the time up to which `applicationMs`
-   * is counted.
+   * While callbacks are running, the time at which they started. Otherwise, the time up to which
+   * `applicationMs` has been counted.
    */
   private countedAt = 0
   /**
@@ -110,8 +112,9 @@ export class Slices {
   }
 
   /**
-   * Called when a timer detects that the thread was blocked. If no turn was being measured, the
-   * block counts as the application's time.
+   * Called when a late timer shows that the thread was blocked. If we were not measuring this turn
+   * of the event loop, the block is attributed to the application's other work, which lets the next
+   * callbacks run for longer.
    */
   blocked(durationMs: number): void {
     if (this.turn !== 'idle') return
@@ -120,8 +123,8 @@ export class Slices {
   }
 
   /**
-   * Counts a callback against the batch limit (`BATCH`), because it has returned a promise or
-   * resolved one.
+   * Counts one callback towards `BATCH`. Call it for a callback that has returned or resolved a
+   * promise, since more of its work will run in a microtask.
    */
   countAsync(): void {
     this.unsettled++
@@ -166,8 +169,8 @@ export class Slices {
 
   private readonly endTurn = (): void => {
     this.turn = 'ending'
-    // A run of callbacks may still be in progress, because some runtimes run the next deferred task
-    // before the promises of the previous one. `endRun` then closes the turn.
+    // Callbacks or their promises may still be running, because some runtimes run the next deferred
+    // task before the microtasks of the previous one. In that case `endRun` closes the turn.
     if (this.runEndsAt !== undefined) return
     if (this.jobs.size > 0 && this.beginRun()) this.runBatch()
     else this.closeTurn()
@@ -176,8 +179,9 @@ export class Slices {
   private closeTurn(): void {
     this.countApplication()
     const { applicationMs, carriedMs, usedMs } = this
-    // After a slow callback, measure the next turn too. Otherwise `blocked` would count that delay
-    // as the application's time.
+    // If this turn was slow, measure the next turn too. A timer that our callbacks have delayed
+    // will call `blocked`, which would otherwise attribute the delay to the application's other
+    // work.
     if (this.jobs.size === 0 && applicationMs + usedMs <= SLICE_MS) this.turn = 'idle'
     else this.openTurn(Math.max(0, Math.min(applicationMs, carriedMs + applicationMs - usedMs)))
   }
@@ -213,8 +217,8 @@ export class Slices {
     }
     this.unsettled = 0
     this.afterPromises(this.continueRun)
-    // Leave the current async context, because the run may have begun inside one of the
-    // application's requests.
+    // Leave the current async context. It may belong to one of the application's requests, which
+    // has nothing to do with the queued jobs.
     detached(() => this.runBatch())
   }
 

@@ -24,9 +24,10 @@ interface Account {
 }
 
 /**
- * Limits the memory used by one feature's pending calls. Each name has its own allowance, so a busy
- * name cannot starve other names. When many calls time out or abort together, they are rejected in
- * time slices.
+ * Limits the memory used by one feature's pending calls. The calls are grouped by a name, such as
+ * that of a handler or a map. Each name has its own allowance, so a flood of calls for one name
+ * cannot starve the others. When many calls time out or abort together, they are rejected in time
+ * slices.
  */
 export class WaitBudget {
   /** The number of calls that wait. */
@@ -50,15 +51,16 @@ export class WaitBudget {
   }
 
   /**
-   * Admits a call, which must later call `end` on the result. Returns undefined if the call must be
-   * refused.
+   * Admits a call. The caller must later call `end` on the result. Returns undefined if the call
+   * must be refused.
    * @param dataBytes the memory that the call uses in addition to `CALL_BYTES`
    */
   begin(name: string, dataBytes = 0): Wait | undefined {
     const account = this.accountOf(name)
     const bytes = CALL_BYTES + dataBytes
-    // Limit the feature as a whole to three quarters of the share, even if each of its calls uses a
-    // new name.
+    // `admit` refuses once its second argument reaches the free memory. Passing at least a third of
+    // our total therefore limits the whole feature to three quarters of the memory for calls, even
+    // if each call uses a new name.
     if (!this.share.admit(bytes, Math.max(account.bytes, this.bytes / 3))) return undefined
     this.bytes += bytes
     account.calls++
@@ -101,7 +103,10 @@ export class Wait {
     this.bytes = bytes
   }
 
-  /** The number of calls that wait for the same name, this one included. */
+  /**
+   * The number of pending calls for the same name (such as a handler) as this call, including this
+   * call.
+   */
   get callsOfName(): number {
     return this.account.calls
   }

@@ -8,28 +8,30 @@ interface CapabilityMarker {
    */
   readonly entry: string
   /**
-   * The field of that entry that must be true. If this is omitted, any value of the entry counts.
+   * The field of that entry that must be true. If this is omitted, it is enough that the entry
+   * exists.
    */
   readonly field?: string
 }
 
 /**
- * The protocol features that only some releases support. Each new capability gets its own member
- * state entry, which the feature that implements it sets. Some older capabilities are inferred from
- * an entry that the same release set for another purpose.
+ * The protocol features that only some releases support. A process announces each one with an entry
+ * in the state that it publishes about itself (see `MemberState`). A new capability gets an entry
+ * of its own, which the implementing feature sets. Some older capabilities have none, and are
+ * inferred from an unrelated entry that first appeared in the same release.
  */
 const CAPABILITIES = {
   // Since 0.2.
   /** The member runs singletons under a lease, and fetches claims from its peers. */
   leases: { entry: 'lease-store' },
   /**
-   * After receiving the maps of a leaving process, the member answers whether it is staying or is
-   * leaving too.
+   * The member answers the request in which a leaving process, after sending it the maps, asks
+   * whether it is leaving too.
    */
   mapStays: { entry: 'lease-store' },
   /**
-   * The member counts rate limits in binary batches, and announces its progress in moving counters
-   * to their owners.
+   * The member accepts rate-limit requests in binary batches. It also announces its progress in
+   * moving counters to the processes that own their keys.
    */
   limiterBatches: { entry: 'limiter' },
 
@@ -37,8 +39,8 @@ const CAPABILITIES = {
   /** The member takes part in the leader-based lease protocol. */
   epochs: { entry: 'lease-epochs' },
   /**
-   * The member asks peers whether they have moved their rate-limit counters, and answers such
-   * requests.
+   * The member asks peers whether they have finished moving rate-limit counters to the processes
+   * that own their keys, and answers such requests.
    */
   limiterAsks: { entry: 'limiter-asks' },
 
@@ -55,8 +57,8 @@ const CAPABILITIES = {
 
   // Since 0.5.
   /**
-   * The member acknowledges a packet that tells it that it is missing map writes, and sends its
-   * maps on request.
+   * The member acknowledges a packet that reports map writes which it is missing, and sends its
+   * maps on request. See `SharedWrites`.
    */
   writeNotices: { entry: 'write-notices' },
 
@@ -70,15 +72,18 @@ const CAPABILITIES = {
   throttlingRemembers: { entry: 'remembers-throttling' },
 
   // Since 0.7.
-  /** The member understands rate-limit `take` requests that carry a logical time. */
+  /**
+   * The member understands rate-limit `take` requests that carry a timestamp from the sender's
+   * logical clock.
+   */
   limiterNumbers: { entry: 'numbers-limiter' },
 } as const satisfies Record<string, CapabilityMarker>
 
 export type Capability = keyof typeof CAPABILITIES
 
 /**
- * Reports which protocol features another process supports. Other code must use this class, and
- * never infer support in another way.
+ * Reports which protocol features another process supports. Always ask this class instead of
+ * inferring support in some other way.
  */
 export class Capabilities {
   private readonly state: MemberState

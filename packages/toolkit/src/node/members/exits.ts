@@ -6,8 +6,8 @@ import type { Membership } from './membership.ts'
 /** How long a database may still execute a statement after the process that sent it has ended. */
 const STATEMENT_MS = 1_000
 /**
- * How long we wait for an exiting process to end. If it takes longer, its leases are left to
- * expire.
+ * How long we wait for a process to exit after its goodbye. If it takes longer, its leases are not
+ * freed early, and expire as usual.
  */
 export const LONGEST_EXIT_MS = 60_000
 const PING_INTERVAL_MS = 100
@@ -21,10 +21,10 @@ interface Parts {
 }
 
 /**
- * Decides when another process's goodbye means that its leases can be freed. The process's `exit`
+ * Decides when the leases of a process that has said goodbye can be freed. The process's `exit`
  * listeners and worker threads still run after the goodbye. So if it had unfinished work under a
- * lease, we wait until one second after it has really ended. We detect the end when its link closes
- * or, without a link, when its gossip port refuses connections.
+ * lease, we wait until one second after it has really exited. We detect the exit when its link
+ * closes or, without a link, when its gossip port refuses connections.
  */
 export class Exits {
   /**
@@ -52,8 +52,8 @@ export class Exits {
       }
     })
     membership.closedPorts.add((name, instanceId) => {
-      // Ignore the refused connection if we are watching the process's link, because a proxy or
-      // firewall can also refuse connections.
+      // If we are waiting for the process's link to close, ignore a refusal at its gossip port. The
+      // link is the better evidence, because a proxy or firewall can also refuse connections.
       if (this.watches.get(instanceId) === 'port') this.closed(name, instanceId)
     })
   }
@@ -64,11 +64,12 @@ export class Exits {
   }
 
   /**
-   * Called when an exiting process seems to have ended. A firewall or proxy could also have closed
-   * its link, so we ping it while we wait. Its gossip thread answers for as long as the process
-   * runs.
-   * @param travelMs how long the last ping took, since the process may end while a ping is in
-   * flight
+   * Called when a process that said goodbye seems to have exited. We wait `STATEMENT_MS` before we
+   * emit `ended`. A firewall or proxy could also have closed the connection, so we ping the process
+   * during that wait. Its gossip thread answers for as long as the process runs, and an answer
+   * restarts the wait.
+   * @param travelMs how long the previous ping took. It is added to the wait, since the process may
+   * exit while a ping is in flight.
    */
   closed(name: string, instanceId: string, travelMs = 0): void {
     const { clock, membership, state } = this.node
@@ -84,8 +85,8 @@ export class Exits {
       clock.after(PING_INTERVAL_MS, () => this.closed(name, instanceId, tookMs))
     })
     membership.pingPort({ name, instanceId }, STATEMENT_MS)
-    // Defer the decision, because a reply may have arrived while we were blocked, and timers run
-    // before messages are read.
+    // Decide only after pending messages have been read. If this thread was blocked, the timer
+    // fires before a reply that has already arrived is handled.
     clock.after(STATEMENT_MS + travelMs, () =>
       clock.defer(() => {
         stopListening()
@@ -95,9 +96,10 @@ export class Exits {
   }
 
   /**
-   * Handles the goodbye of a process that has no unfinished work. The goodbye is ignored while we
-   * wait for that process's link to close, because release 0.5 forwards goodbyes without waiting
-   * for the exit.
+   * Handles a goodbye which says that the process has no unfinished work. It is ignored if the
+   * process has told us on its link that it does have some, and we are waiting for that link to
+   * close. Such a goodbye may have been forwarded by a peer on release 0.5, which does not wait for
+   * the exit.
    */
   private bye(name: string, instanceId: string): void {
     if (this.watches.get(instanceId) !== 'link') this.ended.emit(name, instanceId, false)

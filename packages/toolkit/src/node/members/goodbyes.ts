@@ -1,22 +1,24 @@
 import { Emitter } from '../../common/emitter.ts'
 
 /**
- * The maximum number of departures for which only one of the gossip leave and the `bye` message has
- * arrived. A departure that is dropped from this list counts as a failure.
+ * A graceful leave is confirmed by two messages: gossip's leave message and the process's own
+ * `bye`. This is the maximum number of processes for which only one of the two has arrived. Beyond
+ * it the oldest is forgotten, and its departure is treated as a failure.
  */
 const MAX_UNMATCHED = 1_000
 
 /**
- * Distinguishes a process that has certainly ended from one that only gossip reports as having
- * left. Gossip's leave message has no instance id, so an old one can be mistaken for that of a
- * running process with the same name whose clock is behind. The process's own `bye` message, sent
- * on a link or by packet, does have the id. It may arrive before or after the gossip, and more than
- * once.
+ * Distinguishes a process that has certainly stopped from one that only gossip reports as having
+ * left. Gossip's leave message has no instance id. An old leave message can therefore be applied to
+ * a new, running process with the same name, if that process's clock is behind. The process's own
+ * `bye` message, sent on a link or by packet, does have the id. It may arrive before or after the
+ * gossip, and more than once.
  */
 export class Goodbyes {
   /**
-   * Emits for each departure. A graceful leave is reported as `failed` until a `bye` confirms it,
-   * and then as `left`.
+   * Emits for each departure. A graceful leave is emitted as `left` only once the process's `bye`
+   * has confirmed it. If gossip reports the leave first, it is emitted as `failed`, and again as
+   * `left` when the `bye` arrives.
    */
   readonly verdicts: Emitter<[name: string, instanceId: string | undefined, 'left' | 'failed']>
   private readonly unmatched = new Map<string, { instanceId: string; from: 'gossip' | 'process' }>()

@@ -10,8 +10,8 @@ import { type Change, type Listing, MemberState } from './member-state.ts'
 import type { Membership } from './membership.ts'
 
 /**
- * The topic on which state changes are published, and also the handler that returns a page of the
- * state.
+ * The name of the topic on which state changes are published, and of the handler that returns a
+ * page of the state.
  */
 const NAME = 'hearsay:directory'
 

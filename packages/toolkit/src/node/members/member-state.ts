@@ -86,8 +86,8 @@ const PARTIAL_MS = 10_000
 const ENTRY_BYTES = 200
 const MAX_BUFFERED = 1_000
 /**
- * Keeps a page within the 16 MiB limit of a response, since an entry has at most a little over 8
- * KiB.
+ * An entry has at most a little over 8 KiB, so a page of this many entries stays within the 16 MiB
+ * limit of a response.
  */
 const ENTRIES_PER_PAGE = 1_000
 const ENTRIES_PER_CHANGE = 100
@@ -186,8 +186,8 @@ export class MemberState {
   }
 
   /**
-   * Returns one page of our own state. An entry that is added after the first page reaches the
-   * caller as a change instead.
+   * Returns one page of our own state. An entry that is added after the first page was requested
+   * may be missing from the later pages. The requester receives it as a published change.
    */
   listing(after = ''): Listing {
     this.flush()
@@ -238,7 +238,7 @@ export class MemberState {
     else void this.refresh(member, replica)
   }
 
-  /** Publishes the changes of this turn now. */
+  /** Publishes the pending changes now, instead of at the end of this turn of the event loop. */
   flush(): void {
     const entries = [...this.unpublished.values()]
     this.unpublished.clear()
@@ -263,15 +263,17 @@ export class MemberState {
 
   /**
    * Fetches and applies a member's state one page at a time, so that a large state does not block
-   * the event loop. The result gets the version of the first page. Applying later changes is
-   * harmless even if a later page already included them.
+   * the event loop. Our copy gets the version of the first page, so all changes after that version
+   * are applied afterwards. A later page may already include some of them, but applying them again
+   * is harmless.
    */
   private async fetchAll(member: string, replica: PeerStateCopy): Promise<boolean> {
     const first = await this.host.fetch(member, '')
     if (first === undefined || this.members.get(member) !== replica) return false
     if (replica.instanceId !== undefined && replica.instanceId !== first.life) {
-      // An instance at another address may be a replacement or a name conflict. Leave that decision
-      // to gossip.
+      // A different process has answered under this name. If it has the same address, the member
+      // has restarted. At another address it may be a replacement or a name conflict, so leave that
+      // decision to gossip.
       const address = this.host.addressOf(member)
       if ((first.address ?? address) === address) this.host.restarted(member)
       return false

@@ -89,9 +89,9 @@ export class Membership {
   private readonly returning = new Map<string, PlainMember>()
   private readonly gone = new Set<string>()
   /**
-   * Members that gossip has provisionally reported as failed, but that we still list because their
-   * link is open. A crash would close the link too, so the likely cause is a failed proxy in front
-   * of the gossip port.
+   * Members that gossip has reported as failed early, before normal failure detection has finished,
+   * but that we still list because their link is open. A crash would close the link too, so the
+   * likely cause is a failed proxy in front of the gossip port.
    */
   private readonly postponed = new Set<string>()
   private readonly hasLink: (name: string) => boolean
@@ -200,8 +200,8 @@ export class Membership {
     if (member === undefined) return
     this.remove(name, 'failed')
     this.returning.set(name, member)
-    // Add the new process in the next turn, so that code which compares the members once per turn
-    // sees that the old process is gone.
+    // Add the new process only in the next turn of the event loop. Some code compares the member
+    // list once per turn, and would not notice the restart if the name never disappeared.
     this.clock.defer(() => {
       if (this.returning.delete(name)) this.add(member)
     })
@@ -213,7 +213,8 @@ export class Membership {
    */
   unlinked(name: string): void {
     if (!this.postponed.has(name)) return
-    // Check in the next turn, because a replacement link opens within the same call.
+    // Check in the next turn of the event loop. If the link was closed because a new link replaces
+    // it, the new one is registered only after this call.
     this.clock.defer(() => {
       if (!this.hasLink(name) && this.postponed.delete(name)) this.failEarly(name)
     })
@@ -241,8 +242,8 @@ export class Membership {
   }
 
   /**
-   * Sends a notice of missing map writes, without retries. `noted` is called if the member
-   * acknowledges it before `forgetNotice`.
+   * Tells a member by packet that it is missing some of our map writes. The packet is not retried.
+   * `noted` is called if the member acknowledges it before `forgetNotice` is called.
    */
   notify(name: string, id: string, noted: () => void): void {
     this.sentNotices.set(id, noted)
@@ -270,8 +271,8 @@ export class Membership {
   }
 
   /**
-   * Says goodbye, waits up to `withinMs` for the member to leave, and then ends its thread. Never
-   * rejects.
+   * Says goodbye, waits up to `withinMs` for our gossip member to leave, and then stops its thread.
+   * Never rejects.
    */
   async leave(withinMs: number, bye: Bye): Promise<void> {
     const left = new Promise<void>((resolve) => (this.left = resolve))
@@ -289,7 +290,8 @@ export class Membership {
   private receive(message: FromMember): void {
     switch (message.type) {
       case 'opened':
-        // Store our own member immediately, because the next message may refer to it.
+        // Store our own member now instead of when `open` resumes, because the next message from
+        // the gossip thread may refer to it.
         this.own = snapshotOf(message.self)
         this.boundPort = message.boundPort
         this.byName.set(this.own.name, this.own)

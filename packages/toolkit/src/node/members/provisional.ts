@@ -6,7 +6,10 @@ interface Failure {
   /** The failed member's instance id, or undefined if its state had not arrived. */
   readonly instanceId: string | undefined
   readonly wasLeaving: boolean
-  /** True if gossip lists the name again, but we do not know yet whether it is the same process. */
+  /**
+   * True if gossip lists a member with this name again, but we do not know yet whether it is the
+   * same process or a restarted one.
+   */
   isListed: boolean
   readonly waiting: (() => void)[]
 }
@@ -18,11 +21,11 @@ interface Parts {
 }
 
 /**
- * Tracks provisional failures. Such a failure is reported early, before the normal failure
- * detection has finished, and may be wrong even though the member's link has closed too. Ownership,
- * requests and presence react to it immediately. Features that could lose data or run work twice
- * wait for `confirmed` instead, which comes no sooner than probes and suspicion would have detected
- * the failure.
+ * Tracks provisional failures. A provisional failure is one that gossip reports early, before
+ * normal failure detection has finished. It may be a false alarm, even if the member's link has
+ * closed too. Ownership, requests and presence react to it immediately. Features that could lose
+ * data or run work twice wait for `confirmed` instead, which comes no sooner than probes and
+ * suspicion would have detected the failure.
  */
 export class ProvisionalFailures {
   /** Emits when a provisional failure begins, before the member and its state are removed. */
@@ -36,8 +39,8 @@ export class ProvisionalFailures {
   readonly confirmed: Emitter<[name: string, instanceId: string | undefined, 'left' | 'failed']>
   private readonly state: MemberState
   /**
-   * The provisional failures. Their number is bounded by the members that gossip lists or listed in
-   * the last few seconds.
+   * The unconfirmed failures, by member name. The map needs no size limit, because it holds only
+   * members that gossip lists now or listed within the last few seconds.
    */
   private readonly byName = new Map<string, Failure>()
 
@@ -81,8 +84,8 @@ export class ProvisionalFailures {
   }
 
   /**
-   * The provisionally failed members that were not leaving. If they come back, they can take over
-   * from a leaving process.
+   * The members that were reported as failed, without confirmation so far, and that were not
+   * leaving at the time. If they come back, they can take over from a leaving process.
    */
   get staying(): string[] {
     return [...this.byName].flatMap(([name, { wasLeaving }]) => (wasLeaving ? [] : name))

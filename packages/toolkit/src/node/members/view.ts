@@ -12,8 +12,8 @@ import { ownerOf, ownersOf } from './rendezvous.ts'
 const RANK = 'ready'
 const LEAVING = 'ends'
 /**
- * The member state entry that a process sets while it has joined, but cannot rule out that a short
- * outage is hiding older processes from it.
+ * The id of a member state entry. A process sets it from the time it has joined until it has ruled
+ * out that a short network outage hides older processes from it.
  */
 export const UNSURE = 'unsure'
 export const HANDLES = 'handles:'
@@ -91,7 +91,10 @@ export class View {
     return this.snapshot.active
   }
 
-  /** The members that are alive according to gossip, but whose state has not reached us. */
+  /**
+   * The members that are alive according to gossip, but whose status we have received neither from
+   * them nor from another member. Members whose main thread is blocked are left out.
+   */
   get unknown(): readonly string[] {
     return this.snapshot.unknown
   }
@@ -102,9 +105,10 @@ export class View {
 
   /**
    * Returns the members that are not leaving, in the order in which they should take over from a
-   * leaving process. With the youngest first, a rolling deploy moves everything only once. Members
-   * that are still joining follow, because a deploy may stop a process before its replacement has
-   * joined. Members whose failure is provisional come last.
+   * leaving process. Joined processes come first, by default starting with the youngest: a rolling
+   * deploy stops the old processes next, so state then has to move only once. Members that are
+   * still joining follow, because a deploy may stop a process before its replacement has joined.
+   * Members with an unconfirmed failure report come last.
    */
   successors(first: 'youngest' | 'oldest' = 'youngest'): string[] {
     const joined = first === 'oldest' ? this.joined : this.joined.toReversed()
@@ -118,15 +122,16 @@ export class View {
     this.node.state.set(RANK, (this.joined.at(-1)?.rank ?? 0) + 1)
   }
 
-  /** Announces that this process is leaving, which gives up its keys. */
+  /** Announces that this process is leaving, so that its keys pass to other processes. */
   retire(): void {
     this.node.state.set(LEAVING, true)
   }
 
   /**
-   * Returns the processes that may own keys, optionally only those with the given handler. Leaving
-   * processes are excluded, unless no other process remains. This process is also excluded right
-   * after its main thread was blocked for a long time, because its peers have taken over its keys.
+   * Returns the processes that may own keys, optionally only those with the given handler.
+   * Processes whose main thread is blocked are excluded. So is this process right after a long
+   * block, because its peers have taken over its keys, and so are leaving processes. These last two
+   * rules are dropped if they would leave no process.
    */
   candidates(handler?: string): readonly string[] {
     const { lag, membership, state } = this.node
@@ -186,7 +191,8 @@ export class View {
   }
 
   /**
-   * Discards second-hand reports about a member, because it has gone or its own state has arrived.
+   * Discards other members' reports about a member, because it has left or failed, or its own state
+   * has arrived.
    */
   private dropRelayed(name: string): void {
     this.relayed.delete(name)

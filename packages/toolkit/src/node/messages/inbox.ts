@@ -18,8 +18,8 @@ export interface Subscription {
 }
 
 /**
- * The target of queued messages. `subscription` becomes undefined if it ends while its messages are
- * waiting.
+ * The destination of one topic's queued messages. `subscription` becomes undefined if the
+ * application unsubscribes while messages are still queued.
  */
 export interface Receiver {
   readonly topic: string
@@ -45,8 +45,8 @@ const inboxLimits = {
    */
   freedPart: 1 / 8,
   /**
-   * Caps the number of bytes that one overflow has to free, which limits how long trimming the
-   * queue blocks the event loop.
+   * The maximum number of bytes that we aim to drop when the queue overflows. It limits how long
+   * trimming the queue blocks the event loop.
    */
   freedBytes: 16 * 1024 * 1024,
   /** A message that has waited this long causes a warning, at most once a minute. */
@@ -129,7 +129,7 @@ export class Inbox implements Job {
     else this.enqueue(entry)
   }
 
-  /** Resolves in a later slice, before any further message is delivered. */
+  /** Resolves when the next time slice begins, ahead of any queued message. */
   nextSlice(): Promise<void> {
     this.host.slices.schedule(this)
     return new Promise((resolve) => this.loops.push(resolve))
@@ -183,8 +183,9 @@ export class Inbox implements Job {
     if (typeof content !== 'string') entry.values ??= decodeValues(content)
     const { values } = entry
     if (values === undefined) {
-      // Report a gap. If the batch could not be decoded, its sequence numbers were still valid, so
-      // only its own messages are lost.
+      // The entry is a gap, or a batch that could not be decoded. Such a batch had valid sequence
+      // numbers, so later messages are not affected, and it is enough to report a gap for its own
+      // messages.
       receiver.subscription.gap(from, typeof content === 'string' ? content : 'missed')
       return true
     }
@@ -199,8 +200,9 @@ export class Inbox implements Job {
     const { share, clock, slices } = this.host
     keep(entry, clock.now())
     entry.callbacksMsBefore = slices.callbacksMs
-    // One topic may use half of the memory share, and all topics together three quarters. The rest
-    // is for `for await` loops and map changes.
+    // `admit` refuses once its second argument reaches the free memory. So one topic may use half
+    // of the memory for messages, and all topics together three quarters. The rest is for `for
+    // await` loops and map changes.
     const fits = share.admit(entry.bytes, Math.max(entry.receiver.backlogBytes, this.bytes / 3))
     if (!fits) share.add(entry.bytes)
     this.entries.push(entry)
@@ -211,8 +213,9 @@ export class Inbox implements Job {
   }
 
   /**
-   * Drops the oldest messages of the topics with the largest backlogs. The first dropped entry of
-   * each publisher stays queued as a gap event.
+   * Drops the oldest messages of the topics with the largest backlogs. For each topic and
+   * publisher, the first dropped entry stays in the queue without its data, so that the subscriber
+   * gets a `gap` event.
    */
   private overflow(now: number): void {
     const trimmedTopics = largestBacklogs(this.backlogs, this.bytes)
@@ -230,11 +233,15 @@ export class Inbox implements Job {
   }
 
   private remove(place: Place<Entry>): void {
-    // A listener may have flushed the queue meanwhile.
+    // The entry may already have been removed, if a listener flushed the queue while it was being
+    // delivered.
     if (this.entries.remove(place)) this.release(place.item)
   }
 
-  /** Frees an entry's messages. If the entry stays in the queue, it is delivered as a gap. */
+  /**
+   * Frees an entry's messages. If the entry stays in the queue, its subscriber gets a `gap` event
+   * in their place.
+   */
   private release(entry: Entry): void {
     this.host.share.release(entry.bytes)
     this.count(entry, -entry.bytes)
@@ -246,8 +253,8 @@ export class Inbox implements Job {
   }
 
   /**
-   * Calls `done` for entries that have waited `holdUpMs`, so that a local backlog delays our
-   * `publish` calls no longer than a slow peer would.
+   * Calls `done` for entries that have been queued for `holdUpMs`. Our own `publish` calls wait for
+   * `done`, and a slow local listener should not delay them for longer than a slow peer could.
    */
   private endWaits(now: number): void {
     const { awaited } = this
@@ -267,7 +274,8 @@ export class Inbox implements Job {
     else this.backlogs.delete(receiver)
     if (bytes > 0) this.bytesByPublisher.set(from, bytes)
     else this.bytesByPublisher.delete(from)
-    // Keep reporting the backlog while it lasts, because the publisher may have a new link.
+    // Report the backlog at every change while it lasts, and not only when it begins. The publisher
+    // may have opened a new link, on which it has not been told yet.
     const isBehind = bytes > inboxLimits.publisherBytes
     if (isBehind || before > inboxLimits.publisherBytes) this.host.setBacklog(from, isBehind)
   }
@@ -287,7 +295,7 @@ export class Inbox implements Job {
   }
 }
 
-/** A topic that loses messages in an overflow. */
+/** A topic whose oldest messages are dropped because the queue has overflowed. */
 interface TrimmedTopic {
   readonly keptBytes: number
   /** The publishers for which a gap is already queued. */

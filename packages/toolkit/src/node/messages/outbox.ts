@@ -28,8 +28,8 @@ export interface OutboxHost {
    */
   isIndependent(topic: string): boolean
   /**
-   * The number of processes that may receive a message, although their subscriptions have not
-   * arrived yet.
+   * Returns the number of processes that may be subscribed to the topic, but whose list of
+   * subscriptions has not reached us yet.
    */
   unknownReceivers(topic: string): number
   /** Delivers the publication to this process's own subscribers. */
@@ -86,7 +86,7 @@ class OutgoingRun extends RunBuilder implements Publication {
 
 /**
  * Batches outgoing messages. The first message in a turn of the event loop is sent immediately.
- * Later messages are collected in order and sent together, as one frame per peer. This process
+ * Later messages in that turn are collected in order, and sent together in batches. This process
  * receives its own messages at the end of the turn. The outbox never holds more than the
  * application publishes in one turn.
  */
@@ -114,8 +114,9 @@ export class Outbox {
     // three bytes.
     else if (piece.text.length * 3 > limit) checkSize(Buffer.byteLength(piece.text), limit)
     if (!self || !fillsRun(piece)) return this.append(topic, piece, self, headers)
-    // The links copy a large byte array immediately, but local subscribers read it only after this
-    // turn, so they need a copy.
+    // A large byte array is not copied into the batch, which is safe for the links because they
+    // copy it immediately. Local subscribers read it only at the end of the turn, when the
+    // application may have changed it. So copy it if there are any.
     const hasLocalSubscriber = this.host.isSubscribed(topic)
     return this.append(
       topic,
@@ -158,8 +159,9 @@ export class Outbox {
   }
 
   private collect(): void {
-    // Send in a microtask instead of at the end of the turn. TLS performs one write per turn, and
-    // the messages that the currently running code publishes can then still be part of that write.
+    // Send the first collected messages in a microtask, instead of at the end of the turn. A TLS
+    // socket performs only one write per turn, and this way the messages that the currently running
+    // code publishes can still be part of that write.
     if (!this.hasCollected) void Promise.resolve().then(this.sendCollected)
     this.hasCollected = true
   }

@@ -32,7 +32,7 @@ export class PubSub {
   beforeSend: (() => void) | undefined
   /**
    * A callback that sends presence changes which would otherwise wait for the end of the turn. It
-   * is called once, before the next message or request.
+   * is called once, before the next message, request or response is sent, and then cleared.
    */
   pendingChanges: (() => void) | undefined
   readonly unknownSubscribers: UnknownSubscribers
@@ -132,8 +132,8 @@ export class PubSub {
   }
 
   /**
-   * Lets a `for await` loop that has used up its time slice wait for the next one. No message is
-   * delivered until the loop resumes.
+   * Resolves when the next time slice begins. A `for await` loop calls it when the current slice is
+   * used up. The application's topics get no further messages until the loop has resumed.
    */
   nextSlice(): Promise<void> {
     return this.inbox.nextSlice()
@@ -151,8 +151,9 @@ export class PubSub {
   deliver(topic: string, from: string, run: Messages): void {
     const receiver = this.receivers.get(topic)
     if (receiver?.isUrgent === false) {
-      // A peer with a larger heap can send a message that is too large for us to decode. The 2
-      // extra bytes are JSON's brackets.
+      // The size limit depends on the heap limit, so a peer with a larger heap can send a message
+      // that is too large for us. Report that as a gap. The 2 extra bytes are the brackets of the
+      // JSON array.
       const fits = averageBytes(run) <= this.messageBytes + 2 || this.shares.messages.refuse()
       this.inbox.add(receiver, from, fits ? run : 'missed')
       return

@@ -6,10 +6,11 @@ import type { Clock } from '../../runtime/runtime.ts'
 import { listNames } from '../health.ts'
 
 /**
- * Tracks the processes that we found while joining, and whose subscriptions have not arrived yet.
- * They may have subscribed long ago, in which case they still receive messages that are published
- * in the meantime. A publish waits only one second for their subscriptions. After that it counts
- * them as receivers, instead of wrongly reporting that the topic has none.
+ * Tracks the processes that we found while joining, and whose lists of subscriptions have not
+ * arrived yet. Such a process may have subscribed to a topic long ago, and then still receives the
+ * messages that we publish in the meantime. `publish` waits only one second for the lists. After
+ * that it counts these processes as receivers, instead of wrongly reporting that the topic has
+ * none.
  */
 export class UnknownSubscribers {
   private readonly names = new Set<string>()
@@ -31,8 +32,8 @@ export class UnknownSubscribers {
   }
 
   /**
-   * Returns how many of these processes to add to the receiver count of a publish that has just
-   * finished waiting.
+   * Returns how many processes to add to the receiver count of a `publish` call, because their
+   * subscriptions are still unknown and the message may yet reach them.
    */
   count(topic: string, links: LinkNode | undefined): number {
     const { names } = this

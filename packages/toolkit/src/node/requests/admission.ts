@@ -9,17 +9,17 @@ export const REQUEST_BYTES = 2_048
 const TRANSIT = 0.1
 
 /**
- * Decides which requests a handler or an object accepts. It refuses requests that do not fit its
- * part of the memory budget, and requests that would be answered too late. An overloaded queue thus
- * spends its time on requests whose callers are still waiting.
+ * Decides which requests a handler or an object accepts. It refuses a request if the handler or
+ * object has used up its part of the memory budget, or if the answer would come too late. Under
+ * overload, the time is thus spent on requests whose callers are still waiting.
  */
 export class RequestAdmission {
   private readonly clock: Clock
   private readonly share: Share
   private bytes = 0
   /**
-   * The last two durations of each method. We use the shorter one, since a single slow call does
-   * not mean that the next call will be slow.
+   * How long the last two calls of each method took. The shorter one is the estimate for the next
+   * call, since a single slow call does not mean that the next will be slow too.
    */
   private durations: Map<string, readonly [number, number]> | undefined
 

@@ -12,7 +12,7 @@ import { NO_HANDLER } from './responses.ts'
 export interface AskOptions {
   /** How long to wait for the reply. Default 5,000. */
   readonly timeoutMs?: number | undefined
-  /** Rejects the call with ERR_ABORTED when it fires. Default: none. */
+  /** When this signal aborts, the call rejects with ERR_ABORTED. Default: none. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -44,9 +44,9 @@ export interface CallHost {
  */
 const AGAIN_MS = 50
 /**
- * The outcomes after which a member is chosen again for a request. If the member has no such
- * handler, it has removed the handler or has restarted, and our view of the cluster will soon show
- * that.
+ * The outcomes after which we choose a member again and retry the request. `no-handler` is among
+ * them because the member was chosen for having the handler. It must have removed the handler or
+ * restarted, and our view of the cluster will soon show that.
  */
 const MISROUTED: readonly RequestResult['outcome'][] = ['not-owner', 'no-handler', 'unsent']
 
@@ -85,8 +85,8 @@ export class Call implements OutgoingRequest {
     this.host = host
     this.to = to
     this.handler = handler
-    // A key that is too long for the wire still selects the member, but is not sent, so that member
-    // cannot verify that it owns the key.
+    // The key is sent so that the receiver can verify that it owns the key. A key that is too long
+    // for the wire is still used to choose the member, but is not sent, and that check is skipped.
     this.key = key !== undefined && fitsName(key) ? key : undefined
     this.headers = headers
     this.form = content.form
@@ -131,9 +131,9 @@ export class Call implements OutgoingRequest {
   }
 
   /**
-   * Schedules another attempt if this process has not met all its peers yet, and returns whether it
-   * did.
-   * @throws HearsayError ERR_ABORTED, ERR_NO_HANDLER if the wait is over
+   * Schedules another attempt if this process has not met all its peers yet, since one of them may
+   * have the handler. Returns whether it scheduled one.
+   * @throws HearsayError ERR_ABORTED if the signal has aborted; ERR_NO_HANDLER if no time is left
    */
   private waitsForMembers(): boolean {
     const { to, handler, signal } = this
@@ -177,15 +177,15 @@ export class Call implements OutgoingRequest {
     try {
       return route.pick() === this.member
     } catch {
-      // The next attempt reports why there is no member to pick.
+      // `pick` has failed. Retry anyway, so that the next attempt rejects the call with that error.
       return false
     }
   }
 
   /**
-   * Rejects the call. The error is created inside a promise callback, after the caller's promise
-   * has been chained to that promise, so that the error's stack trace includes the caller's
-   * `await`.
+   * Rejects the call. The error is created two microtasks later, by which time the caller's promise
+   * is chained to the promise that throws it. V8 can then include the caller's `await` in the
+   * error's stack trace.
    */
   private fail(error: () => Error): void {
     const reject = (): never => {

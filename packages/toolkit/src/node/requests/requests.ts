@@ -53,27 +53,32 @@ const MALFORMED = threw({
 const NOT_OWNER = { ...NO_HANDLER, outcome: 'not-owner' } as const
 
 /**
- * hearsay's internal requests may exceed the links' limits by this factor, so that a flood of
- * application requests cannot block them.
+ * The links limit the number and size of the requests in flight to each peer. hearsay's internal
+ * requests may exceed those limits by this factor, so that a flood of application requests cannot
+ * block them.
  */
 const OWN_HEADROOM = 3
 /**
- * Requests to a handler with few calls in flight may exceed the links' limits by this factor, so
- * that a flood of requests to another handler cannot starve them.
+ * If a handler has at most `QUIET_CALLS` pending calls, requests to it may exceed the per-peer
+ * limits on requests in flight by this factor. A flood of requests to another handler then cannot
+ * starve them.
  */
 const QUIET_HEADROOM = 1.5
 const QUIET_CALLS = 256
 
-/** Returns the factor by which an application's call may exceed the links' limits. */
+/**
+ * Returns the factor by which an application's call may exceed the per-peer limits on requests in
+ * flight.
+ */
 export function headroomOf({ callsOfName }: Wait): number {
   return callsOfName <= QUIET_CALLS ? QUIET_HEADROOM : 1
 }
 
 export interface HandlerOptions {
   /**
-   * True if the handler runs the application's code, or serves its stream readers. Its requests are
-   * then limited by the memory budget, and run in time slices. Other handlers run immediately,
-   * without that limit.
+   * True if the handler runs the application's code, or serves the readers of a stream. Its
+   * requests are then limited by the memory budget, and run in time slices. Other handlers run
+   * immediately, without that limit.
    */
   readonly isSliced?: boolean
 }
@@ -160,8 +165,9 @@ export class Requests {
   }
 
   /**
-   * Like `request`, but for the application: it counts as a waiting call, and keeps the process alive.
-   * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_OVERLOAD, at once
+   * Like `request`, but for the application's calls. The call is charged to the memory budget, and
+   * keeps the process alive.
+   * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_OVERLOAD, synchronously
    */
   ask(
     to: string | Route,
@@ -236,7 +242,10 @@ export class Requests {
     void response.then((given) => this.reply(request, caller, given))
   }
 
-  /** Resolves when no other process waits for a handler, or after the timeout. */
+  /**
+   * Resolves when no other process is waiting for a response from this process, or after the
+   * timeout.
+   */
   untilIdle(timeoutMs: number): Promise<boolean> {
     return this.idle.until(() => this.running === 0, timeoutMs)
   }
@@ -292,8 +301,8 @@ export class Requests {
       caller.abort()
       request.settle({ outcome: 'late', isUnsent: false })
     }
-    // Defer the timeout. If this thread was blocked, the event that the handler awaits may already
-    // have arrived.
+    // Report the timeout only after pending I/O has been handled. If this thread was blocked, the
+    // timer may fire although the data that the handler awaits has already arrived.
     const cancelTimer = this.clock.after(timeoutMs, () => this.clock.defer(late))
     // Run the handler asynchronously, as it would run on any other member.
     const running = Promise.resolve().then(() =>

@@ -41,8 +41,9 @@ export interface Thrown {
 }
 
 /**
- * Extracts the fields of an error that are sent to the caller. A rethrown ERR_HANDLER is replaced
- * by its cause, so the first caller in a chain gets the original error.
+ * Extracts the fields of an error that are sent to the caller. If a handler rethrows the
+ * ERR_HANDLER of a request that it made itself, the cause of that error is sent instead. The first
+ * caller in a chain of requests thus gets the original error.
  */
 export function described(error: unknown): Thrown {
   try {

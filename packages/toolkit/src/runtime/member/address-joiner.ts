@@ -19,23 +19,26 @@ const FALLBACK_PORTS = 15
  */
 const FALLBACK_TIMEOUT_MS = 2_000
 /**
- * How long we remember a successful join. Discovery may list a member under an address that the
- * member does not advertise, and we rejoin that address only this often, unless we have no peers.
- * This is also the interval between repeated searches of a host's fallback ports.
+ * How long we remember a successful join of an address. Discovery may list a member under an
+ * address that the member does not advertise, so that we cannot recognize it as a known member. We
+ * then join that address only this often, unless we have no peers.
+ *
+ * This is also the interval at which we retry the ports after the default one on a host.
  */
 const REJOIN_MS = 30_000
 /**
- * If a host has no known member and refuses connections to the default port, we try the ports after
- * it. For this long after the first such attempt, we repeat that in every discovery round, because
- * a short outage may be why the host refuses connections. After that, a process that has peers
- * tries each host only once per `REJOIN_MS`.
+ * If a host has no known member and refuses connections to the default port, we try the following
+ * ports too. For this long after the first such attempt, we do so each time discovery lists the
+ * host, because a short outage may be the cause. After that, a process that has peers tries those
+ * ports only once per `REJOIN_MS` on each host.
  */
 const EAGER_MS = 10_000
 /** An address that refuses TCP connections gets this many UDP pings, `PING_MS` apart. */
 const PINGS = 4
 const PING_MS = 100
 /**
- * How long a UDP reply is remembered, so that packet loss in one round does not change the result.
+ * How long we remember that an address answered a UDP ping. If the next pings are lost, we then
+ * still know that a process is running there.
  */
 const ANSWER_MS = 3_000
 /**
@@ -44,15 +47,16 @@ const ANSWER_MS = 3_000
  */
 const CUT_OFF: readonly unknown[] = ['empty', 'ECONNRESET', 'EPIPE']
 /**
- * How long an address from discovery remains a seed, which is three discovery rounds. Between
- * rounds, the gossip member itself retries a seed whose process has ended.
+ * How long the gossip member keeps an address from discovery as a seed, which is the time of three
+ * lookups. If the process at a seed address exits, the gossip member keeps trying that address
+ * without waiting for the next lookup.
  */
 const LISTED_MS = 15_000
 
 /**
- * Joins the addresses that discovery lists, once per discovery round. Rounds may overlap, and then
- * share the DNS lookups and connections that are in progress. After the first round, no connection
- * is opened to the address of a known member.
+ * Joins the addresses that discovery lists. `join` is called after each lookup. Calls may overlap,
+ * and then share the DNS queries and connections that are in progress. After the first call,
+ * addresses of known members are not joined again.
  */
 export class AddressJoiner {
   private readonly list: Memberlist
@@ -89,13 +93,14 @@ export class AddressJoiner {
     const targets = await shared(this.resolving, addresses.join(), () =>
       list.internal.resolve(addresses),
     )
-    // Do not keep a local address from a registry as a seed. Once its process ends, any other
-    // program on this machine may take the port.
+    // Do not keep an address as a seed if it is on this machine and comes from a registry (the
+    // temporary folder or a coordinator). The gossip member would keep trying it after its process
+    // has exited, when any other program may have bound the port.
     const isSeed = ({ resolved }: JoinOutcome): boolean =>
       !(this.hasRegistry && resolved !== undefined && this.isHere(resolved.host))
     list.internal.addSeeds(targets.filter(isSeed), LISTED_MS)
-    // The first round also joins members that found us first, because joining detects a name
-    // conflict.
+    // In the first call, also join the members that we already know because they contacted us. Only
+    // a join of our own detects that another process has our name.
     const others = this.isFirstRound ? [] : list.members.filter(({ local }) => !local)
     this.isFirstRound = false
     const known = new Set(others.map(({ host, port }) => endpointText(host, port)))
@@ -129,7 +134,8 @@ export class AddressJoiner {
     if (!isAnyPort || outcome.result === 'failed') return outcome
     if (!this.isAlone && !(outcome.result === 'refused' && this.takeSearchOf(host))) return outcome
     if (host !== this.list.local.host) return (await this.joinFallbackPorts(host)) ?? outcome
-    // Search our own host only once, since a process that starts here later will find us.
+    // Try the other ports of our own host only once. A process that starts here later does the
+    // same, and finds us.
     if (!this.hasSearchedOwnHost) await this.joinFallbackPorts(host)
     this.hasSearchedOwnHost = true
     return { address, result: 'self' }
@@ -178,17 +184,18 @@ export class AddressJoiner {
   }
 
   /**
-   * Whether the host is this machine. No network problem can hide a local process, so any failure
-   * to join a local address means that no process is there.
+   * Whether the host is this machine. No network problem can hide a local process, so if a local
+   * address cannot be joined, we assume that no process of this cluster is there.
    */
   private isHere(host: string): boolean {
     return isLoopback(host) || host === this.list.local.host
   }
 
   /**
-   * Decides whether to try the ports after the default one on a host that has no known member.
-   * Workers on one machine meet each other first, so having peers does not prove that no process
-   * runs on such a host. Usually none does, so these searches are rate-limited.
+   * Decides whether to try the ports after the default one on a host, and records the attempt. This
+   * is for a process that already has peers. Those may all be workers on its own machine, so a host
+   * without a known member may still run processes on other ports. Usually it does not, so these
+   * attempts are rate-limited.
    */
   private takeSearchOf(host: string): boolean {
     const hasMember = this.list.members.some((each) => each.host === host)

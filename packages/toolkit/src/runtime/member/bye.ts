@@ -19,8 +19,8 @@ export function sendBye(list: Memberlist, bye: Bye): void {
 }
 
 /**
- * Reports incoming goodbye packets. The sender need not be a member any more, since gossip's leave
- * message may arrive first.
+ * Reports incoming goodbye packets. We do not check that the sender is still a member, since
+ * gossip's leave message may have arrived first.
  */
 export function reportByes(list: Memberlist, postToNode: (message: FromMember) => void): void {
   list.on('message', ({ bytes }) => {
@@ -39,8 +39,9 @@ export async function untilPortCloses(
 ): Promise<boolean> {
   const member = list.member(name)
   if (member === undefined) return false
-  // Probe the current address instead of the name if possible, because a replacement may take the
-  // name at another address.
+  // Probe the member's current address instead of its name, unless the settings require names. A
+  // replacement process at another address may take over the name, and we would then probe that
+  // process.
   const target = list.settings.requireNodeNames ? name : { host: member.host, port: member.port }
   const since = clock.now()
   while (clock.now() < since + forMs) {
@@ -49,7 +50,8 @@ export async function untilPortCloses(
       if (error.data['reason'] === 'ECONNREFUSED') return true
       if (error.code === 'ERR_CLOSED') break
     }
-    // Back off, because a proxy in front of the port may never refuse.
+    // Back off, because a proxy in front of the port may keep accepting connections after the
+    // process has exited.
     const pauseMs = Math.max(PROBE_INTERVAL_MS, (clock.now() - since) / 10)
     await new Promise<void>((resolve) => clock.after(pauseMs, resolve))
   }

@@ -25,15 +25,20 @@ import { HEARTBEAT_MS, SEARCH_MS, STUCK_MS, StoreUse } from './messages.ts'
 import { answerNotices, sendNotice } from './notices.ts'
 
 const LEAVE_MS = 1_000
-/** How long the gossip leave waits for the links' final messages, which should arrive first. */
+/**
+ * How long we wait at most for the last messages of the links to be sent, before we announce our
+ * leave by gossip. The peers should receive those messages first.
+ */
 const HEAD_START_MS = 250
 /**
- * The timer that confirms an early (provisional) failure report runs in steps of this length, so
- * that a pause of this process uses up only one step.
+ * When gossip reports a failure early, a countdown confirms it later. The countdown runs in steps
+ * of this length instead of as one timer. If this process is paused, only one step passes, and the
+ * member still has time to come back.
  */
 const COUNTDOWN_STEP_MS = 500
 /**
- * Replaces memberlist's error message, which names only an option that toolkit users rarely set.
+ * The reason that we report if there is no address to advertise. It replaces memberlist's own
+ * message, which mentions only `advertise.host`, an option that toolkit users rarely set.
  */
 const NO_ADDRESS =
   'it listens on all interfaces, as it does by default with a key, but none has an address that ' +
@@ -69,8 +74,8 @@ export class MemberHost {
   private list: Memberlist | undefined
   private joiner: AddressJoiner | undefined
   /**
-   * By member name, the timers that confirm an early (provisional) failure report unless the member
-   * comes back first.
+   * The countdowns that confirm early failure reports, by member name. A countdown is cancelled if
+   * its member comes back.
    */
   private readonly countdowns = new Map<string, CancelTimer>()
   private linkPort = 0
@@ -80,7 +85,10 @@ export class MemberHost {
   private heartbeatAt: number
   private stopWatching: CancelTimer | undefined
 
-  /** @param isWatching whether the application runs on another thread, which could hang */
+  /**
+   * @param isWatching whether to monitor the main thread's heartbeats. That is possible only if
+   * this host runs on another thread.
+   */
   constructor(
     postToNode: (message: FromMember) => void,
     isWatching: boolean,
@@ -196,7 +204,7 @@ export class MemberHost {
         this.postToNode({ type: 'suspicion', name, isSuspected: event === 'suspect' })
       })
     }
-    // The caller that gave us the member already listens to its warnings.
+    // If the caller created the gossip member, the caller already listens to its warnings.
     if (this.given !== undefined) return
     let hasWarnedOfUdp = false
     list.on('warning', ({ code, text, host }) => {
@@ -229,7 +237,8 @@ export class MemberHost {
   }
 
   private setStuck(isStuck: boolean): void {
-    // A heartbeat from the main thread can arrive after its request to leave, and is then ignored.
+    // Announce nothing once we are leaving. A heartbeat from the main thread can still arrive after
+    // its request to leave.
     if (this.isStuck === isStuck || this.isLeaving) return
     this.isStuck = isStuck
     this.announce()
@@ -237,8 +246,8 @@ export class MemberHost {
 
   private announce(): void {
     const links = { port: this.linkPort, ...OWN_HANDSHAKES, isStuck: this.isStuck, ...this.store }
-    // If the caller created the gossip member, that member announces its own map store, if it has
-    // one.
+    // Announce that this process keeps a replica of the maps. A gossip member that the caller
+    // created announces that itself, if it has a replica.
     this.list?.announce({ links, ...(this.given === undefined && { map: true }) })
   }
 }
@@ -279,8 +288,8 @@ async function openList(environment: HostEnvironment, request: OpenRequest): Pro
         meta,
       })
       if (port === undefined && otherThan.includes(list.bound.port)) {
-        // We must avoid this port. Keep it bound while we retry, so that the retry gets the next
-        // port.
+        // We got a port that we must avoid (see `otherThan`). Keep it bound while we try again, so
+        // that the next attempt gets a different port.
         return await openList(environment, request).finally(() => list.shutdown())
       }
       for (const key of more) list.keyring?.add(key)

@@ -5,18 +5,23 @@ import { workerProgram } from './worker-program.ts'
 /** The main thread's handle on the gossip member, which runs on a worker or on the same thread. */
 export interface MemberThread {
   send(message: ToMember): void
-  /** Leaves while the process exits, and blocks for at most this time plus `GIVE_UP_MS`. */
+  /**
+   * Leaves the cluster while the process exits. It blocks for at most `withinMs` plus `GIVE_UP_MS`.
+   */
   leaveNow(withinMs: number, message: Leave): void
   stop(): Promise<void>
   /**
    * Whether the gossip thread has received a notice that we are missing another process's map
-   * writes, and the main thread has not read it yet. After the main thread was blocked, it may
-   * process socket data before that notice.
+   * writes, and the main thread has not read it yet. This can be true after the main thread was
+   * blocked, because it may then process socket data before the gossip thread's messages.
    */
   hasUnreadNotice?(): boolean
 }
 
-/** If the worker sends no message for this long, we assume that it cannot load its program. */
+/**
+ * If the worker's first message has not arrived after this long, we assume that it cannot load its
+ * program.
+ */
 const START_MS = 30_000
 const TICK_MS = 1_000
 /**
@@ -47,8 +52,8 @@ export function onWorker(receive: (message: FromMember) => void): MemberThread {
   const failed = (reason: string): void => {
     receive({ type: 'not-opened', reason })
   }
-  // Count ticks instead of time, because a worker may be unable to start while this thread is
-  // blocked. A block of any length then counts as one tick.
+  // Count timer ticks instead of elapsed time. A worker may be unable to start while this thread is
+  // blocked, and a block of any length uses up only one tick.
   let ticks = 0
   const silence = setInterval(() => {
     if (++ticks < START_MS / TICK_MS) return
@@ -64,8 +69,8 @@ export function onWorker(receive: (message: FromMember) => void): MemberThread {
     failed(error.message)
   })
   worker.unref()
-  // Close the UDP socket first, because Node.js aborts the process if it ends a thread that is
-  // receiving a packet.
+  // Have the worker close its UDP socket before it is terminated. Node.js aborts the process if it
+  // terminates a thread that is receiving a packet.
   const prepareEnd = (): void => {
     const hasEnded = worker.threadId < 0
     if (hasEnded || Atomics.load(hasLeft, 0) === 1) return
@@ -88,9 +93,9 @@ export function onWorker(receive: (message: FromMember) => void): MemberThread {
 }
 
 function startWorker(counters: SharedCounters): Worker {
-  // Avoid the syntax `new Worker(…)`, which `next build` searches for to find a thread's program.
-  // It cannot resolve this path, so it would bundle every file of the package and fail on the first
-  // file with types.
+  // Avoid the syntax `new Worker(…)`, which `next build` searches for in order to bundle a thread's
+  // program. The build cannot resolve our path, so it would bundle every file of the package, and
+  // fail on the first one that contains TypeScript types.
   const start = (entry: string | URL, options: WorkerOptions): Worker =>
     Reflect.construct(Worker, [entry, { name: 'hearsay', ...options }])
   const program = workerProgram()

@@ -1,8 +1,8 @@
 import type { BindOptions, Optional, Settings } from '@hearsay/memberlist'
 import type { AddressedTail, Handshakes } from '@hearsay/memberlist/links'
 
-// The messages between the application's thread and the member. The member may run on a thread of
-// its own, so they are plain data.
+// The messages between the application's thread and the gossip member. The gossip member may run on
+// a worker thread, so the messages are plain data.
 
 /**
  * If the main thread's heartbeat is late by this long, the process counts as stuck and its peers
@@ -10,33 +10,36 @@ import type { AddressedTail, Handshakes } from '@hearsay/memberlist/links'
  */
 export const STUCK_MS = 2_000
 /**
- * How long a leaving process waits for replies when it searches for a successor. An unused address
- * refuses immediately.
+ * How long a leaving process waits for replies when it searches for a process that can take over
+ * its state. It can be short, because a host with nothing on the port refuses the connection
+ * immediately.
  */
 export const SEARCH_MS = 600
 /** How often the main thread sends a heartbeat to the member's thread. */
 export const HEARTBEAT_MS = 500
 
 /**
- * Which lease store a member relies on. The value is gossiped, so it is part of the wire protocol.
+ * Which lease store a member relies on: its peers or a coordinator. Processes use this to switch
+ * safely from one store to the other. The value is gossiped, so it is part of the wire protocol.
  */
 export const StoreUse = {
   /** The member runs a release before 0.5, which announces its store only in its member state. */
   unknown: 0,
   /**
-   * No process has to wait for this member, because it makes no lease decisions, or because the
-   * peers know all of its leases.
+   * No process has to wait for this member before it grants leases. Either the member makes no
+   * lease decisions, or it uses a coordinator and has registered all of its leases with its peers.
    */
   harmless: 1,
   peers: 2,
   /**
-   * The member relies on its peers as the lease store, and has also stored claims for them. A new
-   * process without a link to this member cannot know those claims.
+   * The member uses its peers as the lease store, and holds a copy of some claims. It may be the
+   * only process that still has them, so other processes must wait for it, or those claims could be
+   * won again.
    */
   peersWithClaims: 3,
   /**
-   * This value and any higher value n mean that the member uses only a coordinator, with leases of
-   * at most 2ⁿ⁻¹ s.
+   * The member uses only a coordinator. The values from here up to `highest` also encode its lease
+   * duration: the value n means at most 2ⁿ⁻¹ seconds.
    */
   coordinator: 4,
   highest: 15,
@@ -55,7 +58,10 @@ export function coordinatorUse(leaseMs: number): number {
   return Math.min(Math.max(use, StoreUse.coordinator), StoreUse.highest)
 }
 
-/** Returns the longest lease that a coordinator-only `StoreUse` value stands for. */
+/**
+ * Returns the longest lease duration that a `StoreUse` value of `coordinator` or higher can stand
+ * for.
+ */
 export function announcedLeaseMs(storeUse: number): number {
   return 2 ** (storeUse - 1) * 1_000
 }
@@ -111,7 +117,10 @@ export interface PlainMember {
   readonly isStuck: boolean
   /** The lease store that the member relies on. See `StoreUse`. */
   readonly storeUse: number
-  /** A hash of the id of the store that the member's coordinator uses. */
+  /**
+   * A hash of the id of the lease store in the member's coordinator. It shows whether two members
+   * use the same store.
+   */
   readonly storeTag: number | undefined
 }
 
@@ -215,10 +224,13 @@ export type FromMember =
   | { readonly type: 'warning'; readonly text: string }
   /** A process at this host has contacted us, but belongs to another application. */
   | { readonly type: 'other-app'; readonly host: string | undefined }
-  /** The sender is releasing a lease without waiting for this process to confirm its map writes. */
+  /**
+   * The process `from` is releasing a lease, and we have not confirmed its map writes yet. We must
+   * fetch them before we work under any lease.
+   */
   | { readonly type: 'notice'; readonly from: string }
   /**
-   * Another process's gossip thread has acknowledged our notice that it is missing our map writes.
+   * Another process has acknowledged our `notify` packet, which told it to fetch our map writes.
    */
   | { readonly type: 'noted'; readonly id: string }
   /** A goodbye packet has arrived, which says that the process `from` is leaving. */

@@ -4,8 +4,8 @@ import type { MemberThread } from './member-thread.ts'
 import type { FromMember } from './messages.ts'
 
 /**
- * Runs the gossip member on the main thread, where it can answer only while the application is not
- * busy.
+ * Runs the gossip member on the main thread, where it can answer its peers only while the
+ * application is not blocking the event loop.
  * @param given an existing gossip member that the caller has created itself
  */
 export function onThisThread(

@@ -8,8 +8,8 @@ interface Handler {
 }
 
 /**
- * How long we wait for a handler that was streaming its response when the client disconnected. Such
- * a handler often stops without ending the response.
+ * How long we wait for a handler whose client disconnected while the request was still arriving or
+ * the response was being streamed. Such a handler often stops without ending the response.
  */
 const STREAMING_MS = 5_000
 const MAX_HANDLERS = 1_000
@@ -37,7 +37,8 @@ export class Abandoned {
     handlers.add(handler)
     const [oldest] = handlers
     if (handlers.size > MAX_HANDLERS) handlers.delete(oldest)
-    // Wrap `end` and `destroy`, because a response without a connection emits no more events.
+    // Wrap `end` and `destroy` to see when the handler finishes, because a response emits no more
+    // events once its connection has closed.
     for (const method of ['end', 'destroy']) {
       const original = Reflect.get(response, method) as (...given: unknown[]) => unknown
       Reflect.set(response, method, (...given: unknown[]) => {

@@ -69,8 +69,8 @@ export class Connections {
   }
 
   /**
-   * Whether a Socket.IO long poll may be waiting for the acknowledgement of an event that a client
-   * sent within the last `withinMs`.
+   * Whether a Socket.IO client may be waiting for the acknowledgement of an event. We assume so if
+   * a long poll is open, and some polling client has sent an event within the last `withinMs`.
    */
   mayOweAcknowledgement(withinMs: number): boolean {
     return performance.now() < this.eventAt + withinMs && this.exchanges.some(isLongPoll)
@@ -80,8 +80,8 @@ export class Connections {
     if (this.sockets.has(socket) || socket.destroyed) return
     this.sockets.set(socket, undefined)
     if (isCarrier) this.carriers.add(socket)
-    // Run before HTTP's own listener, while `response.destroyed` still shows whether the handler
-    // itself gave up.
+    // Run before the HTTP server's own `close` listener, which destroys the response. Until then,
+    // `response.destroyed` is true only if the handler has destroyed the response itself.
     socket.prependOnceListener('close', () => {
       const exchange = this.sockets.get(socket)
       const response = exchange && this.responses.get(exchange)
@@ -112,8 +112,8 @@ export class Connections {
     response.on('close', () => {
       if (this.sockets.get(socket) !== exchange) return
       this.sockets.set(socket, undefined)
-      // Close the socket. The stream's headers promised keep-alive, and a framework's `close` would
-      // wait for the idle connection.
+      // Close the socket when an event stream ends during the shutdown. Its headers were sent with
+      // keep-alive, so the connection would stay open, and a framework's `close` would wait for it.
       if (!this.keepsAlive && isEventStream(exchange)) endSocket(socket)
     })
   }
@@ -128,8 +128,8 @@ export class Connections {
   }
 
   /**
-   * Watches an HTTP/2 request for an abort. Only the compatibility API lets us see when its handler
-   * ends.
+   * Tracks the handler of an HTTP/2 request if the client aborts. This needs the compatibility
+   * API's request and response, because only they let us see when the handler finishes.
    */
   addHttp2Request(request: Http2ServerRequest, response: Http2ServerResponse): void {
     const exchange = this.streams.get(request.stream)
@@ -188,7 +188,8 @@ export class Connections {
     response: ServerResponse | Http2ServerResponse,
     isReceived: boolean,
   ): void {
-    // Skip a request that the shutdown itself has cut off, because that was already reported.
+    // Ignore a request that the shutdown itself has cut off, because a warning about it was already
+    // logged.
     if (this.isEnded) return
     // Skip event streams, long polls and piped responses. A pipe stops when its client disconnects,
     // and never ends the response.
@@ -205,8 +206,8 @@ function nameOf({ method, url = '' }: Exchange): string {
 }
 
 /**
- * Whether the request is an event stream or a long poll, which would not end soon and whose client
- * reconnects.
+ * Whether the request is an event stream or a long poll. A shutdown normally does not wait for
+ * those: they may stay open indefinitely, and their clients reconnect.
  */
 function isSubscription(exchange: Exchange): boolean {
   return isEventStream(exchange) || isLongPoll(exchange)

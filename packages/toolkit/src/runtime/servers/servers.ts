@@ -59,14 +59,14 @@ export class Servers {
     if (this.all.has(server)) return
     this.all.add(server)
     const { connections } = this
-    // Also use the diagnostics channel, because an upload may go to a `checkContinue` listener
-    // instead of `request`.
+    // Also watch the diagnostics channel for requests. A request with `Expect: 100-continue` may go
+    // to a `checkContinue` listener, and the server then emits no `request` event.
     this.stopRequests ??= watchRequests(connections, (each) => this.all.has(each as Server))
     const isTls = 'setSecureContext' in server
     const isHttp2 = 'updateSettings' in server
     server.prependListener('connection', (socket: Socket) => {
-      // On Bun, a closing server keeps listening while a response is being sent. Refuse new
-      // connections, because new downloads would keep it listening for longer.
+      // On Bun, `stopListening` has to wait until no response is being sent. Refuse new connections
+      // meanwhile, because new downloads would prolong that wait.
       if (isBun && this.isClosed) socket.destroy()
       else connections.addSocket(socket, isTls || isHttp2)
     })
@@ -92,7 +92,8 @@ export class Servers {
   /** Stops accepting connections. Open connections keep working. */
   stopListening(): void {
     this.isClosed = true
-    // Bun's `close` cuts off a response that has ended but is still being sent.
+    // Try again later, because Bun's `close` cuts off a response that has ended but is still being
+    // sent.
     if (isBun && this.connections.isSending) {
       setTimeout(() => this.stopListening(), SENDING_POLL_MS).unref()
       return
@@ -108,8 +109,8 @@ export class Servers {
   }
 
   /**
-   * Asks every client to close. Idle connections are closed first, so that they cannot accept a
-   * request that would get no response.
+   * Asks every client to close its connection. Idle connections are closed first, so that no new
+   * request can arrive on them and go unanswered.
    */
   endConnections(): void {
     for (const server of this.all) (server as Partial<HttpServer>).closeIdleConnections?.()

@@ -42,7 +42,10 @@ export class VirtualRuntime implements Runtime {
   activity: Activity = 'idle'
   /** Called once, when the node has left or the process has ended. */
   onStopped: (() => void) | undefined
-  /** Resolves when an exiting process no longer waits for its member to say goodbye. */
+  /**
+   * Resolves when the gossip thread of an exiting process has said goodbye, or has run out of time
+   * for that.
+   */
   goodbye: Promise<void> = Promise.resolve()
   /** The gossip port, once the member has opened it. */
   transport: VirtualTransport | undefined

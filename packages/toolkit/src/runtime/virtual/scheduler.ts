@@ -2,8 +2,8 @@ import { realTimers } from '@hearsay/memberlist/internal'
 import { EventQueue } from '@hearsay/virtual'
 
 /**
- * Messages on a LAN take less than this. If no event is due within this time, no message is in
- * flight.
+ * A message on the virtual LAN arrives within this time. So if no event is scheduled that soon, and
+ * the network has no extra latency, no message is in flight.
  */
 const QUIET_MS = 2
 /**
@@ -11,7 +11,10 @@ const QUIET_MS = 2
  * forever.
  */
 const LONGEST_SETTLE_MS = 250
-/** On a slow network, the time limit of `settle` grows by this many one-way trips. */
+/**
+ * On a network with extra latency, the time limit of `settle` is extended by this many times the
+ * one-way latency.
+ */
 const LONGEST_SETTLE_TRIPS = 12
 /**
  * After this many events, the real event loop gets a turn, so that the test runner's timeout can
@@ -72,7 +75,10 @@ export class Scheduler {
     return this.during(new Promise((resolve) => this.after(durationMs, resolve)))
   }
 
-  /** Resolves when no message is in flight. Callers continue in the order in which they called. */
+  /**
+   * Resolves when no message is in flight, or after a time limit if messages keep coming. Callers
+   * continue in the order in which they called.
+   */
   settle(): Promise<void> {
     // Allow a round trip for connections that are still being opened, and have not written anything
     // yet.
@@ -82,7 +88,10 @@ export class Scheduler {
     return new Promise((resolve) => this.settling.push({ until, resolve }))
   }
 
-  /** Makes `settle` wait for this many one-way trips, if the network has extra latency. */
+  /**
+   * Records that a message may be in flight for `trips` times the one-way latency, so that `settle`
+   * waits for it. It does nothing on a network without extra latency.
+   */
   protected expectArrival(trips: number): void {
     if (this.latencyMs === 0) return
     this.inFlightUntil = Math.max(this.inFlightUntil, this.now + trips * this.latencyMs + QUIET_MS)
@@ -95,7 +104,8 @@ export class Scheduler {
   }
 
   private async run(): Promise<void> {
-    // Start from a microtask, so that each `nextTick` below runs only after all other microtasks.
+    // Start from a microtask. A `nextTick` that is requested from a microtask runs only after all
+    // other microtasks, which the loop below relies on.
     await Promise.resolve()
     for (let events = 1; this.isRunning; events++) {
       const wait = events % EVENTS_PER_TURN === 0 ? setImmediate : nextTick
@@ -105,7 +115,8 @@ export class Scheduler {
         if (tick === undefined) this.step()
         else tick()
       } catch (error) {
-        // As with a real timer, the exception is uncaught and other events still run.
+        // Rethrow the error outside the loop. As with a real timer, it becomes an uncaught
+        // exception, and other events still run.
         nextTick(() => {
           throw error
         })
