@@ -111,10 +111,11 @@ export class CallQueue implements Job {
     this.state === 'open' && this.callee.hasLease() ? this.admit(request, caller) : REFUSED
 
   /**
-   * Queues a call from an object that arrives while this object closes. The call runs only if one
-   * of our running calls seems to be waiting for it (see `unblockLater`).
+   * While this object closes, queues a call that an object has made. The call runs only if one of
+   * our running calls seems to be waiting for it (see `unblockLater`).
    */
-  private readonly hold: Responder<DecodedCall> = (request, caller) => this.admit(request, caller)
+  private readonly respondWhileClosing: Responder<DecodedCall> = (request, caller) =>
+    this.admit(request, caller)
 
   /**
    * Starts the next queued call, or rejects it if it is too late or the lease is lost. Returns
@@ -149,7 +150,11 @@ export class CallQueue implements Job {
     if (!this.isRunning) this.end()
     else if (this.callee.isConcurrent) {
       this.stops.push(
-        this.node.requests.respond(this.callee.handler + FINISHING, decodeCall, this.hold),
+        this.node.requests.respond(
+          this.callee.handler + FINISHING,
+          decodeCall,
+          this.respondWhileClosing,
+        ),
       )
       this.unblockLater(0)
     }

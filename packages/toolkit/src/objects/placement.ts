@@ -52,7 +52,7 @@ export class Placement {
    * How many objects we are currently asking each process to open. Without this, a burst of new
    * objects would all go to the same process.
    */
-  private readonly asked = new Map<string, number>()
+  private readonly pendingOpens = new Map<string, number>()
 
   constructor(node: ClusterNode, directory: Directory) {
     this.node = node
@@ -74,7 +74,10 @@ export class Placement {
   findFinishing({ key }: ObjectId): Entry | undefined {
     return this.directory
       .entriesOf(key)
-      .find(({ stage, isOver, member }) => stage === 'finishing' && !isOver && this.isHeard(member))
+      .find(
+        ({ stage, isOver, member }) =>
+          stage === 'finishing' && !isOver && this.isResponsive(member),
+      )
   }
 
   /** Whether this process is leaving, and no other process can open the object. */
@@ -101,7 +104,7 @@ export class Placement {
   async open(object: ObjectId, attempts: Attempts): Promise<boolean> {
     const hosts = this.isLast(object) ? [this.node.self.name] : this.hostsOf(object)
     const entries = this.directory.entriesOf(object.key)
-    const holder = entries.find(({ member }) => this.isHeard(member))
+    const holder = entries.find(({ member }) => this.isResponsive(member))
     if (holder !== undefined) {
       const isOpening = holder.stage === 'opening' && hosts.includes(holder.member)
       attempts.problem = `It is still ${isOpening ? 'opening' : 'closing'} at ${holder.member}.`
@@ -110,7 +113,7 @@ export class Placement {
     }
     if (entries.length > 0)
       attempts.problem = `It is at ${entries[0].member}, which does not answer.`
-    const able = this.ableOf(object, hosts, attempts)
+    const able = this.remainingHosts(object, hosts, attempts)
     const member = this.choose(object, able, attempts)
     if (member === undefined) return false
     attempts.problem ??= `It is still opening at ${member}.`
@@ -133,14 +136,18 @@ export class Placement {
   }
 
   private hostsOf({ defines }: ObjectId): string[] {
-    return this.node.view.candidates(defines).filter((member) => this.isHeard(member))
+    return this.node.view.candidates(defines).filter((member) => this.isResponsive(member))
   }
 
-  private isHeard(member: string): boolean {
+  private isResponsive(member: string): boolean {
     return this.node.canReach(member) && !this.node.membership.isStuck(member)
   }
 
-  private ableOf({ name, id }: ObjectId, hosts: string[], { refusals }: Attempts): string[] {
+  private remainingHosts(
+    { name, id }: ObjectId,
+    hosts: string[],
+    { refusals }: Attempts,
+  ): string[] {
     if (hosts.length > 0 && hosts.every((member) => refusals.get(member) === true)) {
       const text = `Every process that could open ${labelOf(name, id)} has as many objects as it can hold. Nothing ran.`
       throw new HearsayError('ERR_OVERLOAD', text, undefined, false)
@@ -156,7 +163,7 @@ export class Placement {
   private choose({ key }: ObjectId, able: string[], { declines }: Attempts): string | undefined {
     const soundest = leastBy(able, (member) => declines.get(member) ?? -1)
     const loadOf = (member: string): number =>
-      this.directory.loadOf(member) + (this.asked.get(member) ?? 0)
+      this.directory.loadOf(member) + (this.pendingOpens.get(member) ?? 0)
     return ownerOf(key, leastBy(soundest, loadOf))
   }
 
@@ -197,9 +204,9 @@ export class Placement {
   }
 
   private count(member: string, change: number): void {
-    const count = (this.asked.get(member) ?? 0) + change
-    if (count > 0) this.asked.set(member, count)
-    else this.asked.delete(member)
+    const count = (this.pendingOpens.get(member) ?? 0) + change
+    if (count > 0) this.pendingOpens.set(member, count)
+    else this.pendingOpens.delete(member)
   }
 }
 

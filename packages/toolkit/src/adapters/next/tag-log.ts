@@ -122,7 +122,7 @@ export class TagLog {
     }
     if (isIncomplete) return await this.apply([EVERYTHING], undefined)
     const timed = all.filter(({ durations }) => durations !== undefined)
-    await Promise.all(timed.map((each) => this.apply([each.tag], this.left(each))))
+    await Promise.all(timed.map((each) => this.apply([each.tag], this.remainingDurations(each))))
     // Apply these tags in one call, because Next.js 14 writes its whole list to disk at each call.
     const others = all.flatMap(({ tag, durations }) => (durations === undefined ? tag : []))
     await this.apply([...new Set(others)], undefined)
@@ -159,7 +159,7 @@ export class TagLog {
     } else if (value.by !== this.ring.by && value.writes !== 0) {
       const isComplete = this.see(key, value) === 'in order'
       await (isComplete
-        ? this.apply([value.tag], this.left(value))
+        ? this.apply([value.tag], this.remainingDurations(value))
         : this.apply([EVERYTHING], undefined))
     }
   }
@@ -226,7 +226,7 @@ export class TagLog {
   }
 
   /** Returns the remaining time for which stale pages may be served. */
-  private left({ durations, at }: Revalidation): Durations | undefined {
+  private remainingDurations({ durations, at }: Revalidation): Durations | undefined {
     if (durations?.expire === undefined) return durations
     return { expire: Math.max(0, durations.expire - (this.node.clock.wallNow() - at) / 1_000) }
   }

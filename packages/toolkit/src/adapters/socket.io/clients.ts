@@ -36,7 +36,7 @@ export class SocketClients implements Feature {
   private readonly unanswered = new WeakMap<Connection, number>()
   private readonly watched = new WeakSet<ClientSocket>()
   /** The connections to close as soon as all their events have been acknowledged. */
-  private readonly due = new WeakSet<Connection>()
+  private readonly closeWhenIdle = new WeakSet<Connection>()
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -70,7 +70,7 @@ export class SocketClients implements Feature {
     if (this.connections(clients).length === 0) return false
     const closeIdle = (): boolean => {
       for (const connection of this.connections(clients)) {
-        this.due.add(connection)
+        this.closeWhenIdle.add(connection)
         this.count(connection, 0)
       }
       return this.connections(clients).length === 0
@@ -98,7 +98,7 @@ export class SocketClients implements Feature {
   private count(connection: Connection, change: number): void {
     const count = (this.unanswered.get(connection) ?? 0) + change
     this.unanswered.set(connection, count)
-    if (count === 0 && this.due.has(connection)) connection.close()
+    if (count === 0 && this.closeWhenIdle.has(connection)) connection.close()
   }
 
   private connections(clients: Clients): Connection[] {

@@ -134,14 +134,14 @@ export class SqlDatabase<Query> {
   }
 
   private withCause(error: unknown): unknown {
-    if (error instanceof NoAnswerError) return this.silence(error)
+    if (error instanceof NoAnswerError) return this.explainTimeout(error)
     // pgbouncer reports this error if a statement has waited too long for a server connection.
     // Explain it like a timeout.
     const { text } = failureOf(error)
-    return text === 'query_wait_timeout' ? this.silence(new Error(text)) : error
+    return text === 'query_wait_timeout' ? this.explainTimeout(new Error(text)) : error
   }
 
-  private silence({ message }: Error): Error {
+  private explainTimeout({ message }: Error): Error {
     const { obstacle, refusal } = this.pool()
     if (obstacle !== undefined) return new Error(`${message}, because ${obstacle}`)
     const isRefused = refusal !== undefined && !(refusal.error instanceof NoAnswerError)
