@@ -56,8 +56,12 @@ interface QueuedCall extends UnansweredCall {
 export const LEASE_LOST = failure('ERR_LEASE_LOST', 'its lease was lost during the call', true)
 export const CUT_OFF = failure('ERR_ABORTED', 'the object closed before the call had ended', true)
 const NO_METHOD = failure('ERR_NO_HANDLER', 'it has no such method', false)
-const TOO_MANY = failure('ERR_OVERLOAD', 'too many calls wait for it already', false)
-const TOO_LATE = failure('ERR_OVERLOAD', 'its turn came too late to answer in time', false)
+const TOO_MANY = failure('ERR_OVERLOAD', 'too many calls are already queued for the object', false)
+const TOO_LATE = failure(
+  'ERR_OVERLOAD',
+  'it was queued for too long to finish before its timeout',
+  false,
+)
 
 /**
  * A closing object accepts no new calls, which could deadlock concurrent objects that call each

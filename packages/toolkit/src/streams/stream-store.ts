@@ -82,7 +82,7 @@ export class StreamStore implements Feature {
   create(key: string, former: string, keepMs: number): StreamLog {
     const { clock, instanceId, keepAlive } = this.node
     if (this.isClosing) {
-      throw new HearsayError('ERR_CLOSED', 'This process is leaving, so it starts no stream.')
+      throw new HearsayError('ERR_CLOSED', 'This process is leaving, so it cannot start a stream.')
     }
     if (!this.hasRoom(key, LOG_BYTES + PRODUCER_BYTES)) {
       throw new HearsayError(

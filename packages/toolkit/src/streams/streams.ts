@@ -160,7 +160,7 @@ export class NamedStreams<Data> implements Streams<Data> {
     const { node } = this
     const headers = {}
     const call = async (): Promise<Result> => {
-      node.checkOpen('it has no streams')
+      node.checkOpen('it cannot use streams')
       const wanted = { key: keyOf(this.name, id), label: labelOf(this.name, id) }
       return await node.keepAlive.during(work(wanted, headers))
     }
@@ -177,7 +177,7 @@ export class NamedStreams<Data> implements Streams<Data> {
   ): Promise<void> {
     const { node, client } = this
     const former = [...(await client.survey(key)), ...client.holders(key)]
-    node.checkOpen('it starts no stream')
+    node.checkOpen('it cannot start a stream')
     const latest = former.map(({ generation }) => generation).sort()
     const log = this.store.create(key, latest.at(-1) ?? '', this.keepMs)
     const { generation } = log

@@ -146,7 +146,7 @@ export class SqlDatabase<Query> {
     if (obstacle !== undefined) return new Error(`${message}, because ${obstacle}`)
     const isRefused = refusal !== undefined && !(refusal.error instanceof NoAnswerError)
     const text = isRefused
-      ? `${message}, and no further connection: ${failureOf(refusal.error).text}`
+      ? `${message}, and opening another connection failed: ${failureOf(refusal.error).text}`
       : `${message}; check the network, locks on hearsay's tables, and any standby`
     const suspect = this.dialect.suspect?.()
     if (suspect === undefined) return new Error(text)

@@ -64,7 +64,10 @@ export async function endIdleFences(
       .query(() => kill, signal)
       .catch((error: unknown) => {
         if (!/not owner/.test(String(error))) return
-        report('another MySQL user', 'hearsay does that itself if both use the same user.')
+        report(
+          'another MySQL user',
+          'hearsay ends such a transaction itself if it connects as the same user.',
+        )
       })
   }
 }

@@ -133,7 +133,9 @@ export async function endIdleFences(
   for (const row of await database.query<Column>(statement, signal)) {
     if (row.is_ended !== 'f' || row.is_overdue !== 't') continue
     const why =
-      row.may_end === 't' ? STILL_AT_WORK : 'hearsay does that itself if both use the same role.'
+      row.may_end === 't'
+        ? STILL_AT_WORK
+        : 'hearsay ends such a transaction itself if it connects as the same role.'
     database.warnOnce(
       `A fenced transaction of the PostgreSQL role ${row.role} keeps a lease that is over. End it with: SELECT pg_terminate_backend(${row.pid}). ${why}`,
     )
