@@ -7,7 +7,7 @@ import {
 } from '@hearsay/virtual'
 import { ourRules } from '../../packages/memberlist/src/core/rules.ts'
 import { textFromBytes } from '../../packages/memberlist/src/wire/text.ts'
-import { crash, restart, startAll } from '../../packages/simulator/src/faults/lives.ts'
+import { crash, restart, startAll } from '../../packages/simulator/src/faults/lifecycle.ts'
 import type { RunEvent } from '../../packages/simulator/src/run.ts'
 import type { Scenario } from '../../packages/simulator/src/scenario.ts'
 import type { SimulatedMember } from '../../packages/simulator/src/world/member.ts'
@@ -74,7 +74,7 @@ export class Simulation {
     this.world = new World({ scenario, seed, capacity: members, lengthMs: 1_000, observe })
     startAll(this.world)
     this.world.checkers.push({
-      told: (observer, event, subject) => {
+      emitted: (observer, event, subject) => {
         if (subject === undefined || observer === subject) return
         const { type } = event
         if (type !== 'suspect' && type !== 'fail' && type !== 'join' && type !== 'alive') return

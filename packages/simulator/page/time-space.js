@@ -72,14 +72,14 @@ export const state = {
 /** From just before the first change of belief to just after the last one, as far as it fits. */
 function firstView() {
   // Who is forgotten long after is no part of the story.
-  const told = timeline.beliefs.filter(([, , belief]) => belief !== 0).map(([, at]) => at)
+  const changeTimes = timeline.beliefs.filter(([, , belief]) => belief !== 0).map(([, at]) => at)
   const shown = { ...whole, rows: Math.min(whole.rows, 40) }
   const first = Math.min(
-    ...told,
+    ...changeTimes,
     timeline.faults.find(([, , about]) => about)?.[0] ?? Number.POSITIVE_INFINITY,
   )
   if (!Number.isFinite(first)) return shown
-  const last = Math.max(...told, first + 1000)
+  const last = Math.max(...changeTimes, first + 1000)
   const margin = Math.max(200, (last - first) * 0.06)
   return { ...shown, from: Math.max(0, first - margin), to: Math.min(whole.to, last + margin) }
 }

@@ -19,12 +19,12 @@ export class AgreementWatch {
 
   holds(live: readonly SimulatedMember[]): boolean {
     let changes = 0
-    let lives = 0
-    for (const { running, life, index } of live) {
+    let processes = 0
+    for (const { running, processNumber, index } of live) {
       changes += running.version
-      lives += life * (index + 1)
+      processes += processNumber * (index + 1)
     }
-    const seen = `${live.length} ${lives} ${changes}`
+    const seen = `${live.length} ${processes} ${changes}`
     if (seen !== this.seen) {
       this.seen = seen
       this.held = agreesIn(live)

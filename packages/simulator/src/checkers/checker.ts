@@ -12,11 +12,11 @@ export interface Checker {
    * Called synchronously when the observer's engine emits an event. `subject` is the member that
    * the event is about, if any.
    */
-  told?(observer: SimulatedMember, event: CoreEvent, subject: SimulatedMember | undefined): void
+  emitted?(observer: SimulatedMember, event: CoreEvent, subject: SimulatedMember | undefined): void
   /** Called when a subscriber receives a message of the topic. */
   readonly delivered?: TopicWorld['delivered']
   /** Called when a member's process has started or ended. */
-  lifeChanged?(member: SimulatedMember): void
+  processChanged?(member: SimulatedMember): void
   /** Called once per virtual second, between events, so no engine is in the middle of a call. */
   look?(): void
   /**

@@ -45,11 +45,11 @@ export function incarnationsOnlyGrow(world: Checked): Checker {
   }
 
   return {
-    lifeChanged(member) {
+    processChanged(member) {
       highest.delete(member)
       checkedVersions.delete(member)
     },
-    told(observer, event) {
+    emitted(observer, event) {
       if (event.type === 'forget') highest.get(observer)?.delete(event.member.record.name.text)
       else if ('member' in event) check(observer, event.member)
     },

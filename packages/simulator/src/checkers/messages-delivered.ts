@@ -13,7 +13,9 @@ export function messagesDelivered(
     finish() {
       const members = stayed(world)
       for (const { id, audience, reachedAt, from } of world.userMessages) {
-        const meant = members.filter(({ index, life }) => life === audience[index])
+        const meant = members.filter(
+          ({ index, processNumber }) => processNumber === audience[index],
+        )
         const missed = meant.filter(({ index }) => Number.isNaN(reachedAt[index]))
         if (missed.length === meant.length) continue
         for (const member of missed) {

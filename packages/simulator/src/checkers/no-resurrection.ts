@@ -17,10 +17,10 @@ export function noResurrection(world: Checked): Checker {
   /** For each crashed member, the time since which all others agree that it is gone. */
   const gone = new Map<SimulatedMember, number>()
   return {
-    lifeChanged(member) {
+    processChanged(member) {
       if (member.isLive) gone.delete(member)
     },
-    told(observer, event, subject) {
+    emitted(observer, event, subject) {
       if (event.type !== 'join' || subject === undefined || subject.isLive) return
       if (subject.isForgedAbout) return
       const since = gone.get(subject)

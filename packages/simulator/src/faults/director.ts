@@ -76,11 +76,11 @@ export class Director {
 
   pause(member: SimulatedMember, forMs: number, stops?: Standstill): void {
     if (member.isPaused || !member.isLive) return
-    const { life } = member
+    const { processNumber } = member
     member.isDisturbed = true
     member.pause(stops)
     this.world.after(forMs, () => {
-      if (member.life === life) member.wake()
+      if (member.processNumber === processNumber) member.wake()
     })
   }
 

@@ -7,7 +7,7 @@ import { ForgedMessages, spoil } from './forged-messages.ts'
 /**
  * How many of the network's most recent packets are kept for hostile members to replay or corrupt.
  */
-const OVERHEARD = 64
+const RECENT_PACKETS = 64
 
 /**
  * Makes members hostile. Each still runs the protocol, but also sends forged, corrupted and
@@ -28,11 +28,11 @@ export const performForge: Perform<'forge'> = (director, step) => {
 
 /** Starts recording the last few packets on the network. */
 function listen(world: World): void {
-  const heard: Uint8Array[] = []
-  world.heard = heard
-  world.overheard = (bytes) => {
-    heard.push(bytes.slice())
-    if (heard.length > OVERHEARD) heard.shift()
+  const recentPackets: Uint8Array[] = []
+  world.recentPackets = recentPackets
+  world.recordPacket = (bytes) => {
+    recentPackets.push(bytes.slice())
+    if (recentPackets.length > RECENT_PACKETS) recentPackets.shift()
   }
 }
 
@@ -64,18 +64,22 @@ class Liar {
   private lie(): void {
     const { draws, member, forged } = this
     const { world } = this.director
-    const { members, heard } = world
+    const { members, recentPackets } = world
     const to = draws.pick(members)
     if (draws.chance(0.1)) {
       world.streams.say(member, to.host, forged.state(member))
       return
     }
     const from = draws.chance(0.3) ? draws.pick(members) : member
-    const isNew = heard.length === 0 || draws.chance(0.6)
+    const isNew = recentPackets.length === 0 || draws.chance(0.6)
     if (isNew) world.send(from, forged.packet(member), to.host)
     else {
-      const bytes = draws.pick(heard)
-      world.send(from, draws.chance(0.3) ? bytes : spoil(bytes, draws.pick(heard), draws), to.host)
+      const bytes = draws.pick(recentPackets)
+      world.send(
+        from,
+        draws.chance(0.3) ? bytes : spoil(bytes, draws.pick(recentPackets), draws),
+        to.host,
+      )
     }
   }
 }

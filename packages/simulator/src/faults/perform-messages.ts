@@ -47,8 +47,8 @@ function send(
  */
 function newMessage(world: World, from: SimulatedMember, bytes: number): UserMessage {
   const audience = new Int32Array(world.capacity)
-  for (const { index, life, isLive, hasLeft } of world.members) {
-    if (isLive && !hasLeft) audience[index] = life
+  for (const { index, processNumber, isLive, hasLeft } of world.members) {
+    if (isLive && !hasLeft) audience[index] = processNumber
   }
   const message: UserMessage = {
     id: world.userMessages.length,

@@ -1,14 +1,14 @@
 import type { Step } from '../scenario.ts'
 import type { Director, Perform } from './director.ts'
 import { performForge } from './forge.ts'
-import { crash, restart, SEEDS } from './lives.ts'
+import { crash, restart, SEEDS } from './lifecycle.ts'
 import {
   performCrash,
   performJoin,
   performLeave,
   performRestartAll,
   performUpgrade,
-} from './perform-lives.ts'
+} from './perform-lifecycle.ts'
 import {
   performBroadcast,
   performPublish,

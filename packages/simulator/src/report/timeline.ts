@@ -4,7 +4,7 @@ import type { Scenario } from '../scenario.ts'
 
 /** The states in which one member can see another. The page refers to them by index. */
 export const beliefs = ['unknown', 'alive', 'suspect', 'failed', 'left'] as const
-const told: Readonly<Record<string, number>> = {
+const beliefAfter: Readonly<Record<string, number>> = {
   join: 1,
   alive: 1,
   suspect: 2,
@@ -99,7 +99,7 @@ export class TimelineRecorder {
     this.lastMs = event.at
     switch (event.type) {
       case 'told':
-        this.told(event)
+        this.emitted(event)
         return
       case 'fault':
         this.fault(event)
@@ -141,8 +141,8 @@ export class TimelineRecorder {
     this.fromMs = fromMs - LEAD_MS
   }
 
-  private told({ at, member, event, subject }: Extract<RunEvent, { type: 'told' }>): void {
-    const belief = told[event]
+  private emitted({ at, member, event, subject }: Extract<RunEvent, { type: 'told' }>): void {
+    const belief = beliefAfter[event]
     if (belief === undefined || subject !== this.subject) return
     if (this.beliefs.length < MAX_BELIEFS) this.beliefs.push([member, rounded(at), belief])
   }

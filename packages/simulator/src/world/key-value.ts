@@ -18,7 +18,7 @@ import type { Base } from './application.ts'
 export interface StoreBase extends Base {
   readonly name: string
   /** The number of this process, which distinguishes it from the member's earlier processes. */
-  readonly life: number
+  readonly processNumber: number
   readonly wallClockMs: number
   after(delayMs: number, run: () => void): void
   sendByLink(name: string, bytes: Uint8Array, ended: () => void): void
@@ -82,7 +82,7 @@ export class KeyValueReplica implements ReplicaEffects {
     this.disk = disk
     // Each process gets its own random sequence, so that a new replica does not draw the id of an
     // earlier one. The id marks the origin of writes, and must never be reused.
-    this.draws = new Generator(world.seed, `key-value ${member.life}`, member.index)
+    this.draws = new Generator(world.seed, `key-value ${member.processNumber}`, member.index)
     this.replica = disk.open(this.instant, this, (below) => this.draws.below(below))
   }
 
@@ -97,7 +97,7 @@ export class KeyValueReplica implements ReplicaEffects {
     }
   }
 
-  heard(from: string, bytes: Uint8Array): void {
+  received(from: string, bytes: Uint8Array): void {
     this.replica.message(this.instant, from, bytes)
   }
 

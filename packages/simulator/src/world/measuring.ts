@@ -50,7 +50,7 @@ export class Measuring {
     this.open.delete(member.index)
   }
 
-  told(
+  emitted(
     observer: SimulatedMember,
     type: CoreEvent['type'],
     subject: SimulatedMember | undefined,

@@ -64,7 +64,7 @@ export interface MemberWorld extends WatchWorld {
   arrived(event: PacketEvent): void
   lost(event: PacketEvent, why: string): void
   timerFired(member: SimulatedMember, timer: Timer): void
-  told(member: SimulatedMember, event: CoreEvent): void
+  emitted(member: SimulatedMember, event: CoreEvent): void
   rejected(member: SimulatedMember, reason: RejectionReason, from: string): void
 }
 
@@ -85,7 +85,7 @@ export class SimulatedMember implements Effects {
    * The number of the current process, which grows with each start. Timers and replies for an
    * earlier process are ignored.
    */
-  life = 0
+  processNumber = 0
   isPaused = false
   /** Timers of this process that have not fired. */
   pendingTimers = 0
@@ -194,7 +194,7 @@ export class SimulatedMember implements Effects {
 
   start(options: { readonly memory?: boolean } = {}): void {
     const { world } = this
-    this.life++
+    this.processNumber++
     this.pendingTimers = 0
     this.hasLeft = false
     this.startedAt = world.now
@@ -277,9 +277,9 @@ export class SimulatedMember implements Effects {
 
   /** Runs a function after a virtual delay, unless the current process has exited by then. */
   after(delayMs: number, run: () => void): void {
-    const { life } = this
+    const { processNumber } = this
     this.world.after(delayMs, () => {
-      if (this.life === life && this.isLive) this.whenAwake(run)
+      if (this.processNumber === processNumber && this.isLive) this.whenAwake(run)
     })
   }
 
@@ -320,13 +320,13 @@ export class SimulatedMember implements Effects {
   }
 
   setTimer(timer: Timer, delayMs: number): void {
-    const event = new TimerEvent(this, this.life, timer, this.now + delayMs)
+    const event = new TimerEvent(this, this.processNumber, timer, this.now + delayMs)
     this.pendingTimers++
     this.world.schedule(this.world.now + Math.max(0, delayMs) / this.clockRate, event)
   }
 
   emit(event: CoreEvent): void {
-    this.world.told(this, event)
+    this.world.emitted(this, event)
   }
 
   rejected(reason: RejectionReason, host: string): void {
@@ -350,7 +350,7 @@ export class SimulatedMember implements Effects {
   }
 
   timer(event: TimerEvent): void {
-    if (event.life !== this.life || this.engine === undefined) return
+    if (event.processNumber !== this.processNumber || this.engine === undefined) return
     const isLate = this.isPaused && !(this.hasTimeouts && !loops.has(event.timer.kind))
     if (isLate) this.backlog.timers.push(event)
     else this.fire(event)
@@ -426,7 +426,7 @@ export class SimulatedMember implements Effects {
   }
 
   private fire(event: TimerEvent): void {
-    if (event.life !== this.life || this.engine === undefined) return
+    if (event.processNumber !== this.processNumber || this.engine === undefined) return
     this.pendingTimers--
     this.world.timerFired(this, event.timer)
     if (!isOutdated(event.timer)) this.beforeChange().timerFired(this.now, event.timer)

@@ -152,7 +152,7 @@ export class SimulatedStreams {
     if (wayMs >= silenceMs) return silenceMs
     this.world.streamBytes(from, to, bytes.length)
     this.world.after(wayMs, () =>
-      to.whenAwake(() => to.application?.keyValue?.heard(from.name, bytes)),
+      to.whenAwake(() => to.application?.keyValue?.received(from.name, bytes)),
     )
     return wayMs
   }
@@ -260,10 +260,10 @@ export class SimulatedStreams {
     { answered, failed }: ExchangeCallbacks<Answer>,
   ): ExchangeCallbacks<Answer> {
     const { world } = this
-    const { life } = from
+    const { processNumber } = from
     return {
       answered: (answer) => {
-        if (from.life !== life) return
+        if (from.processNumber !== processNumber) return
         const content = answer === READ ? undefined : answer
         if (content !== undefined) {
           world.streamBytes(to, from, this.layers.bytesOnWire(content, 'reply'))
@@ -272,7 +272,7 @@ export class SimulatedStreams {
         answered(answer)
       },
       failed: () => {
-        if (from.life !== life) return
+        if (from.processNumber !== processNumber) return
         world.streamed(from, to, kind, 'failed', undefined)
         failed()
       },

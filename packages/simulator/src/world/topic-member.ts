@@ -24,7 +24,7 @@ export interface TopicWorld extends MachineWorld {
   readonly topicMembers: Map<string, TopicMember>
   /** Reports a delivery to the checkers, before it is added to the subscriber's record. */
   delivered(to: TopicMember, from: TopicRecord, number: number): void
-  gapTold(to: TopicMember, from: string, reason: string): void
+  gapReported(to: TopicMember, from: string, reason: string): void
 }
 
 /**
@@ -91,11 +91,11 @@ export class TopicMember {
     const from = world.topicRecords[reader.uint()]
     const number = reader.uint()
     world.delivered(this, from, number)
-    this.record.heard(world.now, from, number)
+    this.record.received(world.now, from, number)
   }
 
   gap(_topic: string, from: string, reason: string): void {
-    this.world.gapTold(this, from, reason)
+    this.world.gapReported(this, from, reason)
     this.record.missed(this.world.now, from)
   }
 
@@ -131,7 +131,7 @@ export class TopicMember {
 
 /** The event loop of the member's current process. */
 function threadOf(member: StoreBase & Host): Clock & Host {
-  const { index, life } = member
+  const { index, processNumber } = member
   return {
     index,
     now: () => member.now,
@@ -145,7 +145,7 @@ function threadOf(member: StoreBase & Host): Clock & Host {
       }
     },
     whenAwake: (task) => {
-      if (member.life === life) member.whenAwake(task)
+      if (member.processNumber === processNumber) member.whenAwake(task)
     },
   }
 }

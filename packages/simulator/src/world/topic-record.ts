@@ -24,7 +24,7 @@ export class TopicRecord {
     this.measure = measure
   }
 
-  heard(at: number, from: TopicRecord, number: number): void {
+  received(at: number, from: TopicRecord, number: number): void {
     const { measure } = this
     const tookMs = at - from.publishedAt[number - 1]
     this.last.set(from, { number, at })

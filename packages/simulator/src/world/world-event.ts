@@ -32,14 +32,14 @@ export class PacketEvent {
 export class TimerEvent {
   readonly kind = 'timer'
   readonly member: TimerOwner
-  readonly life: number
+  readonly processNumber: number
   readonly timer: Timer
   /** When the timer expires, on the member's own clock. */
   readonly dueAt: number
 
-  constructor(member: TimerOwner, life: number, timer: Timer, dueAt: number) {
+  constructor(member: TimerOwner, processNumber: number, timer: Timer, dueAt: number) {
     this.member = member
-    this.life = life
+    this.processNumber = processNumber
     this.timer = timer
     this.dueAt = dueAt
   }

@@ -87,8 +87,8 @@ export class World implements Checked, MemberWorld, TopicWorld {
    * The most recent packets, which hostile members replay or corrupt, and the callback that records
    * them. Both are used only in runs with forged messages.
    */
-  heard: Uint8Array[] = []
-  overheard: ((bytes: Uint8Array) => void) | undefined
+  recentPackets: Uint8Array[] = []
+  recordPacket: ((bytes: Uint8Array) => void) | undefined
   private readonly observe: Observer | undefined
   private readonly queue = new EventQueue<WorldEvent>()
   private readonly byHost = new Map<string, SimulatedMember>()
@@ -161,9 +161,10 @@ export class World implements Checked, MemberWorld, TopicWorld {
   }
 
   takeTimersOf(member: SimulatedMember): TimerEvent[] {
-    const { life } = member
+    const { processNumber } = member
     const taken = this.queue.takeWhere(
-      (event) => event.kind === 'timer' && event.member === member && event.life === life,
+      (event) =>
+        event.kind === 'timer' && event.member === member && event.processNumber === processNumber,
     )
     return taken.filter((event) => event instanceof TimerEvent)
   }
@@ -173,7 +174,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
   send(from: SimulatedMember, bytes: Uint8Array, host: string): boolean {
     const { network, hash, now } = this
     if (!network.takes()) return false
-    this.overheard?.(bytes)
+    this.recordPacket?.(bytes)
     const id = this.packets++
     hash.word(1)
     hash.time(now)
@@ -245,7 +246,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     this.observe?.({ type: 'timer', at: now, member: member.index, kind: timer.kind })
   }
 
-  told(member: SimulatedMember, event: CoreEvent): void {
+  emitted(member: SimulatedMember, event: CoreEvent): void {
     const { hash, now } = this
     const name = 'member' in event ? event.member.record.name.text : undefined
     const subject = name === undefined ? undefined : this.byName.get(name)
@@ -259,7 +260,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
       member.application?.memberChanged(name, event.type === 'join')
       this.topicMembers.get(member.name)?.memberChanged(name, event.type === 'join')
     }
-    this.measuring.told(member, event.type, subject, now, this.isSettled)
+    this.measuring.emitted(member, event.type, subject, now, this.isSettled)
     if (this.observe !== undefined) {
       this.observe({
         type: 'told',
@@ -270,7 +271,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
         text: textOf(event, name),
       })
     }
-    for (const checker of this.checkers) checker.told?.(member, event, subject)
+    for (const checker of this.checkers) checker.emitted?.(member, event, subject)
   }
 
   delivered(to: TopicMember, from: TopicRecord, number: number): void {
@@ -281,7 +282,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     for (const checker of this.checkers) checker.delivered?.(to, from, number)
   }
 
-  gapTold({ index }: TopicMember, from: string, reason: string): void {
+  gapReported({ index }: TopicMember, from: string, reason: string): void {
     const text = `gap in the messages of ${from} (${reason})`
     const subject = this.byName.get(from)?.index ?? -1
     this.hash.word(10)
@@ -313,8 +314,8 @@ export class World implements Checked, MemberWorld, TopicWorld {
     this.observe?.({ type: 'violation', at: this.now, violation })
   }
 
-  lifeChanged(member: SimulatedMember): void {
-    for (const checker of this.checkers) checker.lifeChanged?.(member)
+  processChanged(member: SimulatedMember): void {
+    for (const checker of this.checkers) checker.processChanged?.(member)
   }
 }
 

@@ -10,7 +10,16 @@ function missedAt(
   const members = Object.keys(reached).map((host, index) => {
     const running = { size: host === stranded ? 1 : 3 }
     const joined = host === stranded ? ['gone'] : []
-    return { host, name: host, index, life: 1, isLive: true, hasLeft: false, running, joined }
+    return {
+      host,
+      name: host,
+      index,
+      processNumber: 1,
+      isLive: true,
+      hasLeft: false,
+      running,
+      joined,
+    }
   })
   const message = {
     id: 0,

@@ -69,9 +69,9 @@ describe('the checker for topic delivery passes a correct simulation, but report
     expectRed([cutOff(1_000, 49_000)], /missed message \d+/, () => {
       vi.spyOn(TopicMember.prototype, 'gap').mockImplementation(function (
         this: TopicMember,
-        ...told
+        ...args
       ) {
-        if (told[2] !== 'missed') gap.apply(this, told)
+        if (args[2] !== 'missed') gap.apply(this, args)
       })
     })
   })

@@ -36,9 +36,9 @@ function drawPoint(point: Point, index: number, frame: Frame): string {
   const { x, y, formatX, formatY } = frame
   const [px, py] = [x.at(point.x), y.at(point.y)]
   const { xLow, xHigh, yLow, yHigh, label, isChosen } = point
-  const told = [label, formatX(point.x), formatY(point.y)].filter((text) => text !== undefined)
+  const texts = [label, formatX(point.x), formatY(point.y)].filter((text) => text !== undefined)
   const parts = [
-    tag('title', {}, markup(told.join(', '))),
+    tag('title', {}, markup(texts.join(', '))),
     xLow === undefined || xHigh === undefined
       ? ''
       : line('whisker', x.at(xLow), x.at(xHigh), py, py),

@@ -1,6 +1,6 @@
 import type { SimulatedMember } from '../world/member.ts'
 import type { Director, Perform } from './director.ts'
-import { crash, knownHosts, restart, seedHosts } from './lives.ts'
+import { crash, knownHosts, restart, seedHosts } from './lifecycle.ts'
 
 /**
  * How long a process keeps running after it has left the cluster. A `leave` step can override this
@@ -63,7 +63,7 @@ export const performJoin: Perform<'join'> = (director, step) => {
     const contact = director.choose({ draw: 1 })
     const member = world.addMember()
     member.start()
-    world.lifeChanged(member)
+    world.processChanged(member)
     const hosts = new Set([...contact.map(({ host }) => host), ...seedHosts(world)])
     hosts.delete(member.host)
     member.join([...hosts])
@@ -81,7 +81,7 @@ export const performLeave: Perform<'leave'> = (director, step) => {
 function leave(director: Director, member: SimulatedMember, stopAfterMs: number): void {
   const { world } = director
   if (!member.isLive) return
-  const { life } = member
+  const { processNumber } = member
   member.whenAwake(() => {
     member.hasLeft = true
     world.topicMembers.get(member.name)?.leave()
@@ -89,7 +89,7 @@ function leave(director: Director, member: SimulatedMember, stopAfterMs: number)
     world.measuring.silent(member, world.now)
   })
   world.after(stopAfterMs, () => {
-    if (member.life === life) crash(world, member)
+    if (member.processNumber === processNumber) crash(world, member)
   })
 }
 

@@ -48,7 +48,7 @@ export function crash(world: World, member: SimulatedMember, hostLives = false):
   world.topicMembers.get(member.name)?.end()
   if (hadLeft) world.measuring.silent(member, world.now)
   else world.measuring.crashed(member, world.now, world.members)
-  world.lifeChanged(member)
+  world.processChanged(member)
 }
 
 /**
@@ -64,7 +64,7 @@ export function restart(
   world.measuring.restarted(member)
   if (remembered === undefined) member.disk = undefined
   member.start({ memory: remembered !== undefined })
-  world.lifeChanged(member)
+  world.processChanged(member)
   const addresses = new Set([...seedHosts(world), ...(remembered ?? [])])
   addresses.delete(member.host)
   if (addresses.size > 0) member.join([...addresses].slice(0, ADDRESSES_TO_JOIN))
