@@ -43,11 +43,11 @@ export function traceAround(
   })
   return [
     `seed ${seed}: ${violation.checker}: ${violation.text}`,
-    'what was done to it:',
+    'faults and other steps:',
     ...faults,
-    'what they told of each other:',
+    'how the members concerned saw each other:',
     ...beliefs,
-    `the ${Math.round(beforeMs)} ms before, at ${[...concerned].map(memberName).join(', ')}:`,
+    `the last ${Math.round(beforeMs)} ms before the violation, at ${[...concerned].map(memberName).join(', ')}:`,
     ...lines,
   ]
 }
@@ -97,7 +97,7 @@ export function lineOf(event: RunEvent): string {
     case 'sent':
       return `${at}  ${name(event.from)} -> ${name(event.to)}: ${messagesOf(event.bytes)}`
     case 'arrived':
-      return `${at}  ${name(event.to)} gets from ${name(event.from)}: ${messagesOf(event.bytes)}`
+      return `${at}  ${name(event.to)} receives from ${name(event.from)}: ${messagesOf(event.bytes)}`
     case 'lost':
       return `${at}  ${name(event.from)} -> ${name(event.to)}: lost (${event.why})`
     case 'stream':
@@ -105,9 +105,9 @@ export function lineOf(event: RunEvent): string {
     case 'timer':
       return `${at}  ${name(event.member)}: timer ${event.kind}`
     case 'told':
-      return `${at}  ${name(event.member)} tells: ${event.text}`
+      return `${at}  ${name(event.member)} emits: ${event.text}`
     case 'rejected':
-      return `${at}  ${name(event.member)} refuses what ${event.from} sent: ${event.reason}`
+      return `${at}  ${name(event.member)} rejects a message from ${event.from}: ${event.reason}`
     case 'fault':
       return `${at}  # ${event.text}`
     case 'violation':

@@ -20,7 +20,7 @@ export function messagesDelivered(
         if (missed.length === meant.length) continue
         for (const member of missed) {
           const sender = world.members[from].name
-          const text = `message ${id} of ${sender} never reached ${member.name}, although that one kept running`
+          const text = `message ${id} of ${sender} never reached ${member.name}, which kept running`
           world.violated('messages-delivered', member, text)
         }
       }

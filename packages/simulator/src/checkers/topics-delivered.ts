@@ -46,7 +46,7 @@ function problemWith(to: TopicRecord, from: TopicRecord, number: number): string
   // publication, the message can look older than the subscription, so we do not demand a gap
   // report.
   if (last === 0 && missingAt <= from.jumpedAt) return undefined
-  return `missed message ${number - 1} of ${from.name}, and was told of no gap`
+  return `missed message ${number - 1} of ${from.name}, and no gap was reported`
 }
 
 function problemAtEnd(to: TopicRecord, from: TopicRecord, isRunning: boolean): string | undefined {
@@ -55,7 +55,7 @@ function problemAtEnd(to: TopicRecord, from: TopicRecord, isRunning: boolean): s
   if (last?.number === length || from.publishedAt[length - 1] < to.subscribedAt) return undefined
   if (isRunning) return `does not get the messages of ${from.name}, although the faults are over`
   if (last === undefined || hadGap(to, from, last.at)) return undefined
-  return `missed the last message of ${from.name}, and was told of no gap`
+  return `missed the last message of ${from.name}, and no gap was reported`
 }
 
 function hadGap(to: TopicRecord, from: TopicRecord, since: number): boolean {

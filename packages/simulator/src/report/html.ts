@@ -118,7 +118,7 @@ function comparison(outcomes: readonly Outcome[]): string {
   )
   const plots = tradeOffCharts(outcomes, objectives).map((chart) => figure(chartSvg(chart)))
   return `<section><h2>Side by side</h2>
-<p>Means over the runs, with their 95 % interval. ★: of the Pareto set, that is, no other column is as good in latency, false positives and bytes and better in one of them.</p>
+<p>Means over the runs, with their 95 % interval. ★ marks the Pareto set: no other column is at least as good in latency, false positives and bytes, and better in one of them.</p>
 <ul class="legend">${legend.map((line) => `<li>${markup(line)}</li>`).join('')}</ul>
 ${table(headings, body)}</section>
 <section><h2>The trade-off</h2><p>Lower and further left is better. Whiskers are 95 % intervals.</p><div class="charts">${plots.join('')}</div></section>`
@@ -146,10 +146,10 @@ function charts(outcomes: readonly Outcome[]): string {
 function timeSpace({ timeline, outcome }: Picture, { replay }: Report): string {
   const { seed } = timeline
   return `<section id="time-space"><h2>One run in time and space</h2>
-<p>Seed ${seed}, also by <code>${markup(replay(seed, outcome))}</code>. A row for each member: what it believes of <strong id="subject"></strong>. Lines are messages, from who sent to who received; those that say something of it are thick, lost ones end in a cross.</p>
+<p>Seed ${seed}. Repeat it with <code>${markup(replay(seed, outcome))}</code>. Each row shows how one member sees <strong id="subject"></strong>. Each line is a message from its sender to its receiver. Messages about that member are thick, and lost ones end in a cross.</p>
 <div class="tools" role="group" aria-label="View"></div>
 <div class="stage"><canvas tabindex="0" role="img" aria-describedby="how cursor"></canvas></div>
-<p id="how" class="how">Drag to move, turn the wheel to zoom in time, with Shift in members. Keys: ← → move, + − zoom, ↑ ↓ a member, Home all, N and P the next and the former change of the member's belief.</p>
+<p id="how" class="how">Drag to move. Scroll to zoom the time axis, or with Shift the members. Keys: ← → move, + − zoom, ↑ ↓ select a member, Home shows everything, and N and P go to the next and previous change in that member's row.</p>
 <p id="cursor" role="status" aria-live="polite"></p>
 <details><summary>The same as a list</summary><ol class="story" tabindex="0" aria-label="What happened, in order"></ol></details>
 </section>`

@@ -48,7 +48,7 @@ const common = {
     })
     .optional()
     .describe("Whose protocol runs: this project's, Go's, or SWIM without Lifeguard."),
-  network: networkSchema.optional().describe('What the network does to everybody.'),
+  network: networkSchema.optional().describe('The network conditions for all members.'),
 }
 
 const scenarioNames = namedScenarios.map(({ name }) => name) as [string, ...string[]]
@@ -68,8 +68,8 @@ export const fileSchema = z.strictObject({
   mode: oneOf(['bytes', 'messages']).optional(),
   start: oneOf(['joined', 'bootstrap'])
     .optional()
-    .describe('All know all from the beginning, or all join the first one.'),
-  settleMs: durationMs.optional().describe('Runs so long before the steps begin.'),
+    .describe('Whether all members know each other from the start, or all join the first one.'),
+  settleMs: durationMs.optional().describe('How long the members run before the steps begin.'),
   clockDrift: share
     .optional()
     .describe('Monotonic clocks run up to this share too fast or too slow. Default: 0.'),
@@ -79,18 +79,20 @@ export const fileSchema = z.strictObject({
     .optional()
     .describe('What happens, in milliseconds from the beginning of the faults.'),
   safetyMs: durationMs.describe('How long faults last; after that the network is healed.'),
-  livenessMs: durationMs.optional().describe('Within so long after that all must agree.'),
-  endsAfterMs: durationMs.optional().describe('The run ends so long after the faults.'),
+  livenessMs: durationMs
+    .optional()
+    .describe('How long after the faults end all members must agree.'),
+  endsAfterMs: durationMs.optional().describe('How long the run continues after the faults end.'),
   checkers: z
     .union([z.literal('all'), z.array(oneOf(checkerNames)).readonly()], {
       error: `"all", or a list of ${checkerNames.join(', ')}`,
     })
     .optional()
-    .describe('What is looked after. Default: all.'),
+    .describe('The invariants to check. Default: all.'),
   keyValue: flag.optional().describe('Whether members keep a key/value replica, too.'),
   zones: whole(1, 100)
     .optional()
-    .describe('Members are dealt into this many zones, and gossip mostly within their own.'),
+    .describe('The number of zones. Members gossip mostly within their own zone.'),
 })
 
 export type ScenarioFile = z.infer<typeof fileSchema>
