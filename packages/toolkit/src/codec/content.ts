@@ -7,7 +7,7 @@ import { encodeOne, encodeValue, JSON_VALUES } from './values.ts'
  * JSON text that is longer than this is converted to bytes, so that a large pending request is
  * stored outside the JavaScript heap.
  */
-const MOST_TEXT = 1_024
+const MAX_TEXT_LENGTH = 1_024
 const UNDEFINED = encodeOne(undefined)
 const NO_BYTES = new Uint8Array(0)
 
@@ -20,7 +20,7 @@ export function encodeContent(value: unknown): OutgoingContent {
   const encoded = encodeValue(value)
   if (encoded.form !== JSON_VALUES) return checked(encoded)
   const { form, text } = encoded
-  return text.length <= MOST_TEXT
+  return text.length <= MAX_TEXT_LENGTH
     ? { form, data: text }
     : checked({ form, data: Buffer.from(`[${text}]`) })
 }

@@ -11,7 +11,7 @@ const EVICTION_SAMPLE = 8
  * of the budget may have exhausted it. A smaller map still evicts in two cases: when it reaches
  * `bound`, and when an entry's `extraBytes` grow while the budget is exhausted.
  */
-const LEAST_ENTRIES = 256
+const MIN_ENTRIES = 256
 
 /** The memory budget that a map's entries are charged to. */
 export interface EntryBudget {
@@ -65,7 +65,7 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
   get isFull(): boolean {
     const { size, budget } = this
     if (size >= this.bound) return true
-    return budget !== undefined && size >= LEAST_ENTRIES && budget.share.room < budget.entryBytes
+    return budget !== undefined && size >= MIN_ENTRIES && budget.share.room < budget.entryBytes
   }
 
   keys(): Iterable<string> {

@@ -6,7 +6,7 @@ import { repeatWhile } from './ticks.ts'
  * The cache starts to look for unused objects once it holds strong references to this many objects,
  * used or not.
  */
-const MAX_IDLE = 10_000
+const SWEEP_THRESHOLD = 10_000
 /**
  * How many objects a sweep checks at each call of `keep`, so that no single call checks them all.
  */
@@ -26,7 +26,7 @@ export class Named<Item extends { readonly isInUse: boolean }> {
   private readonly kept = new SegmentedMap<string, Item>()
   private readonly idle = new SegmentedMap<string, WeakRef<Item>>()
   private idleNames = this.idle.keys()
-  private sweepAt = MAX_IDLE
+  private sweepAt = SWEEP_THRESHOLD
   /**
    * The sweep in progress. `left` counts the entries still to check, so that the sweep stops before
    * those that were added after it began.
@@ -35,9 +35,9 @@ export class Named<Item extends { readonly isInUse: boolean }> {
   private readonly sweepLater: () => void
 
   constructor(clock: Clock) {
-    const hasMany = (): boolean => this.kept.size + this.idle.size > MAX_IDLE
+    const hasMany = (): boolean => this.kept.size + this.idle.size > SWEEP_THRESHOLD
     this.sweepLater = repeatWhile(clock, 1_000, hasMany, () => {
-      this.advanceSweep(MAX_IDLE, SWEEP_PER_SECOND)
+      this.advanceSweep(SWEEP_THRESHOLD, SWEEP_PER_SECOND)
       this.forgetCollected(Math.min(SWEEP_PER_SECOND, this.idle.size))
     })
   }
@@ -68,7 +68,7 @@ export class Named<Item extends { readonly isInUse: boolean }> {
     }
     if (sweep.left > 0) return
     this.sweep = undefined
-    this.sweepAt = MAX_IDLE + 2 * this.kept.size
+    this.sweepAt = SWEEP_THRESHOLD + 2 * this.kept.size
   }
 
   private releaseIfUnused(name: string): void {

@@ -75,8 +75,8 @@ class ChangeBacklog implements Job {
    * The changed keys that did not fit in the queue. The value is true if the listeners have never
    * seen the key.
    */
-  private readonly noted = new Map<string, boolean>()
-  private notedKeys: Iterator<string, undefined> | undefined
+  private readonly overflow = new Map<string, boolean>()
+  private overflowKeys: Iterator<string, undefined> | undefined
 
   constructor(map: ReplicatedMap, share: Share, ended: () => void) {
     this.map = map
@@ -86,29 +86,29 @@ class ChangeBacklog implements Job {
 
   add(change: Change): void {
     const { key, value, isNewKey } = change
-    const { noted } = this
+    const { overflow } = this
     const bytes = CHANGE_BYTES + sizeOf(key) + sizeOf(value)
-    if (noted.size === 0 && this.share.admit(bytes, this.bytes)) {
+    if (overflow.size === 0 && this.share.admit(bytes, this.bytes)) {
       this.bytes += bytes
       this.changes.push({ change, bytes })
-    } else if (!noted.has(key)) noted.set(key, isNewKey)
-    else if (value === undefined && noted.get(key) === true) noted.delete(key)
+    } else if (!overflow.has(key)) overflow.set(key, isNewKey)
+    else if (value === undefined && overflow.get(key) === true) overflow.delete(key)
   }
 
   step(): boolean {
-    const { map, changes, noted } = this
+    const { map, changes, overflow } = this
     const first = changes.shift()
     if (first !== undefined) {
       this.bytes -= first.bytes
       this.share.release(first.bytes)
       map.emit({ key: first.change.key, value: first.change.value })
-    } else if (noted.size > 0) {
-      this.notedKeys ??= noted.keys()
-      const { value: key = '' } = this.notedKeys.next()
-      noted.delete(key)
+    } else if (overflow.size > 0) {
+      this.overflowKeys ??= overflow.keys()
+      const { value: key = '' } = this.overflowKeys.next()
+      overflow.delete(key)
       map.emit({ key, value: map.get(key) })
     }
-    if (changes.size + noted.size > 0) return true
+    if (changes.size + overflow.size > 0) return true
     this.ended()
     return false
   }

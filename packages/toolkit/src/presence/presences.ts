@@ -23,7 +23,7 @@ export class Presences implements Feature {
   private readonly byName: Named<Presence>
   private readonly node: ClusterNode
   /** The online keys of the presences that this process has not opened. */
-  private readonly unread = new Map<string, OnlineKeys>()
+  private readonly unopened = new Map<string, OnlineKeys>()
   private readonly onDemand: OnDemand
   private readonly events: TaskQueue
   private tracked = 0
@@ -68,9 +68,9 @@ export class Presences implements Feature {
       },
     })
     this.byName.keep(name, presence)
-    const keys = this.unread.get(name)
+    const keys = this.unopened.get(name)
     if (keys !== undefined) presence.adopt(keys)
-    this.unread.delete(name)
+    this.unopened.delete(name)
     this.onDemand.open(name)
     return presence as Presence<Meta>
   }
@@ -119,7 +119,7 @@ export class Presences implements Feature {
   }
 
   private hasRoom(name: string, weight: number): boolean {
-    const { bytes = 0 } = this.byName.get(name) ?? this.unread.get(name) ?? {}
+    const { bytes = 0 } = this.byName.get(name) ?? this.unopened.get(name) ?? {}
     const share = this.node.memory.shares.members
     // `admit` limits each presence by its own size, which many small presences would never reach.
     // So pass at least a quarter of the memory that all member state uses, which also limits their
@@ -138,10 +138,10 @@ export class Presences implements Feature {
   }
 
   private note(name: string, key: string, by: string, online: { meta: unknown } | undefined): void {
-    const all = this.unread.get(name) ?? new OnlineKeys(this.node.memory.shares.members)
+    const all = this.unopened.get(name) ?? new OnlineKeys(this.node.memory.shares.members)
     if (online !== undefined) all.track(key, by, online.meta)
     else if (all.untrack(key, by)) all.delete(key)
-    if (all.size > 0) this.unread.set(name, all)
-    else this.unread.delete(name)
+    if (all.size > 0) this.unopened.set(name, all)
+    else this.unopened.delete(name)
   }
 }

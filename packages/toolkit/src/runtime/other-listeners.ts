@@ -27,7 +27,7 @@ export class OtherListeners {
   private readonly reporter: Reporter
   private unfinished: number
   /** The number of signals that the process has sent to itself and that have not arrived yet. */
-  private onTheirWay = 0
+  private pendingOwnSignals = 0
   private finished: (() => void) | undefined
 
   constructor(signal: NodeJS.Signals, count: number, isHurried: boolean, reporter: Reporter) {
@@ -51,8 +51,8 @@ export class OtherListeners {
    * arrived.
    */
   hasRaised(signal: NodeJS.Signals): boolean {
-    if (this.onTheirWay === 0 || signal !== this.signal) return false
-    this.onTheirWay--
+    if (this.pendingOwnSignals === 0 || signal !== this.signal) return false
+    this.pendingOwnSignals--
     return true
   }
 
@@ -76,7 +76,7 @@ export class OtherListeners {
   }
 
   private raised(): void {
-    this.onTheirWay++
+    this.pendingOwnSignals++
     if (--this.unfinished <= 0) this.finished?.()
   }
 

@@ -17,7 +17,7 @@ it('a member ignores a late heartbeat from its stalled main thread if it has alr
   await host.receive({ type: 'take-links', port: 9_000 })
   await world.advance(5_000)
   await world.during(host.receive({ type: 'leave', bye: { instanceId: 'a', to: [] } }))
-  await expect(host.receive({ type: 'here' })).resolves.toBeUndefined()
+  await expect(host.receive({ type: 'heartbeat' })).resolves.toBeUndefined()
 })
 
 // Node.js aborts the process if it ends a thread that is just receiving a UDP packet.

@@ -222,7 +222,9 @@ export class Membership {
 
   announceLinks(port: number): void {
     this.thread.send({ type: 'take-links', port })
-    this.stopReporting = every(this.clock, HEARTBEAT_MS, () => this.thread.send({ type: 'here' }))
+    this.stopReporting = every(this.clock, HEARTBEAT_MS, () =>
+      this.thread.send({ type: 'heartbeat' }),
+    )
   }
 
   announceStore(store: StoreAnnouncement): void {

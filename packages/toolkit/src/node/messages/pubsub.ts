@@ -16,7 +16,7 @@ function bytesOf(topic: string): number {
 }
 
 /** A message of this size is always allowed, however small the heap is. */
-const LEAST_MESSAGE_BYTES = 1024 * 1024
+const MIN_MESSAGE_LIMIT_BYTES = 1024 * 1024
 
 interface Subscribed extends Receiver {
   readonly isUrgent: boolean
@@ -50,7 +50,7 @@ export class PubSub {
     this.unknownSubscribers = new UnknownSubscribers(clock, logger)
     this.messageBytes = Math.min(
       linkLimits.publicationBytes,
-      Math.max(LEAST_MESSAGE_BYTES, Math.floor(memory.shares.log.maxBytes / 2)),
+      Math.max(MIN_MESSAGE_LIMIT_BYTES, Math.floor(memory.shares.log.maxBytes / 2)),
     )
     this.inbox = new Inbox({
       clock,

@@ -42,7 +42,7 @@ export interface CallHost {
  * The delay before a request is routed again. Members may disagree about a key's owner for about
  * this long.
  */
-const AGAIN_MS = 50
+const RETRY_MS = 50
 /**
  * The outcomes after which we choose a member again and retry the request. `no-handler` is among
  * them because the member was chosen for having the handler. It must have removed the handler or
@@ -144,13 +144,13 @@ export class Call implements OutgoingRequest {
     throw new HearsayError('ERR_NO_HANDLER', text)
   }
 
-  /** Schedules another attempt after `AGAIN_MS`. Returns false if no time is left for one. */
+  /** Schedules another attempt after `RETRY_MS`. Returns false if no time is left for one. */
   private attemptLater(): boolean {
     const { clock } = this.host
-    const leftMs = this.deadline - clock.now() - AGAIN_MS
+    const leftMs = this.deadline - clock.now() - RETRY_MS
     if (leftMs <= 0) return false
     this.timeoutMs = leftMs
-    clock.after(AGAIN_MS, () => this.attempt())
+    clock.after(RETRY_MS, () => this.attempt())
     return true
   }
 

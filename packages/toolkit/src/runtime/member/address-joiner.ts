@@ -132,7 +132,8 @@ export class AddressJoiner {
     const outcome = await this.joinListed(host, port, name)
     const isAnyPort = !this.hasFixedPort && port === DEFAULT_PORT && !listed.endsWith(`:${port}`)
     if (!isAnyPort || outcome.result === 'failed') return outcome
-    if (!this.isAlone && !(outcome.result === 'refused' && this.takeSearchOf(host))) return outcome
+    if (!this.isAlone && !(outcome.result === 'refused' && this.admitPortSearch(host)))
+      return outcome
     if (host !== this.list.local.host) return (await this.joinFallbackPorts(host)) ?? outcome
     // Try the other ports of our own host only once. A process that starts here later does the
     // same, and finds us.
@@ -197,7 +198,7 @@ export class AddressJoiner {
    * without a known member may still run processes on other ports. Usually it does not, so these
    * attempts are rate-limited.
    */
-  private takeSearchOf(host: string): boolean {
+  private admitPortSearch(host: string): boolean {
     const hasMember = this.list.members.some((each) => each.host === host)
     if (hasMember || this.searched.has(host)) return false
     this.firstSearchAt ??= this.clock.now()

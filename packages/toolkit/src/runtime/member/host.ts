@@ -145,7 +145,7 @@ export class MemberHost {
         if (answers) this.postToNode({ type: 'port-answers', name, instanceId })
         return
       }
-      case 'here':
+      case 'heartbeat':
         this.heartbeatAt = this.environment.clock.now()
         this.setStuck(false)
         return

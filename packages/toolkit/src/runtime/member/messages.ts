@@ -199,7 +199,7 @@ export type ToMember =
   | ({ readonly type: 'ping-port'; readonly forMs: number } & Instance)
   | { readonly type: 'notify'; readonly name: string; readonly id: string }
   /** The main thread's heartbeat. */
-  | { readonly type: 'here' }
+  | { readonly type: 'heartbeat' }
 
 export type FromMember =
   | { readonly type: 'opened'; readonly self: PlainMember; readonly boundPort: number }
