@@ -60,7 +60,7 @@ describe('the shutdown waits for', () => {
     const { child, http2, release, steps } = server
     await abandon(server, connectHttp2(`http://127.0.0.1:${http2}`).request().session)
     child.signal('SIGTERM')
-    await child.printed('not ended their responses: "GET /" (its client has gone)')
+    await child.printed('not ended their responses: "GET /" (its client has disconnected)')
     release()
     expect(await child.ended).toBe(0)
     expect(steps().slice(-2)).toEqual(['afterLeave', 'finished'])
@@ -84,7 +84,7 @@ describe('the shutdown waits for', () => {
     const upload = request(url, { method: 'PUT', headers: { expect: '100-continue' } })
     await once(upload, 'continue')
     child.signal('SIGTERM')
-    await child.printed('requests: "PUT /", "GET /" (its client has gone), "GET /relay"')
+    await child.printed('requests: "PUT /", "GET /" (its client has disconnected), "GET /relay"')
     relay.release()
     const [response] = await once(upload.end('all of it'), 'response')
     expect(await text(response)).toBe('all of it')

@@ -19,7 +19,7 @@ const checks: Readonly<Record<keyof JoinClusterOptions, Check>> = {
   app: ['text', isText],
   name: text,
   join: ["'auto' or a list such as ['10.0.0.5'], or a function that returns one", isJoin],
-  key: ['text or a list of texts', either(isText, list(isText))],
+  key: ['a string or a list of strings', either(isText, list(isText))],
   meta: ['an object that JSON can hold', isJson],
   minimum: any,
   insecure: yesOrNo,

@@ -93,7 +93,7 @@ export class LimitAccess {
 
   /** @throws HearsayError ERR_CLOSED */
   async ask({ limiter, key, reset }: Request, timeoutMs: number): Promise<LimitAnswer> {
-    this.node.checkOpen('it cannot ask the others')
+    this.node.checkOpen('it cannot query the other processes')
     const states: LimitState[] = []
     const known = new Set<string>()
     const silent = await askEveryone(this.node, {

@@ -62,7 +62,10 @@ export class OneAtATime {
    */
   run<Result>(asking: Asking, work: () => Promise<Result>): Promise<Result | undefined> {
     if (this.waiting >= MAX_WAITING) {
-      throw new HearsayError('ERR_OVERLOAD', `${MAX_WAITING} such requests wait already.`)
+      throw new HearsayError(
+        'ERR_OVERLOAD',
+        `${MAX_WAITING} diagnostic requests are already waiting.`,
+      )
     }
     this.waiting++
     const result = this.last.then(() => (asking.isGone === true ? undefined : work()))

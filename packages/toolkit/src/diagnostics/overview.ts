@@ -62,7 +62,7 @@ export class Overviews {
     const { node } = this
     const query = queryOf(options, filter)
     const { timeoutMs = overviewLimits.timeoutMs } = options
-    node.checkOpen('it cannot ask the others')
+    node.checkOpen('it cannot query the other processes')
     const deadline = node.clock.now() + timeoutMs
     const merged = new MergedReports(query)
     const survey = {

@@ -84,7 +84,7 @@ export class MapHandover {
     if (has('kept') || lacking.length === 0) return
     const why = has('running')
       ? 'ran out of time. Raise drainTimeoutMs'
-      : 'stalled. Check the network, and that they have room'
+      : 'stalled. Check the network, and that the maps there are not full'
     leaving.warn(
       `Some of the ${keys} keys of the maps may be lost with this process: their transfer to ${listNames(lacking)} ${why}.`,
     )

@@ -60,7 +60,7 @@ describe('during a shutdown, an HTTP handler whose client has disconnected', () 
     let logged: string[] = []
     clock.after(14_000, () => (logged = [...warnings]))
     expect(await stop()).toEqual([12, 20])
-    expect(logged).toEqual([expect.stringContaining('"GET /search" (its client has gone)')])
+    expect(logged).toEqual([expect.stringContaining('"GET /search" (its client has disconnected)')])
   })
 
   it.each([

@@ -31,7 +31,7 @@ describe('the memory budget', () => {
     memory.shares.calls.admit(0, 8 * MIB)
     memory.shares.maps.reserve(16 * MIB)
     expect(memory.reasons()[0].message).toContain(
-      'calls (0 of 8 MiB in use; one name can get half), maps (16 of 16 MiB in use).',
+      'calls (0 of 8 MiB in use; one handler, topic or the like can use half), maps (16 of 16 MiB in use).',
     )
   })
 

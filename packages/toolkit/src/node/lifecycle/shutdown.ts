@@ -167,7 +167,7 @@ export class Shutdown {
     for (const hook of ['beforeLeave', 'afterLeave'] as const) {
       if (plan[hook] !== undefined) checkFunction(plan[hook], `The option ${hook}`)
     }
-    this.node.checkOpen('it cannot shut down at a signal')
+    this.node.checkOpen('it cannot shut down on a signal')
     this.plans.push(plan)
     for (const target of targets) {
       this.servers.add(isServer(target) ? target : target.server)
@@ -263,7 +263,7 @@ export class Shutdown {
     const { connections } = this.servers
     const relays = this.isRelaying ? connections.eventStreams : []
     const polls = connections.mayOweAcknowledgement(this.holdingAgeMs)
-      ? ['a poll of Socket.IO']
+      ? ['a Socket.IO long poll']
       : []
     return listNames([...connections.running, ...this.abandoned, ...relays, ...polls])
   }

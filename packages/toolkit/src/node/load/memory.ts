@@ -261,5 +261,5 @@ const ADVICE = 'Reduce the load, add processes, or raise the heap limit with --m
 
 function describe({ name, bytes, maxBytes, hasNames }: Share): string {
   const [used, most] = [bytes, maxBytes].map((each) => Math.ceil(each / 2 ** 20))
-  return `${name} (${used} of ${most} MiB in use${hasNames ? '; one name can get half' : ''})`
+  return `${name} (${used} of ${most} MiB in use${hasNames ? '; one handler, topic or the like can use half' : ''})`
 }

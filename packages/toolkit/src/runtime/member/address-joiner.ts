@@ -252,7 +252,7 @@ export class AddressJoiner {
     if (isRefused) return { result: 'refused', problem: message }
     if (!CUT_OFF.includes(data['reason'])) return { result: 'failed', problem: message }
     const problem =
-      `${address} took the connection and closed it without an answer. Either a proxy or a mesh ` +
+      `${address} accepted the connection and closed it without replying. Either a proxy or a mesh ` +
       'sidecar is there whose application is not running yet, or that process has another `app` ' +
       'or key, or is overloaded.'
     return { result: 'failed', problem }

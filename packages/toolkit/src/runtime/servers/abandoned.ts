@@ -26,7 +26,9 @@ export class Abandoned {
     const now = performance.now()
     const isRecent = ({ since, limitMs }: Handler): boolean =>
       now < since + Math.min(limitMs, withinMs)
-    return [...this.handlers].filter(isRecent).map(({ name }) => `${name} (its client has gone)`)
+    return [...this.handlers]
+      .filter(isRecent)
+      .map(({ name }) => `${name} (its client has disconnected)`)
   }
 
   /** @param isPending true if the whole request had arrived, and the response had not begun */
