@@ -20,10 +20,15 @@ export function legacyTakes(state: OwnedState<Take, Counted, Copy>): Legacy<Take
     return encode(wire.results, results)
   })
   const count = async (member: string, takes: readonly Take[], timeoutMs: number) => {
-    const answer = await peers.request(member, TAKE, encode(wire.takes, takes.map(old)), timeoutMs)
+    const answer = await peers.request(
+      member,
+      TAKE,
+      encode(wire.takes, takes.map(toLegacyTake)),
+      timeoutMs,
+    )
     const results = answer && decode(wire.results, answer)
     return results?.length === takes.length
-      ? results.map((r, i) => counted(takes[i], r))
+      ? results.map((r, i) => fromLegacyResult(takes[i], r))
       : undefined
   }
   return {
@@ -43,14 +48,17 @@ function decodeTakes(data: Uint8Array): Take[] | undefined {
  * Converts a rate limit operation for release 0.1. The limit must be finite, because that release
  * replies with the remaining amount, from which the count has to be computed.
  */
-function old(take: Take): Take {
+function toLegacyTake(take: Take): Take {
   const limit = Math.min(take.limit, Number.MAX_SAFE_INTEGER)
   return { ...take, limit, operation: overwrites(take) ? 'set' : 'add' }
 }
 
-function counted(take: Take, { allowed, count: remaining, resetAfterMs }: Counted): Counted {
+function fromLegacyResult(
+  take: Take,
+  { allowed, count: remaining, resetAfterMs }: Counted,
+): Counted {
   const overflowed = !allowed && take.limit === Number.POSITIVE_INFINITY
-  const count = old(take).limit - (overflowed ? 0 : remaining)
+  const count = toLegacyTake(take).limit - (overflowed ? 0 : remaining)
   const existed = take.operation === 'delete' || count !== take.cost
   return { allowed, existed, count, resetAfterMs }
 }

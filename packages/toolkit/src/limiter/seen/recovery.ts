@@ -126,7 +126,7 @@ export class CountRecovery {
     do {
       view = this.view
       this.doneView = view
-      await this.giveAll(false)
+      await this.sendAll(false)
     } while (view !== this.view && !this.node.isClosed)
     this.isRunning = false
   }
@@ -137,7 +137,7 @@ export class CountRecovery {
    * that saw the key, only the owner would know that the key is used up.
    */
   handOver(): Promise<void> {
-    return this.giveAll(true)
+    return this.sendAll(true)
   }
 
   /**
@@ -182,16 +182,16 @@ export class CountRecovery {
    * Sends the counts in batches and yields between them, so that a large table does not block the
    * event loop.
    */
-  private async giveAll(isLeaving: boolean): Promise<void> {
+  private async sendAll(isLeaving: boolean): Promise<void> {
     const keys = this.seen.keys()
     const silent = new Set<string>()
     for (let at = 0; at < keys.length && !this.node.isClosed; at += MAX_BATCH) {
       if (at > 0) await nextTurn(this.node.clock)
       const byOwner = this.lackingByOwner(keys.slice(at, at + MAX_BATCH), isLeaving)
-      const giveTo = async ([member, all]: [string, Tally[]]): Promise<void> => {
-        if (silent.has(member) || !(await this.give(member, all))) silent.add(member)
+      const sendTo = async ([member, all]: [string, Tally[]]): Promise<void> => {
+        if (silent.has(member) || !(await this.send(member, all))) silent.add(member)
       }
-      await Promise.all(Array.from(byOwner, giveTo))
+      await Promise.all(Array.from(byOwner, sendTo))
     }
     if (silent.size > 0) this.repeat()
   }
@@ -214,7 +214,7 @@ export class CountRecovery {
     return byOwner
   }
 
-  private async give(member: string, all: readonly Tally[]): Promise<boolean> {
+  private async send(member: string, all: readonly Tally[]): Promise<boolean> {
     const { peers } = this
     const owner = peers.instanceOf(member)
     const data = encode(this.seen.codec, all)
