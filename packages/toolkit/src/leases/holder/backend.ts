@@ -332,7 +332,7 @@ export class Backend implements Feature {
   private mixedReasons(engine: string): HealthReason[] {
     const without = othersWith(this.node, usesPeers)
     if (without.length === 0) return []
-    const message = `Jobs are not strict until every process uses ${engine}. Set HEARSAY_COORDINATOR for ${listNames(without)}.`
+    const message = `The coordinator's guarantees do not hold until every process uses ${engine}. Set HEARSAY_COORDINATOR for ${listNames(without)}.`
     return [{ code: 'coordinator-mixed', message }]
   }
 

@@ -151,7 +151,9 @@ export class StoreAgreement {
   check(periodMs: number): void {
     if (this.own?.yields) throw new OtherStoreError(this.describe(this.own))
     if (this.node.clock.now() - periodMs > this.yieldedAt) return
-    throw new OtherStoreError('Processes with another store were deciding a moment ago.')
+    throw new OtherStoreError(
+      'Processes with another store were granting claims and leases a moment ago.',
+    )
   }
 
   /**

@@ -19,7 +19,7 @@ import type { Reservations } from './reservations.ts'
 
 const TICK_MS = 500
 const UNRECORDED =
-  'This process could not tell the coordinator that others run without it. If you return to it later, stop all processes first.'
+  'This process could not tell the coordinator that others run without it. If you use this coordinator again later, stop all processes first.'
 
 export interface SwitchParts {
   readonly node: ClusterNode
