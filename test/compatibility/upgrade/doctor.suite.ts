@@ -40,10 +40,9 @@ it.for(variants(LAST_RELEASE, '0.6', '0.4'))(
         return Object.keys(sees).length === 2 && notices.length === 0
       })
     }
-    const healthy = [0, 'All 2 members are heard.']
     expect(await Promise.all([doctor(current, old), doctor(older, withNotice)])).toEqual([
-      healthy,
-      healthy,
+      [0, 'All 2 members are alive.'],
+      [0, 'All 2 members are heard.'],
     ])
   },
 )

@@ -47,7 +47,7 @@ function describe(event: AgentEvent): string {
     case 'warning':
       return `${event.code}: ${event.text}`
     case 'spread':
-      return `${event.key} is at ${event.members.length} members, not yet known of ${event.missing.length} (version ${event.version})`
+      return `${event.key}: confirmed by ${event.members.length} of ${event.members.length + event.missing.length} other members (version ${event.version})`
     case 'kv-full':
       return `the key/value store holds ${event.bytes} bytes of at most ${event.maxBytes}; writes are refused`
     case 'serf-event':
@@ -64,7 +64,7 @@ function describe(event: AgentEvent): string {
 export function joinedText({ addresses, reached, errors }: JoinedJson): string {
   const tried = reached + errors.length
   if (tried > 0) return `${reached} of ${tried} addresses could be joined`
-  return `there is nobody but this member at ${addresses.join(', ')} yet`
+  return `no other member was found at ${addresses.join(', ')} yet`
 }
 
 function who(member: MemberJson): string {

@@ -72,7 +72,7 @@ test('the diagnosis reports a singleton once it has failed to start three times'
 
 test('the diagnosis suggests no command for a member whose name contains a NUL byte, because a shell would truncate the name', () => {
   expect(steps.failed('web\0-1', { host: '10.0.0.1' })[2]).toEqual({
-    text: 'Gone for good? Dismiss it.',
+    text: 'If it will not return, dismiss it.',
   })
 })
 

@@ -31,11 +31,11 @@ describe('eventLine', () => {
     ],
     [
       { time, event: 'joined', addresses: ['agents'], reached: 0, errors: [] },
-      '03:04:05.678  joined    there is nobody but this member at agents yet',
+      '03:04:05.678  joined    no other member was found at agents yet',
     ],
     [
       { time, event: 'spread', ...spread, members: [{ name: 'b', afterMs: 1 }], missing: ['c'] },
-      '03:04:05.678  spread    k is at 1 members, not yet known of 1 (version v1)',
+      '03:04:05.678  spread    k: confirmed by 1 of 2 other members (version v1)',
     ],
     [
       { time, event: 'kv-full', bytes: 100, maxBytes: 100 },

@@ -119,8 +119,9 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
  */
 export const chineseSteps: Readonly<Record<string, string>> = {
   'Stop writing, and save the keys of an old agent.': '停止写入，并从旧节点导出键值。',
-  'See whether it is still held, and how many wait.': '查看锁是否仍被持有，以及有多少调用在等待。',
-  "Read the holder's log: its work may wait for something that never answers.":
+  'Check whether the lock is still held, and how many calls are waiting.':
+    '查看锁是否仍被持有，以及有多少调用在等待。',
+  "Read the holder's log. Its code may be waiting for a reply that never comes.":
     '查看持有者的日志：任务可能在等待一个永远不会到来的应答。',
   'If the work hangs, restart that process. That frees the lock.':
     '如果任务已挂起，重启该进程即可释放锁。',
@@ -132,16 +133,16 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'See which objects of this type are stuck.': '查看这一类型中哪些对象卡住了。',
   "Read that process's log: it names the method that has not returned.":
     '查看该进程的日志，其中写明了哪个方法没有返回。',
-  'Restart that process to free the object. With `stuckMs`, hearsay gives such an object up by itself.':
+  'Restart that process to free the object. If you set `stuckMs`, hearsay abandons a stuck object automatically.':
     '重启该进程以释放对象。设置 `stuckMs` 后，hearsay 会自动放弃这样的对象。',
-  'See whether earlier runs went wrong too.': '查看之前的运行是否也出了问题。',
-  "Read that process's log from the time at which the run was due.":
+  'Check whether earlier runs failed too.': '查看之前的运行是否也出了问题。',
+  "Read that process's log, starting at the scheduled time of the run.":
     '查看该进程在计划运行时间之后的日志。',
-  'Run the job by hand if it cannot wait. This finding ends with the next good run.':
+  'Run the job by hand if it cannot wait. The next successful run clears this finding.':
     '如果不能等，请手动运行。下一次运行成功后，这条诊断会自动消失。',
-  'Find what fills it: `cluster.stats().memory` shows the use of each share.':
+  'Find out what uses the memory: `cluster.stats().memory` shows each kind of data.':
     '用 `cluster.stats().memory` 查看各部分的用量，找出占用来源。',
-  'Keep less there, or give the process a larger heap with --max-old-space-size.':
+  'Keep less of that data, or give the process a larger heap with --max-old-space-size.':
     '减少这部分数据，或用 --max-old-space-size 给进程更大的堆。',
   'If this is the demo, stop it and start it like this.':
     '如果运行的是演示集群，请先停止，再这样启动。',
@@ -150,35 +151,40 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Load them into a new agent.': '将键值导入新节点。',
   'Upgrade all remaining agents. The new ones are ready when the last old one is gone.':
     '升级其余所有节点。最后一个旧节点退出后，新节点即就绪。',
-  'Find out why it ended: read the last lines of its log.': '看日志的最后几行，找出它退出的原因。',
+  'Find out why it exited: read the last lines of its log.': '看日志的最后几行，找出它退出的原因。',
   'Start it again.': '重新启动它。',
-  'Gone for good? Dismiss it.': '如果已永久下线，请移除它。',
-  'Look at the process. State T: somebody stopped it. D: it waits for a disk.':
+  'If it will not return, dismiss it.': '如果已永久下线，请移除它。',
+  'Check the state of the process. T means that it was stopped, and D that it is waiting for a disk.':
     '查看进程。状态 T：被人暂停；D：在等待磁盘。',
-  'If it was stopped, let it continue.': '如果是被暂停，让它继续运行。',
+  'If it was stopped, resume it.': '如果是被暂停，让它继续运行。',
   'Otherwise restart it.': '否则重新启动它。',
-  'Does its machine answer?': '它所在的机器有应答吗？',
-  'On its console, check address, route and firewall.': '在它的控制台上检查地址、路由和防火墙。',
-  'Network back, but the member is not? Join it again.':
+  'Check whether you can ping its machine.': '它所在的机器有应答吗？',
+  'On the console of that machine, check its addresses, routes and firewall.':
+    '在它的控制台上检查地址、路由和防火墙。',
+  'If the member stays missing after the network is repaired, join it again.':
     '网络已恢复，成员却没有回来？让它重新加入。',
-  'Ask another member what it sees.': '换一个成员查看集群状态。',
-  'Check address, route and firewall of this machine.': '检查本机的地址、路由和防火墙。',
-  'Network back, but still alone? Join again.': '网络已恢复，却仍然孤立？重新加入。',
-  'Does one of them answer from here?': '从这里能连到其中任何一个吗？',
-  'See where the route to it stops.': '看看路由在哪里中断。',
-  'Network back, but they are not? Join one of them; the others follow.':
+  'Run the diagnosis on another member, and compare the results.': '换一个成员查看集群状态。',
+  'Check the addresses, routes and firewall of this machine.': '检查本机的地址、路由和防火墙。',
+  'If this member stays alone after the network is repaired, join the cluster again.':
+    '网络已恢复，却仍然孤立？重新加入。',
+  'Check whether you can ping one of them.': '从这里能连到其中任何一个吗？',
+  'Trace the route to see where packets stop.': '看看路由在哪里中断。',
+  'If they stay missing after the network is repaired, join one of them. The others then reconnect automatically.':
     '网络已恢复，它们却没有回来？加入其中一个即可，其余会自动恢复。',
-  'Is its gossip port open for TCP and UDP, in both directions?':
+  'Check that its gossip port is open for TCP and UDP, in both directions.':
     '它的 gossip 端口对 TCP 和 UDP 是否双向开放？',
-  'Look for a firewall rule between the two.': '检查两者之间的防火墙规则。',
-  'Does its machine have enough processor time?': '它所在的机器 CPU 够用吗？',
-  'See what uses the processor.': '查看是什么占用了 CPU。',
-  'Stop that, or run fewer agents on that machine.': '停掉它，或在那台机器上少运行一些 Agent。',
-  'Are packets lost on the way?': '网络是否丢包？',
+  'Look for a firewall rule that blocks traffic between the members.': '检查两者之间的防火墙规则。',
+  'Check whether its machine is short of CPU time.': '它所在的机器 CPU 够用吗？',
+  'Find the processes that use the most CPU.': '查看是什么占用了 CPU。',
+  'Stop those processes, or run fewer agents on that machine.':
+    '停掉它，或在那台机器上少运行一些 Agent。',
+  'Check for packet loss on the way to it.': '网络是否丢包？',
   'Does its process keep restarting?': '进程是否反复重启？',
-  'Watch it come and go. Ctrl-C ends that.': '持续观察它的上下线。按 Ctrl-C 结束。',
-  'Stop one of the two, or start it with another --name.': '停掉其中一个，或用另一个 --name 启动。',
-  'Compare the ids of the keys, here and there.': '对比两边密钥的编号。',
+  'Watch its state changes as they happen. Press Ctrl-C to stop.':
+    '持续观察它的上下线。按 Ctrl-C 结束。',
+  'Stop one of the two processes, or restart it with a different --name.':
+    '停掉其中一个，或用另一个 --name 启动。',
+  'Compare the gossip key ids of this agent and the other member.': '对比两边密钥的编号。',
   'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`. A restart would keep its saved keys.':
     '对已有密钥的 Agent，用 `hearsay keys add`、`keys use` 和 `keys remove` 换成正确的密钥。重启不会改变它保存的密钥。',
   'Restart any other process with the right HEARSAY_KEY.': '其他进程请用正确的 HEARSAY_KEY 重启。',
@@ -189,9 +195,9 @@ export const chineseSteps: Readonly<Record<string, string>> = {
     '再去掉 gossipVerifyIncoming=false，并再次逐个重启。',
   'Renew its certificate files. An agent reads them within five seconds, without a restart.':
     '更新它的证书文件。Agent 会在五秒内读取，无需重启。',
-  'See which thread uses the processor.': '查看是哪个线程占用了 CPU。',
-  'If the main thread does not come back, restart the process.': '若主线程一直不恢复，请重启进程。',
-  'Compare its time with the time here.': '对比它的时间和这里的时间。',
+  'Find the thread that uses the most CPU.': '查看是哪个线程占用了 CPU。',
+  'If the main thread stays blocked, restart the process.': '若主线程一直不恢复，请重启进程。',
+  'Compare its clock with the clock of this machine.': '对比它的时间和这里的时间。',
   'Turn on time synchronisation (NTP) on that machine.': '在那台机器上启用时间同步（NTP）。',
   'See which keys take the most space.': '看看哪些键占用了空间。',
   'Delete some, or start all agents with a higher --kv-max-bytes.':
@@ -202,16 +208,17 @@ export const chineseSteps: Readonly<Record<string, string>> = {
     '如果它应当属于那个集群，请带上 --join 和某个成员的地址重新启动它。',
   'If it is meant to stay alone, stop it and delete members.json in its data directory.':
     '如果它本来就该独自运行，请停止它，并删除其数据目录中的 members.json。',
-  'Is its link port open for TCP?': '它的链路端口对 TCP 开放吗？',
+  'Check that its link port is open for TCP.': '它的链路端口对 TCP 开放吗？',
   'Open that port in the firewall, or correct --advertise-link-port on that member.':
     '在防火墙中开放该端口，或更正那个成员的 --advertise-link-port。',
   'Restart it with an --advertise address that the others can reach, or open that port.':
     '把 --advertise 改为其他成员能访问的地址后重启，或开放该端口。',
   'Check that --join lists gossip ports, and that --bind is an address on their network.':
     '确认 --join 里写的是 gossip 端口，并且 --bind 是同一网络中的地址。',
-  'If this is the first member, start the others. It keeps trying to reach them.':
+  'If this is the first member, start the others. The agent keeps trying to reach them.':
     '如果它是第一个成员，请启动其他成员。它会一直重试。',
-  "If this lasts, read that agent's log.": '如果一直如此，请查看那个 Agent 的日志。',
-  'Is the disk full, or read-only?': '磁盘已满，还是只读？',
-  'Make room. The member then takes writes again by itself.': '腾出空间后，写入会自动恢复。',
+  "If the problem persists, read that agent's log.": '如果一直如此，请查看那个 Agent 的日志。',
+  'Check whether the disk is full or read-only.': '磁盘已满，还是只读？',
+  'Free some disk space. The member then accepts writes again automatically.':
+    '腾出空间后，写入会自动恢复。',
 }

@@ -35,7 +35,7 @@ export const limitGet = clusterCommand({
       allowed === false
         ? ` It is refused for another ${spanText(retryAfterMs)}.`
         : resetAfterMs > 0
-          ? ` Its count ends in ${spanText(resetAfterMs)}.`
+          ? ` Its count resets in ${spanText(resetAfterMs)}.`
           : ''
     noteSilent(invocation.output, silent, 'its count may be higher.')
     invocation.output.answer(state, [

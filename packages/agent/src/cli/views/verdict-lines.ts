@@ -46,8 +46,8 @@ export function noVerdictLine({ members, notices = [], sees }: ViewJson): string
       : 'This member is alone, and nothing is wrong.'
   }
   const silent = members.length - observers.length
-  const others = silent === 0 ? '' : ` ${silent} of them cannot be asked what they see.`
-  return `All ${members.length} members are heard.${others}`
+  const others = silent === 0 ? '' : ` ${silent} of them sent no diagnostic report.`
+  return `All ${members.length} members are alive.${others}`
 }
 
 /**

@@ -92,7 +92,7 @@ function step(text: string, command?: string): Step {
 
 const processorTime = (info: Place): Step =>
   step(
-    'Does its machine have enough processor time?',
+    'Check whether its machine is short of CPU time.',
     besideProcess(info, 'cat /proc/loadavg /proc/pressure/cpu'),
   )
 
@@ -104,64 +104,67 @@ const firewall = 'ip -br addr; ip route; nft list ruleset'
  */
 export const steps = {
   failed: (name: string, info: MemberInfo): Step[] => [
-    step('Find out why it ended: read the last lines of its log.', commandFor('logs', info)),
+    step('Find out why it exited: read the last lines of its log.', commandFor('logs', info)),
     step('Start it again.', commandFor('restart', info)),
-    step('Gone for good? Dismiss it.', `hearsay forget ${operand(name)}`),
+    step('If it will not return, dismiss it.', `hearsay forget ${operand(name)}`),
   ],
   hangs: (_name: string, info: MemberInfo): Step[] => [
     step(
-      'Look at the process. State T: somebody stopped it. D: it waits for a disk.',
+      'Check the state of the process. T means that it was stopped, and D that it is waiting for a disk.',
       commandFor('look', info),
     ),
-    step('If it was stopped, let it continue.', commandFor('resume', info)),
+    step('If it was stopped, resume it.', commandFor('resume', info)),
     step('Otherwise restart it.', commandFor('restart', info)),
   ],
   cutOff: (_name: string, { host, port }: MemberInfo): Step[] => [
-    step('Does its machine answer?', `ping -c 3 ${host}`),
-    step('On its console, check address, route and firewall.', firewall),
+    step('Check whether you can ping its machine.', `ping -c 3 ${host}`),
+    step('On the console of that machine, check its addresses, routes and firewall.', firewall),
     step(
-      'Network back, but the member is not? Join it again.',
+      'If the member stays missing after the network is repaired, join it again.',
       `hearsay join ${addressText(host, port)}`,
     ),
   ],
   alone: (_name: string, info: MemberInfo): Step[] => [
-    step('Ask another member what it sees.', doctorAt(info)),
-    step('Check address, route and firewall of this machine.', firewall),
+    step('Run the diagnosis on another member, and compare the results.', doctorAt(info)),
+    step('Check the addresses, routes and firewall of this machine.', firewall),
     step(
-      'Network back, but still alone? Join again.',
+      'If this member stays alone after the network is repaired, join the cluster again.',
       `hearsay join ${addressText(info.host, info.port)}`,
     ),
   ],
   split: (_name: string, { host, port }: MemberInfo): Step[] => [
-    step('Does one of them answer from here?', `ping -c 3 ${host}`),
-    step('See where the route to it stops.', `tracepath -n ${host}`),
+    step('Check whether you can ping one of them.', `ping -c 3 ${host}`),
+    step('Trace the route to see where packets stop.', `tracepath -n ${host}`),
     step(
-      'Network back, but they are not? Join one of them; the others follow.',
+      'If they stay missing after the network is repaired, join one of them. The others then reconnect automatically.',
       `hearsay join ${addressText(host, port)}`,
     ),
   ],
   oneWay: (_name: string, { host, port }: MemberInfo): Step[] => [
     step(
-      'Is its gossip port open for TCP and UDP, in both directions?',
+      'Check that its gossip port is open for TCP and UDP, in both directions.',
       `nc -zv ${host} ${port}; nc -zvu ${host} ${port}`,
     ),
-    step('Look for a firewall rule between the two.', 'nft list ruleset'),
+    step('Look for a firewall rule that blocks traffic between the members.', 'nft list ruleset'),
   ],
   overloaded: (_name: string, info: MemberInfo): Step[] => [
     processorTime(info),
-    step('See what uses the processor.', top(info, '-b -n 1')),
-    step('Stop that, or run fewer agents on that machine.'),
+    step('Find the processes that use the most CPU.', top(info, '-b -n 1')),
+    step('Stop those processes, or run fewer agents on that machine.'),
   ],
   flaps: (_name: string, info: MemberInfo): Step[] => [
     processorTime(info),
-    step('Are packets lost on the way?', `ping -c 50 -i 0.2 ${info.host}`),
+    step('Check for packet loss on the way to it.', `ping -c 50 -i 0.2 ${info.host}`),
     step(
-      'Watch it come and go. Ctrl-C ends that.',
+      'Watch its state changes as they happen. Press Ctrl-C to stop.',
       'hearsay events --replay --only join,suspect,alive,fail',
     ),
   ],
   linkPort: (_name: string, { host, linkPort }: MemberInfo): Step[] => [
-    step('Is its link port open for TCP?', linkPort ? `nc -zv ${host} ${linkPort}` : undefined),
+    step(
+      'Check that its link port is open for TCP.',
+      linkPort ? `nc -zv ${host} ${linkPort}` : undefined,
+    ),
     step('Open that port in the firewall, or correct --advertise-link-port on that member.'),
   ],
   advertise: (): Step[] => [
@@ -169,16 +172,18 @@ export const steps = {
   ],
   joinFailed: (): Step[] => [
     step('Check that --join lists gossip ports, and that --bind is an address on their network.'),
-    step('If this is the first member, start the others. It keeps trying to reach them.'),
+    step('If this is the first member, start the others. The agent keeps trying to reach them.'),
   ],
   absent: (name: string): Step[] => [
     step('Start it again.'),
-    step('Gone for good? Dismiss it.', `hearsay forget ${operand(name)}`),
+    step('If it will not return, dismiss it.', `hearsay forget ${operand(name)}`),
   ],
-  readLog: (): Step[] => [step("If this lasts, read that agent's log.")],
-  name: (): Step[] => [step('Stop one of the two, or start it with another --name.')],
+  readLog: (): Step[] => [step("If the problem persists, read that agent's log.")],
+  name: (): Step[] => [
+    step('Stop one of the two processes, or restart it with a different --name.'),
+  ],
   key: (): Step[] => [
-    step('Compare the ids of the keys, here and there.', 'hearsay keys list'),
+    step('Compare the gossip key ids of this agent and the other member.', 'hearsay keys list'),
     step(
       'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`. A restart would keep its saved keys.',
     ),
@@ -199,11 +204,14 @@ export const steps = {
     ),
   ],
   stuck: (_name: string, info: MemberInfo): Step[] => [
-    step('See which thread uses the processor.', top(info, '-H -b -n 1')),
-    step('If the main thread does not come back, restart the process.'),
+    step('Find the thread that uses the most CPU.', top(info, '-H -b -n 1')),
+    step('If the main thread stays blocked, restart the process.'),
   ],
   clock: (_name: string, info: MemberInfo): Step[] => [
-    step('Compare its time with the time here.', `${besideProcess(info, 'date -u')}; date -u`),
+    step(
+      'Compare its clock with the clock of this machine.',
+      `${besideProcess(info, 'date -u')}; date -u`,
+    ),
     step('Turn on time synchronisation (NTP) on that machine.'),
   ],
   dataGone: (_name: string, info: MemberInfo): Step[] => [
@@ -214,8 +222,11 @@ export const steps = {
   ],
   dataCopy: (): Step[] => [step(copyRemedy.join), step(copyRemedy.stayAlone)],
   lockHeld: (lock: string, info: MemberInfo): Step[] => [
-    step('See whether it is still held, and how many wait.', `hearsay locks ${operand(lock)}`),
-    step("Read the holder's log: its work may wait for something that never answers."),
+    step(
+      'Check whether the lock is still held, and how many calls are waiting.',
+      `hearsay locks ${operand(lock)}`,
+    ),
+    step("Read the holder's log. Its code may be waiting for a reply that never comes."),
     step(
       'If the work hangs, restart that process. That frees the lock.',
       commandFor('restart', info),
@@ -233,18 +244,18 @@ export const steps = {
     step('See which objects of this type are stuck.', `hearsay objects ${operand(type)}`),
     step("Read that process's log: it names the method that has not returned."),
     step(
-      'Restart that process to free the object. With `stuckMs`, hearsay gives such an object up by itself.',
+      'Restart that process to free the object. If you set `stuckMs`, hearsay abandons a stuck object automatically.',
       commandFor('restart', info),
     ),
   ],
   job: (job: string, _info: MemberInfo): Step[] => [
-    step('See whether earlier runs went wrong too.', `hearsay jobs ${operand(job)}`),
-    step("Read that process's log from the time at which the run was due."),
-    step('Run the job by hand if it cannot wait. This finding ends with the next good run.'),
+    step('Check whether earlier runs failed too.', `hearsay jobs ${operand(job)}`),
+    step("Read that process's log, starting at the scheduled time of the run."),
+    step('Run the job by hand if it cannot wait. The next successful run clears this finding.'),
   ],
   memory: (): Step[] => [
-    step('Find what fills it: `cluster.stats().memory` shows the use of each share.'),
-    step('Keep less there, or give the process a larger heap with --max-old-space-size.'),
+    step('Find out what uses the memory: `cluster.stats().memory` shows each kind of data.'),
+    step('Keep less of that data, or give the process a larger heap with --max-old-space-size.'),
   ],
   storeVersion: (): Step[] => [
     step(
@@ -267,9 +278,9 @@ export const steps = {
   ],
   store: (path: string | undefined, info: MemberInfo): Step[] => [
     step(
-      'Is the disk full, or read-only?',
+      'Check whether the disk is full or read-only.',
       besideProcess(info, path === undefined ? 'df -h' : `df -h ${operand(path)}`),
     ),
-    step('Make room. The member then takes writes again by itself.'),
+    step('Free some disk space. The member then accepts writes again automatically.'),
   ],
 }

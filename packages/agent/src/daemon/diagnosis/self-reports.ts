@@ -36,7 +36,7 @@ export function selfReports(snapshot: Snapshot): VerdictJson[] {
  */
 function nameConflicts(snapshot: Snapshot): VerdictJson[] {
   const taken = [...snapshot.reports].flatMap(([name, { nameTakenBy }]) => {
-    const why = `The members know only the one at ${nameTakenBy}. The other one is not in the cluster until that one is gone.`
+    const why = `The cluster knows only the process at ${nameTakenBy}. The second process cannot join until the first is gone.`
     return nameTakenBy === undefined ? [] : [{ name, why, sinceMs: undefined }]
   })
   const heard = [...snapshot.reports.values()].flatMap(({ namesakes }) =>

@@ -30,7 +30,7 @@ const texts = {
     'Check its network. If the others are gone for good, dismiss them with `hearsay forget`.',
   store: () =>
     'The key/value store takes no writes, because the disk of the data directory refuses them. ' +
-    "Make room on it or repair it: the agent's log says why. Writes then go on by themselves.",
+    "The agent's log says why. Free some space or repair the disk, and writes resume automatically.",
   'data-gone': () => dataGone,
   'store-version': (count: number) =>
     `The first release of hearsay runs on ${count} of the other members, and this one cannot read their keys. ` +

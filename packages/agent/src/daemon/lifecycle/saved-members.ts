@@ -96,7 +96,7 @@ export class SavedMembers implements Disposable {
     try {
       if (data !== undefined) write(data)
     } catch (error) {
-      log.warn({ error: String(error) }, 'The known members could not be kept.')
+      log.warn({ error: String(error) }, 'The list of members could not be saved.')
     }
   }
 }
