@@ -202,7 +202,7 @@ test.each([
     )
     // The ports of a process that hangs are open, so no verdict blames the network.
     vi.spyOn(diagnosis, 'view').mockResolvedValue({ verdicts: [] })
-    vi.spyOn(failures, 'hearsNobody', 'get').mockReturnValue(true)
+    vi.spyOn(failures, 'hasUnansweredProbes', 'get').mockReturnValue(true)
     await vi.advanceTimersByTimeAsync(4_000)
     expect(found).not.toContain(true)
     await vi.advanceTimersByTimeAsync(1_000)

@@ -159,10 +159,10 @@ describe('The failure tracker', () => {
     const doubt = (name: string, from: string) =>
       list.tell({ type: 'suspect', member: list.member(name) ?? list.local, from })
     doubt('b', 'd')
-    expect(failures.hearsNobody).toBe(false)
+    expect(failures.hasUnansweredProbes).toBe(false)
     doubt('c', 'self')
-    expect(failures.hearsNobody).toBe(true)
+    expect(failures.hasUnansweredProbes).toBe(true)
     answer('d')
-    expect(failures.hearsNobody).toBe(false)
+    expect(failures.hasUnansweredProbes).toBe(false)
   })
 })

@@ -15,7 +15,7 @@ export const reconnectFlag = defaulted(
   '10s',
 )
 
-export interface Followed {
+export interface FollowOptions {
   readonly path: string
   readonly lastId: string | undefined
   /** The id to resume from if the connection breaks before the agent has sent any id. */
@@ -29,7 +29,7 @@ export interface Followed {
  */
 export async function* follow(
   client: ApiClient,
-  { path, lastId: first, idAfterwards, isLast = () => false, opened }: Followed,
+  { path, lastId: first, idAfterwards, isLast = () => false, opened }: FollowOptions,
   patienceMs: number,
   signal: AbortSignal,
 ): AsyncGenerator<ReceivedEvent> {

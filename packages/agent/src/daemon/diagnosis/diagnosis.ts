@@ -122,7 +122,7 @@ export class Diagnosis implements Disposable {
         void this.learnFrom(event.member.name)
     })
     this.timer = setInterval(() => {
-      const hasCause = this.isCutOff || this.silentChecks > 0 || parts.failures.hearsNobody
+      const hasCause = this.isCutOff || this.silentChecks > 0 || parts.failures.hasUnansweredProbes
       if (hasCause) void this.checkIsolation()
     }, isolationCheckMs)
     this.timer.unref()
@@ -186,7 +186,7 @@ export class Diagnosis implements Disposable {
     // ready, because no other agent could serve the clients. So we start to count only if there are
     // at least two peers.
     const hasPeers = this.parts.peers.names.length > (this.silentChecks > 0 ? 0 : 1)
-    const isSilent = !isAnswered && hasPeers && this.parts.failures.hearsNobody
+    const isSilent = !isAnswered && hasPeers && this.parts.failures.hasUnansweredProbes
     this.silentChecks = isSilent ? this.silentChecks + 1 : 0
     this.reportCutOff()
     if (this.isCutOff || !isAnswered) await this.view()

@@ -87,7 +87,7 @@ export class FailureTracker implements Disposable {
    * True if this agent has raised a suspicion, and none of its direct probes has been acked since.
    * The agent's own network may then be down.
    */
-  get hearsNobody(): boolean {
+  get hasUnansweredProbes(): boolean {
     return this.silent.size > 0
   }
 

@@ -14,7 +14,7 @@ interface ReportedProblem extends Problem {
   readonly observer: string
 }
 
-type Words = Pick<VerdictJson, 'text' | 'why' | 'steps'>
+type VerdictWording = Pick<VerdictJson, 'text' | 'why' | 'steps'>
 
 /** The maximum number of different messages that are shown for one kind of problem. */
 const MAX_DETAILS = 3
@@ -121,7 +121,7 @@ function wordsOf(
   group: readonly ReportedProblem[],
   observers: readonly string[],
   others: readonly string[],
-): Words {
+): VerdictWording {
   const [{ code, isUnready }] = group
   const details = unique(group.map(({ text }) => text)).slice(0, MAX_DETAILS)
   const why = details.join(' ')

@@ -72,9 +72,13 @@ export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
   ]
 }
 
-type Words = Pick<VerdictJson, 'code' | 'text' | 'why' | 'steps'>
+type VerdictWording = Pick<VerdictJson, 'code' | 'text' | 'why' | 'steps'>
 
-function about(snapshot: Snapshot, group: readonly MissingMember[], words: Words): VerdictJson {
+function about(
+  snapshot: Snapshot,
+  group: readonly MissingMember[],
+  words: VerdictWording,
+): VerdictJson {
   const members = group.map(({ name }) => name).sort()
   return verdict(
     snapshot,

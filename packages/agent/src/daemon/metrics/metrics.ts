@@ -96,7 +96,7 @@ const ofStore: Rows<KvStats> = {
   ],
 }
 
-interface Measured {
+interface MetricSources {
   readonly failures: Pick<FailureTracker, 'failed'>
   readonly store: KeyValueStore
   stats(): Stats
@@ -116,7 +116,7 @@ type Samples = readonly (readonly [labels: Readonly<Record<string, string>>, val
 export class Metrics {
   private readonly registry = new Registry()
 
-  constructor(agent: Measured, verdicts: Verdicts) {
+  constructor(agent: MetricSources, verdicts: Verdicts) {
     const { failures, store } = agent
     for (const [name, [help, value]] of Object.entries(ofMember)) {
       this.add(name, help, [], () => [[{}, value(agent.stats())]])
