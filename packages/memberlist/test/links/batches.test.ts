@@ -48,7 +48,7 @@ describe('a batch frame of link version 3', () => {
         expect(plain(encoded.frame)).toEqual(expected)
         const indexes = [...messages.keys()].filter((index) => mask & (1 << index))
         if (indexes.length === 0) return
-        const selected = selectRuns(encoded, indexes)
+        const selected = selectRuns(encoded.frame, encoded.positions, indexes)
         expect(plain(selected)).toEqual(indexes.map((index) => expected[index]))
       }),
     )

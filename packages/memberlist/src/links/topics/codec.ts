@@ -66,18 +66,17 @@ interface NumberedRun {
   readonly last: number
 }
 
-/**
- * An encoded `runs` frame, with an index for copying single runs (batches of one topic's messages)
- * out of it.
- */
-export interface EncodedRuns {
+/** The offsets in a frame at which a batch of messages has its head and its payload. */
+export interface RunPosition {
+  headStart: number
+  /** The offset of the "[" or "," before the payload. */
+  payloadStart: number
+}
+
+/** An encoded frame, and the position in it of each batch of messages. */
+interface EncodedRuns {
   readonly frame: Buffer
-  /**
-   * The offsets of the frame's pieces, in order: the header of each batch, then each batch's
-   * payload with the "[" or "," before it, and finally the "]". Each piece ends where the next one
-   * starts.
-   */
-  readonly offsets: readonly number[]
+  readonly positions: readonly RunPosition[]
 }
 
 const writer = new ByteWriter(32 * 1024)
@@ -95,7 +94,7 @@ export function encodeRuns(
   // If the whole body is ASCII, each payload's size in bytes equals its string length, which saves
   // a call of `Buffer.byteLength` per payload.
   const isAscii = json !== undefined && Buffer.byteLength(json) === json.length
-  const offsets = new Array<number>(2 * runs.length + 1)
+  const positions = new Array<RunPosition>(runs.length)
   let bodyBytes = 0
   beginFrame(Number(json !== undefined), runs.length)
   for (let index = 0; index < runs.length; index++) {
@@ -103,35 +102,41 @@ export function encodeRuns(
     const { count, form, data, headers = '' } = messages[index]
     const first = last - count + 1
     const length = isAscii || typeof data !== 'string' ? data.length : Buffer.byteLength(data)
-    offsets[index] = writer.length
+    positions[index] = { headStart: writer.length, payloadStart: bodyBytes }
     writer.uint(topic.id).uint(first).uint(count).byte(form).text(headers).uint(length)
-    offsets[runs.length + index] = bodyBytes
     bodyBytes += 1 + length
   }
-  offsets[2 * runs.length] = bodyBytes
 
   // The offsets in the body were relative to its start, which is only known now.
   const bodyStart = writer.length
-  for (let index = runs.length; index < offsets.length; index++) offsets[index] += bodyStart
+  for (const position of positions) position.payloadStart += bodyStart
 
   const frame = allocate(bodyStart + bodyBytes + 1)
   copyHeads(frame)
   if (json === undefined) writeBody(frame, bodyStart, messages)
   else frame.write(json, bodyStart, isAscii ? 'latin1' : 'utf8')
-  return { frame, offsets }
+  return { frame, positions }
 }
 
 /**
  * Copies the runs with these indexes into a new frame, without encoding them again. A peer that
  * subscribes to only some of a frame's topics gets such a copy. `indexes` must not be empty.
  */
-export function selectRuns({ frame, offsets }: EncodedRuns, indexes: readonly number[]): Buffer {
-  const runCount = offsets.length >> 1
+export function selectRuns(
+  frame: Buffer,
+  positions: readonly RunPosition[],
+  indexes: readonly number[],
+): Buffer {
+  // Each run ends where the next one starts. The last head ends at the "[", and the last payload at
+  // the "]".
+  const last = { headStart: positions[0].payloadStart, payloadStart: frame.length - 1 }
   let bodyBytes = 0
   beginFrame(frame[IS_JSON_OFFSET], indexes.length)
   for (const index of indexes) {
-    for (let at = offsets[index]; at < offsets[index + 1]; at++) writer.byte(frame[at])
-    bodyBytes += offsets[runCount + index + 1] - offsets[runCount + index]
+    const { headStart, payloadStart } = positions[index]
+    const next = positions.at(index + 1) ?? last
+    for (let at = headStart; at < next.headStart; at++) writer.byte(frame[at])
+    bodyBytes += next.payloadStart - payloadStart
   }
 
   const bodyStart = writer.length
@@ -139,7 +144,8 @@ export function selectRuns({ frame, offsets }: EncodedRuns, indexes: readonly nu
   copyHeads(selected)
   let end = bodyStart
   for (const index of indexes) {
-    end += frame.copy(selected, end, offsets[runCount + index], offsets[runCount + index + 1])
+    const next = positions.at(index + 1) ?? last
+    end += frame.copy(selected, end, positions[index].payloadStart, next.payloadStart)
   }
   selected[bodyStart] = OPEN
   selected[end] = CLOSE

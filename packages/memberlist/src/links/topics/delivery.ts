@@ -23,7 +23,7 @@ export function sendEntry(now: number, link: Link, entry: LogEntry): void {
   if (needed.length === runs.length) {
     link.sendInOrder(now, frame)
     segment.markInUseBy(link)
-  } else if (needed.length > 0) link.sendInOrder(now, selectRuns(entry, needed))
+  } else if (needed.length > 0) link.sendInOrder(now, selectRuns(frame, runs, needed))
 }
 
 /**

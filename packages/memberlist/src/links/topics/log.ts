@@ -1,7 +1,8 @@
+import type { Buffer } from 'node:buffer'
 import type { Budget } from '../budget.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { Peer } from '../link.ts'
-import { type EncodedRuns, encodeRuns, type Messages } from './codec.ts'
+import { encodeRuns, type Messages } from './codec.ts'
 import { Ring, type Segment } from './ring.ts'
 import type { LoggedRun } from './topic.ts'
 
@@ -11,13 +12,13 @@ import type { LoggedRun } from './topic.ts'
  */
 const ENTRY_HEAP_BYTES = 200
 const RUN_HEAP_BYTES = 100
-const NO_OFFSETS: readonly number[] = []
 
 /**
  * The runs (batches of one topic's messages) that were published together, and their encoded frame.
  */
-export interface LogEntry extends EncodedRuns {
+export interface LogEntry {
   readonly runs: readonly LoggedRun[]
+  readonly frame: Buffer
   readonly segment: Segment
 }
 
@@ -59,11 +60,13 @@ export class Log {
   }
 
   append(now: number, runs: readonly LoggedRun[], messages: readonly Messages[]): void {
-    const { frame, offsets } = encodeRuns(runs, messages, this.ring.allocate)
-    // The offsets serve to copy single runs (message batches) out of the frame. A frame with only
-    // one run is sent whole or not at all, so it does not need them.
-    const kept = runs.length > 1 ? offsets : NO_OFFSETS
-    this.entries.push({ runs, frame, offsets: kept, segment: this.ring.current })
+    const { frame, positions } = encodeRuns(runs, messages, this.ring.allocate)
+    // Copy the positions into the log's records, because keeping the array would need more heap.
+    for (let index = 0; index < runs.length; index++) {
+      runs[index].headStart = positions[index].headStart
+      runs[index].payloadStart = positions[index].payloadStart
+    }
+    this.entries.push({ runs, frame, segment: this.ring.current })
     this.end++
     this.heapBytes += heapBytesOf(runs)
     this.trim(now)

@@ -92,6 +92,8 @@ export class Publisher {
         offset: this.log.end,
         publishedAt: now,
         unbatch,
+        headStart: 0,
+        payloadStart: 0,
         next: undefined,
       }
       topic.logged(run)

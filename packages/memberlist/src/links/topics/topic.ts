@@ -1,6 +1,6 @@
 import type { Bytes } from '../content.ts'
 import type { Link } from '../link.ts'
-import type { Messages, Run } from './codec.ts'
+import type { Messages, Run, RunPosition } from './codec.ts'
 
 /**
  * Splits a batch into single messages, encoded so that a peer with version 1 of the link protocol
@@ -29,7 +29,7 @@ export interface Publication extends Messages {
 }
 
 /** The log's index record for one run, which is a batch of consecutive messages of one topic. */
-export interface LoggedRun {
+export interface LoggedRun extends RunPosition {
   readonly topic: LinkTopic
   /** The sequence number of the batch's last message. */
   readonly last: number
