@@ -48,8 +48,8 @@ export interface Transport extends AsyncDisposable {
 
   /**
    * Reads the packets that are waiting in the socket. Resolves when all packets that arrived before
-   * the call were passed to the handler. The member calls this when a timer fires late, because an
-   * ack that seems overdue may only be unread.
+   * the call were passed to the handler. It may resolve earlier while the socket is flooded. The
+   * member calls this when a timer fires late, because an ack that seems overdue may only be unread.
    */
   drain(): Promise<void>
 }
