@@ -117,6 +117,11 @@ export class Connector {
     this.hooks = hooks
   }
 
+  /** Whether there is a peer or a connection whose timeouts `tick` has to check. */
+  get needsTicks(): boolean {
+    return this.peers.size + this.exiting.size + this.greeting.size > 0
+  }
+
   peer(name: string): Peer {
     const known = this.peers.get(name)
     if (known !== undefined) return known

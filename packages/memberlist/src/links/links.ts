@@ -262,8 +262,7 @@ export class Links {
     for (const peer of this.connector.peers.values()) this.watch(now, peer)
     this.connector.tick(now)
     this.topics.settle(now)
-    const { peers, exiting } = this.connector
-    const isBusy = peers.size + exiting.size > 0 || this.topics.publisher.log.hasOldEntries
+    const isBusy = this.connector.needsTicks || this.topics.publisher.log.hasOldEntries
     if (isBusy) this.alarm.watchAfter(now, WATCH_MS)
   }
 

@@ -167,3 +167,18 @@ it('a subscriber with a backlog slows the publisher down, but still gets its mes
   network.run(30)
   expect(a.settled).toHaveLength(2)
 })
+
+it('a member without peers closes every incoming connection that sends no greeting within a minute', () => {
+  const network = new Network()
+  const alone = network.start('alone')
+  const closed = []
+  for (const name of ['first', 'second']) {
+    const pipe = { waitingBytes: 0, write: () => undefined, close: () => closed.push(name) }
+    alone.act((now) => alone.links.connector.accepted(now, pipe))
+    network.run(10_000)
+  }
+  network.run(39_000)
+  expect(closed).toEqual([])
+  network.run(12_000)
+  expect(closed).toEqual(['first', 'second'])
+})
