@@ -20,7 +20,7 @@ const first = (): Agent => {
 }
 
 describe('the dashboard of an agent that requires a token', () => {
-  it('shows no data until the right token is entered, and keeps the token for the tab', async () => {
+  it('shows no data until the right token is entered, and remembers the token when the tab is reloaded', async () => {
     const agent = cluster.add(await Agent.start('guarded', '--token', token))
     const page = await pages.open(agent.url)
     await page.getByText('This agent asks for a token').waitFor()

@@ -144,7 +144,9 @@ it('the Keys view lists all 41 folders when it is open in three browser tabs at 
   }
 })
 
-it('no dashboard view clips the name of an application replica', { timeout: 180_000 }, async () => {
+it('the dashboard does not clip the long name of an application process in any of its views', {
+  timeout: 180_000,
+}, async () => {
   const page = await pages.open(`${far.url}/#/now`)
   await expect
     .poll(() => page.locator('.row .name [aria-hidden]').allInnerTexts())

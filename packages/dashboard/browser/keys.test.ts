@@ -125,7 +125,7 @@ describe('the Keys view of an agent without a store', () => {
 })
 
 describe('after a key is written from the dashboard,', () => {
-  it('the page shows the write arriving at each member, and can replay this slowly', async () => {
+  it('the page shows when the write reached each member, and can replay the propagation in slow motion', async () => {
     await put(here, 'followed', 'one')
     const page = await pages.open(`${here.url}/#/keys/followed`)
     await page.getByLabel('Value', { exact: true }).fill('two')

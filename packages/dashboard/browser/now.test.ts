@@ -23,8 +23,8 @@ afterAll(async () => {
   await cluster.stop()
 })
 
-describe('the Now view, when one member is not an agent,', () => {
-  it('says that this member cannot be asked for its view of the cluster, and explains how to share keys with it', async () => {
+describe('when one member is not an agent, the Now view', () => {
+  it("says that it cannot fetch that member's view of the cluster, and explains how to share keys with that member", async () => {
     const demo = new Cluster()
     onTestFinished(() => demo.stop())
     const [agent] = (await demo.start(['node-1', 'node-2'])) as [Agent]

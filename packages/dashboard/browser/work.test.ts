@@ -53,7 +53,7 @@ afterAll(async () => {
 const cellsOf = (page: Parameters<typeof row>[0], name: string) => () =>
   row(page, name).locator('td').allInnerTexts()
 
-it('the Work view lists locks, singletons, jobs and objects, starting with the one that has been held longest', async () => {
+it('the Work view lists locks, singletons, jobs and objects, and puts the longest-held lock first', async () => {
   const page = await pages.open(`${agent.url}/#/work`, { viewport: { width: 1280, height: 800 } })
   const held: unknown = expect.stringMatching(/^\d+ (s|min)/)
   await expect

@@ -5,7 +5,7 @@ import { parseJsonInput } from '../src/json.ts'
 import { decodeText, TextReader } from '../src/text.ts'
 import { cleanJoinAddress, splitPairs } from '../src/variables.ts'
 
-describe.each(['', '\uFEFF'])('TextReader, with the byte order mark %j,', (mark) => {
+describe.each(['', '\uFEFF'])('TextReader (byte order mark: %j)', (mark) => {
   const text = '{"café": "🌍"}'
   it.each([
     ['UTF-8', Buffer.from(mark + text)],

@@ -8,7 +8,7 @@ it.each([
   ['ip-10-0-1-5.ec2.internal', 'ip-10-0-1-6.ec2.internal', 'ip-10-0-1-5.ec2.i…'],
   ['web-1', 'web-2', 'web-1'],
 ])(
-  'shortNames shortens %s, which must stay distinguishable from %s, to %s',
+  'given the similar names %s and %s, shortNames shortens the first to %s',
   (name, other, short) => {
     expect(shortNames([name, other], 18).get(name)).toBe(short)
   },

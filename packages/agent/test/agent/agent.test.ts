@@ -84,7 +84,7 @@ describe('An agent', () => {
     expect(told().at(-1)).toMatchObject({ event: 'joined', ...joined })
   })
 
-  test('fails to join with ERR_NAME_TAKEN at every address that answers when another process already uses its name', async () => {
+  test("reports ERR_NAME_TAKEN for each join address that answers, if another process already uses the agent's name", async () => {
     const { agent, list } = agentOf()
     agent.announceReady('a', 'b')
     list.joinErrors = [{ address: 'b', error: new MemberlistError('ERR_TIMEOUT', 'Too late.') }]
@@ -99,7 +99,7 @@ describe('An agent', () => {
     })
   })
 
-  test('saves its member list at once when the first peer joins, and at most once a second after that', () => {
+  test('saves its member list immediately when the first peer joins, and then at most once per second', () => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-agent-'))

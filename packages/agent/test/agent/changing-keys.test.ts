@@ -52,7 +52,7 @@ test('An agent with the wrong gossip key does not become ready until it gets the
   expect(await seed.stop()).toContain('stops with 2 keys in memory')
 })
 
-test('An agent that restarts with stored data prefers its saved gossip key to --key, and becomes ready even if the cluster rejects the saved key', async () => {
+test('After a restart, an agent uses its saved gossip key instead of --key, and becomes ready with its stored data even if the cluster rejects that key', async () => {
   const data = disk()
   const first = await agent('--key', OLD, ...data)
   await first.put('price')

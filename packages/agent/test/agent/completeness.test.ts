@@ -18,7 +18,7 @@ function agentWith(given = {}, copy = { state: 'complete' }, wasLast = false) {
 }
 
 test.each([0, 1])(
-  'A full store with %i peers counts as complete if the only writes that it rejected came from clients',
+  'A full store that has %i peers counts as complete if it has rejected only writes from clients, and none from peers',
   async (peers) => {
     expect(await agentWith({ full: true, peers }).reason()).toBeUndefined()
   },
@@ -67,11 +67,14 @@ test.each([
 test.each([
   ['counts as complete', false],
   ['may lack keys if it is full', true],
-])('A store that lags while writes keep arriving %s', async (_, full) => {
-  const { reason, stats } = agentWith({ full, peersAhead: 1, replicated: 0 })
-  setInterval(() => stats.replicated++, 100)
-  expect((await reason()) !== undefined).toBe(full)
-})
+])(
+  'When a store is behind a peer and keeps receiving replicated writes, it %s',
+  async (_, full) => {
+    const { reason, stats } = agentWith({ full, peersAhead: 1, replicated: 0 })
+    setInterval(() => stats.replicated++, 100)
+    expect((await reason()) !== undefined).toBe(full)
+  },
+)
 
 test('When a full store loses the member that it was copying from, it counts as incomplete until it has free space again', async () => {
   const { completeness, reason, stats } = agentWith({ full: true, refused: { full: 1 } })
@@ -83,7 +86,7 @@ test('When a full store loses the member that it was copying from, it counts as 
   expect(await reason()).toBeUndefined()
 })
 
-test('A full store that rejects a write counts as complete a minute later, even if it lost a peer after it had finished copying', async () => {
+test('A full store counts as complete a minute after it rejects a replicated write, even if it lost a peer once the initial copy was finished', async () => {
   const { completeness, reason, stats } = agentWith({ full: true })
   completeness.sourceLost()
   stats.refused.full++
@@ -91,7 +94,7 @@ test('A full store that rejects a write counts as complete a minute later, even 
   expect(await reason()).toBeUndefined()
 })
 
-test('When a store fills up and rejects a write, it still counts as incomplete 35 s later', async () => {
+test('A full store still counts as incomplete 35 s after it rejects a replicated write', async () => {
   const { reason, stats } = agentWith({ full: true })
   stats.refused.full++
   vi.advanceTimersByTime(35_000)

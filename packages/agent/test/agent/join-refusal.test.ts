@@ -30,7 +30,7 @@ function starting(...addresses) {
 
 const refusedBy = (address) => [{ code: 'wrong-key', text: expect.stringContaining(address) }]
 
-test('An agent that starts with the wrong gossip key stays unready until no member rejects the key any more', async () => {
+test('An agent that starts with the wrong gossip key stays unready as long as any member rejects that key', async () => {
   const { after, refusing } = starting('a:1', 'b:1')
   expect(await after(0)).toMatchObject([{ code: 'joining' }])
   expect(await after(60_000)).toEqual(refusedBy('a:1'))
@@ -63,7 +63,7 @@ test('An agent becomes ready even if the saved address of a former peer now belo
 })
 
 test.each([[['a:1']], [[]]])(
-  'An agent with --require-join and the join addresses %j exits without becoming ready when it reaches no member',
+  'With --require-join, an agent that reaches no member exits without becoming ready (join addresses: %j)',
   async (addresses) => {
     const readiness = new Readiness(new FakeMemberlist(), new FakeStore())
     const agent = { readiness, join: async () => ({ reached: 0, errors: [] }) }

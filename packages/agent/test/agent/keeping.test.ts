@@ -179,7 +179,7 @@ describe('A data directory', () => {
     ['intact', () => undefined],
     ['damaged', () => writeFileSync(join(directory, 'agent.lock/CURRENT'), 'rubbish')],
   ])(
-    'cannot be opened by a second agent with the same process id, even if its lock file was %s',
+    'cannot be opened by a second agent with the same process id (lock file before the first agent started: %s)',
     async (_, harm) => {
       await (await DataDirectory.open(directory)).release()
       harm()
@@ -204,7 +204,7 @@ describe('A data directory', () => {
     expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
   })
 
-  test('does not delete the pid file on release if another agent has overwritten that file', async () => {
+  test('leaves the pid file in place when it is released, if another agent has overwritten that file', async () => {
     const data = new DataDirectory(directory)
     expect(data.isGone).toBe(false)
     writeFileSync(join(directory, 'agent.pid'), '1 1\n')

@@ -78,7 +78,7 @@ describe('A member without reachable peers', () => {
     expect(codes()).toEqual([])
   })
 
-  test('stays ready if its second peer fails only after its first failed peer has been forgotten', () => {
+  test('stays ready when both of its peers fail, if it has forgotten the first peer by the time the second one fails', () => {
     const { codes, tell } = memberWith('b', 'c')
     tell('fail', 'b')
     tell('forget', 'b')
@@ -201,7 +201,7 @@ describe('When a peer does not advertise a key/value store,', () => {
     [0, 1_500],
     [1, 6_000],
   ])(
-    'an agent that has refuted %i suspicions becomes ready after waiting %i ms in vain for a store message from that peer',
+    "an agent that has refuted %i suspicions waits %i ms for a message from that peer's store, and then becomes ready",
     async (refutations, waitMs) => {
       const { list, codes } = await joined(refutations)
       list.tell({ type: 'message', bytes: Buffer.from('from a Go program') })
@@ -213,7 +213,7 @@ describe('When a peer does not advertise a key/value store,', () => {
   )
 
   test.each([{ state: 'left' }, { speaks: { map: true } }])(
-    "the agent is unready if the peer turns out to run the store of release 0.1, and becomes ready when the peer's member record changes to %j",
+    "the agent stays unready if the peer turns out to run the store of release 0.1, until the peer's member record changes to %j",
     async (change) => {
       const { list, other, codes, readiness } = await joined()
       list.tell({ type: 'message', bytes: Buffer.from('\xf5hkv\x01\x00\x03old', 'latin1') })

@@ -67,7 +67,7 @@ describe('Keys that the store drops', () => {
     expect(await read()).toEqual([['b', 'of b', undefined]])
   })
 
-  test('remain importable from their file when the disk fills up during a later append', async () => {
+  test('can still be imported from their file if the disk fills up while more keys are being appended', async () => {
     const { drop, path, read } = setAside()
     drop('a')
     const first = path()

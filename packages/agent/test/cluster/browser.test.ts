@@ -27,7 +27,7 @@ describe('Opening the dashboard in a browser', () => {
     desk({ environment: { DISPLAY: ':10', SSH_CONNECTION: '10.0.0.1 1 10.0.0.2 22' } }),
     desk({ environment: { SSH_TTY: '/dev/ttys001' }, platform: 'darwin' }),
   ])(
-    'requires `--open always` without a terminal, without a display, in CI or over SSH: %j',
+    'requires `--open always` if the command has no terminal or display, or if it runs in CI or over SSH: %j',
     (each) => {
       expect(opensPage('auto', each)).toBe(false)
       expect(opensPage('always', each)).toBe(true)

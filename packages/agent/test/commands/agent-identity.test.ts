@@ -71,7 +71,7 @@ test('a CLI command that runs with HEARSAY_LABEL treats an agent without a label
   expect(await mismatchOf({}, { HEARSAY_LABEL: 'shop' })).toMatch(/^it has no label/)
 })
 
-test('a command prints the name of the cluster on a terminal, but not if its output is piped', async () => {
+test('a CLI command prints the cluster name when it runs in a terminal, but not when its output is piped', async () => {
   const { ask, askOnTerminal, environment } = await agentWith(production)
   const line = `Cluster "shop", through the agent self at http://${environment.HEARSAY_HTTP}.\n`
   for (const command of ['locks', 'members']) {

@@ -33,7 +33,7 @@ describe('hearsay doctor', () => {
     expect(stdout).toBe('All 2 members are alive. 1 of them sent no diagnostic report.\n')
   })
 
-  test('exits with 0 when it finds only a notice, and prints the notice first on a terminal but leaves it out of the JSON output', async () => {
+  test('exits with 0 if it finds only a notice, which it prints first on a terminal and omits from the JSON output', async () => {
     const { agent, ask, askOnTerminal } = await listening()
     agent.readiness.isJoining = true
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
@@ -128,7 +128,7 @@ describe('hearsay doctor', () => {
 
 describe('hearsay forget', () => {
   test.each(['--help', '-x'])(
-    'succeeds when it is run exactly as doctor suggests, for a member named %s',
+    'dismisses a failed member named %s when it is run exactly as `hearsay doctor` suggests',
     async (name) => {
       const { ask } = await withCrashed(name)
       const [{ steps }] = JSON.parse((await ask(['doctor'])).stdout)
@@ -138,7 +138,7 @@ describe('hearsay forget', () => {
   )
 
   test.each(['bob', '-x', "a -- b's --http $&"])(
-    'reaches the agent that doctor queried when a shell runs the command that doctor suggested for the member %s',
+    'contacts the same agent as `hearsay doctor` when the suggested command is run in a shell (member name: %s)',
     async (name) => {
       needs('shell')
       const { environment } = await withCrashed(name)

@@ -27,36 +27,39 @@ const appWith = (content: string | Buffer, options = {}) =>
 const check = (environment: Record<string, string>) =>
   run(['agent', '--check'], fakeSurroundings({ environment }))
 
-describe.each(['utf8', 'utf16le'] as const)('%s input with a byte order mark', (encoding) => {
-  const saved = (text: string) => Buffer.from(`\uFEFF${text}\r\n`, encoding)
+describe.each(['utf8', 'utf16le'] as const)(
+  'Input that is encoded as %s and starts with a byte order mark',
+  (encoding) => {
+    const saved = (text: string) => Buffer.from(`\uFEFF${text}\r\n`, encoding)
 
-  it.each([
-    ['agent --check --config', '{"name":"café"}'],
-    ['agent --check --keyring-file', `["${KEY}"]`],
-    ['sim replay 1 --scenario', '{"name":"café","nodes":2,"safetyMs":1000}'],
-    ['inspect', '0082a44e6f6465a16ba55365714e6f01'],
-  ])(
-    'gives `%s` the same result as input without the mark',
-    { tags: 'slow' },
-    async (command, text) => {
-      const plain = await run([...command.split(' '), write('file', text)])
-      expect(plain.exitCode).toBe(0)
-      expect(await run([...command.split(' '), write('file', saved(text))])).toEqual(plain)
-    },
-  )
+    it.each([
+      ['agent --check --config', '{"name":"café"}'],
+      ['agent --check --keyring-file', `["${KEY}"]`],
+      ['sim replay 1 --scenario', '{"name":"café","nodes":2,"safetyMs":1000}'],
+      ['inspect', '0082a44e6f6465a16ba55365714e6f01'],
+    ])(
+      'is read by `%s` in the same way as input without the mark',
+      { tags: 'slow' },
+      async (command, text) => {
+        const plain = await run([...command.split(' '), write('file', text)])
+        expect(plain.exitCode).toBe(0)
+        expect(await run([...command.split(' '), write('file', saved(text))])).toEqual(plain)
+      },
+    )
 
-  it('is published line by line by hearsay pub', { tags: 'slow' }, async () => {
-    const { ask, cluster } = await listening()
-    await ask(['pub', 'a'], saved('{"id":1}\r\ncafé'))
-    expect(cluster.published.map(([, data]) => data)).toEqual([{ id: 1 }, 'café'])
-  })
+    it('is published line by line by hearsay pub', { tags: 'slow' }, async () => {
+      const { ask, cluster } = await listening()
+      await ask(['pub', 'a'], saved('{"id":1}\r\ncafé'))
+      expect(cluster.published.map(([, data]) => data)).toEqual([{ id: 1 }, 'café'])
+    })
 
-  it('is accepted in the package.json that provides the cluster name', () => {
-    expect(appWith(saved('{"name":"web"}'))).toBe('web')
-  })
-})
+    it('is accepted in the package.json that provides the cluster name', () => {
+      expect(appWith(saved('{"name":"web"}'))).toBe('web')
+    })
+  },
+)
 
-it('An invalid package.json causes an error, and the application name is not taken from the parent folder instead', () => {
+it('An invalid package.json causes an error instead of a fallback to the application name in the parent folder', () => {
   expect(() => appWith('{"name":"web",}')).toThrow('trailing comma')
   expect(appWith('{"name":"web",}', { app: 'given' })).toBe('given')
   expect(() => appWith(Buffer.from('{"name":"café"}', 'latin1'))).toThrow('UTF-8')

@@ -181,13 +181,16 @@ test.each([
 test.each([
   ['is cut off', (text) => text.slice(0, text.indexOf('"k39"'))],
   ['has a bad line', (text) => text.replace('"k39"', '"k93"')],
-])('If piped input %s, import restores the keys that precede the error', async (_, spoil) => {
-  const { ask, store } = await agentWith()
-  const text = spoil(exportOf(...numbered(50).map((key) => ({ key }))))
-  const { failure } = await ask(['kv', 'import'], text)
-  expect(failure.message).toContain('The import stopped after 39 keys')
-  expect(store.stats().keys).toBe(39)
-})
+])(
+  'If the piped backup %s, the import restores the keys that come before the error',
+  async (_, spoil) => {
+    const { ask, store } = await agentWith()
+    const text = spoil(exportOf(...numbered(50).map((key) => ({ key }))))
+    const { failure } = await ask(['kv', 'import'], text)
+    expect(failure.message).toContain('The import stopped after 39 keys')
+    expect(store.stats().keys).toBe(39)
+  },
+)
 
 test('Import writes nothing if the keys belong to a replicated map that the application is using, and checks this only once per batch', async () => {
   const { ask, inspector, store } = await agentWith()
@@ -201,7 +204,7 @@ test('Import writes nothing if the keys belong to a replicated map that the appl
 })
 
 test.each([false, true])(
-  'Import does not write a line that was modified between validation and upload (agent of an older release: %s)',
+  'Import does not write a line that changed in the file after it was validated (the agent runs an older release: %s)',
   { tags: 'slow' },
   async (isOlder) => {
     const agent = await agentWith()
@@ -241,7 +244,7 @@ test('A failed export leaves the previous file as it was', async () => {
 })
 
 test.each([false, true])(
-  'Export needs --allow-incomplete to overwrite a backup when the agent has not reached any other member (agent of an older release: %s)',
+  'Export refuses to overwrite a backup without --allow-incomplete if the agent has not reached any other member (the agent runs an older release: %s)',
   async (isOlder) => {
     const source = await agentWith()
     source.agent.readiness.isSeeking = true

@@ -111,7 +111,7 @@ describe('hearsay kv put', () => {
   })
 
   test.each(['.', '..', 'a/../b/', '//', '%2F', 'a\nb\r\u2028', '?a=b#c', '\\', ' ', '--', '钥'])(
-    'writes, lists, reads and deletes %j like any other key',
+    'accepts the unusual key %j, which can then be listed, read and deleted like any other key',
     { tags: 'slow' },
     async (key) => {
       const { ask, store } = await listening()

@@ -47,7 +47,7 @@ test.each([
   [['shop/cart'], 'shop/cart', ['shop/cart a/b']],
   [['shop/cart/a/b'], 'shop/cart/a/b', ['shop/cart a/b']],
 ])(
-  'hearsay objects %j finds an object by the TYPE/ID that doctor prints',
+  'hearsay objects finds an object by its type and id, in the form that doctor prints (arguments: %j)',
   async (operands, prefix, found) => {
     const { ask, inspector } = await listening()
     const { objects } = inspector.overview
@@ -169,7 +169,7 @@ test.each([
   [['limit', 'reset', '', 'ada'], 'The name is empty.'],
   [['map', 'del', '..', 'mode'], 'The command line cannot use the name "..".'],
 ])(
-  'the command %j explains why the name is invalid, and sends no request',
+  'the command %j explains why its map or limiter name is invalid, and sends no request',
   async (words, message) => {
     const { ask, inspector } = await listening()
     expect(await ask(words)).toMatchObject({ exitCode: 2, failure: { code: 'ERR_NAME', message } })

@@ -33,7 +33,7 @@ describe('An agent', () => {
     ['fd00::5', '::'],
     ['10.0.0.5', '0.0.0.0'],
   ])(
-    'with the pod IP %s binds to %s when it uses the defaults of the Docker image',
+    'whose pod IP is %s binds to %s if it uses the defaults of the Docker image',
     async (pod, host) => {
       const image = { bind: ['0.0.0.0:7946'], http: ['0.0.0.0:4001'], key: [key], token: [key] }
       expect(await configure({ ...image, advertise: [pod] })).toMatchObject({

@@ -15,7 +15,7 @@ describe('An address', () => {
     ['[::1]', { host: '::1', port: undefined }],
     ['[fe80::1]:7946', { host: 'fe80::1', port: 7_946 }],
     ['db-3.example.net:80', { host: 'db-3.example.net', port: 80 }],
-  ])('%s is split into host and port', (text, expected) => {
+  ])('such as %s is split into host and port', (text, expected) => {
     expect(readAddress(text)).toEqual(expected)
   })
 
@@ -36,19 +36,19 @@ describe('An address', () => {
     'http://a',
     'a/b',
     `${'a'.repeat(64)}.net`,
-  ])('"%s" is refused', (text) => {
+  ])('is rejected if it is written as "%s"', (text) => {
     expect(() => readAddress(text)).toThrow(Refusal)
   })
 
   test.each(['db-3', 'db-3/10.0.0.2:7946', '[::1]:7946', 'a/[::1]', '_gossip._tcp.example.net'])(
-    '%s is valid for --join',
+    'such as %s is valid for --join',
     (text) => {
       expect(readJoinAddress(text)).toBe(text)
     },
   )
 
   test.each(['', '/10.0.0.1', 'a/', '10.0.0.1:0', '10.0.0.1:99999', 'a:b:c'])(
-    '"%s" is invalid for --join',
+    'such as "%s" is invalid for --join',
     (text) => {
       expect(() => readJoinAddress(text)).toThrow(Refusal)
     },
@@ -63,13 +63,16 @@ describe('The --http address of a client', () => {
     ['[::]:5000', 'http://[::1]:5000'],
     ['https://ops.example.net/hearsay/', 'https://ops.example.net/hearsay'],
     ['http://127.0.0.1:4001', 'http://127.0.0.1:4001'],
-  ])('%s becomes the base URL %s', (text, expected) => {
+  ])('is expanded from %s to the base URL %s', (text, expected) => {
     expect(readBaseUrl(text)).toBe(expected)
   })
 
-  test.each(['http://', 'http://a?b', '127.0.0.1:0', 'ftp://a'])('%s is refused', (text) => {
-    expect(() => readBaseUrl(text)).toThrow(Refusal)
-  })
+  test.each(['http://', 'http://a?b', '127.0.0.1:0', 'ftp://a'])(
+    'is rejected if it is written as %s',
+    (text) => {
+      expect(() => readBaseUrl(text)).toThrow(Refusal)
+    },
+  )
 })
 
 describe('A duration', () => {
@@ -80,13 +83,16 @@ describe('A duration', () => {
     ['1.5s', 1_500],
     ['2m', 120_000],
     ['1h', 3_600_000],
-  ])('%s is %d milliseconds', (text, expected) => {
+  ])('written as %s is parsed as %d milliseconds', (text, expected) => {
     expect(read(text)).toBe(expected)
   })
 
-  test.each(['', 's', '5 s', '-1s', '9ms', '3600001ms', '1d', '1e3'])('"%s" is refused', (text) => {
-    expect(() => read(text)).toThrow('a time from 10ms to 1h')
-  })
+  test.each(['', 's', '5 s', '-1s', '9ms', '3600001ms', '1d', '1e3'])(
+    'is rejected if it is written as "%s"',
+    (text) => {
+      expect(() => read(text)).toThrow('a time from 10ms to 1h')
+    },
+  )
 
   test.each(['60', '0', '1.5'])('such as "%s" is rejected with a hint to add a unit', (text) => {
     expect(() => read(text)).toThrow(`write ${text}s for seconds or ${text}ms for milliseconds`)

@@ -140,7 +140,7 @@ test.each([
   [['variable'], []],
   [['file'], []],
 ])(
-  'When gossip settings come from the sources %j, only the first source is used, and warnings list %j as ignored',
+  'When the sources %j all provide gossip settings, the agent uses only the first source and warns that it ignores %j',
   (places, ignored) => {
     const at = (place, given) => (places.includes(place) ? given : {})
     const { notes, values } = resolveFlags(agentFlags, {

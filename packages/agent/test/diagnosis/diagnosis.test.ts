@@ -189,7 +189,7 @@ test.each([
   [['b', 'c'], true],
   [['b'], false],
 ])(
-  'An agent whose peers %j all hang for 5 s considers itself cut off only if it has more than one peer (cut off: %s)',
+  'When all of its peers (%j) hang for 5 s, an agent considers itself cut off only if it has more than one peer (cut off: %s)',
   async (names, expected) => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())

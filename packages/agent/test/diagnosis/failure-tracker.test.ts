@@ -37,7 +37,7 @@ function at(name: string, index: number) {
 }
 
 describe('A failed member', () => {
-  test('is still listed after the gossip layer has forgotten it, along with when it failed and which member saw it last', () => {
+  test('stays listed after the gossip layer has forgotten it, and its entry says when it failed and which member saw it last', () => {
     const { answer, clock, failures, tell } = trackerOf('b', 'c')
     answer('b')
     clock.now += 5_000

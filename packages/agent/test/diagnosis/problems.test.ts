@@ -79,7 +79,7 @@ describe('When an agent is not ready, the diagnosis', () => {
 })
 
 describe('a lost TCP link to another member', () => {
-  test('is diagnosed as link-unreachable rather than store-behind once it has been down for ten seconds, and is no longer reported when it recovers', async () => {
+  test('is diagnosed as "link-unreachable" instead of "store-behind" after ten seconds, until the link recovers', async () => {
     const { cluster, found, setStats } = start({ members: [bob] })
     cluster.lostLinks.add('bob')
     setStats({ peers: 1, peersAhead: 1 })

@@ -93,7 +93,7 @@ describe('When members consider a peer failed, the diagnosis', () => {
     expect(only?.steps.map(({ command }) => command)).toEqual([undefined, undefined, undefined])
   })
 
-  test('reports nothing if only one of three members has just declared the peer failed', () => {
+  test('reports nothing if the failure is recent and only one of three members has declared it', () => {
     const failed = { a: { d: 5_000 }, b: {}, c: {} }
     expect(short({ failed, silent: ['d'], reach: { d: 'silent' } })).toEqual([])
   })
@@ -132,7 +132,7 @@ describe('An agent that suspects several members at once', () => {
     expect(short({ ...given, reach })).toEqual([['cut-off', 'a']])
   })
 
-  test('gives no verdict on those members while their ports are open', () => {
+  test('reports no problem with those members as long as their ports are open', () => {
     expect(short({ ...given, reach: { b: 'open', c: 'open' } })).toEqual([])
     expect(short({ ...given, reach: { b: 'answers', c: 'answers' } })).toEqual([])
   })
@@ -182,7 +182,7 @@ describe('The verdict "split"', () => {
     ])
   })
 
-  test('refers to a large group of unreachable members by a tag that only they have', () => {
+  test('describes a large group of unreachable members by a tag that they share and that no other member has', () => {
     const names = ['w', 'x', 'y', 'z']
     const lost = Object.fromEntries(names.map((name) => [name, minute]))
     const tags = ['role=db', 'zone=c']
@@ -207,7 +207,7 @@ describe('The verdict "split"', () => {
 })
 
 describe('The verdict "one-way"', () => {
-  test('is given when only one member has considered a peer failed for some time, but not if that peer has just rejoined', () => {
+  test('is given when a single member has considered a peer failed for a minute while the other members have not, unless that peer has just rejoined', () => {
     expect(short({ failed: { a: {}, b: { c: 5_000 }, c: {} } })).toEqual([])
     const infos = { c: { sinceMs: 2_000 } }
     expect(short({ failed: { a: {}, b: { c: minute }, c: {} }, infos })).toEqual([])
@@ -331,13 +331,16 @@ describe('When a process sends packets with a different gossip key, the diagnosi
   test.each([
     ['key', '`keys use` and `keys remove`', undefined],
     ['label', 'with the label', 'kubectl delete pod it'],
-  ])('lists the steps that make a corrected %s take effect', (kind, advice, restart) => {
-    const says = { a: { strangers: [{ ...mismatch, kind }] } }
-    const infos = { c: { launch: { by: 'kubernetes', name: 'it', pid: 1 } } }
-    const [{ steps }] = verdicts({ failed: { a: {}, b: {} }, silent: ['c'], says, infos })
-    expect(steps.map(({ text }) => text).join()).toContain(advice)
-    expect(steps.at(-1).command).toBe(restart)
-  })
+  ])(
+    'explains how to correct a mismatched %s so that the change takes effect',
+    (kind, advice, restart) => {
+      const says = { a: { strangers: [{ ...mismatch, kind }] } }
+      const infos = { c: { launch: { by: 'kubernetes', name: 'it', pid: 1 } } }
+      const [{ steps }] = verdicts({ failed: { a: {}, b: {} }, silent: ['c'], says, infos })
+      expect(steps.map(({ text }) => text).join()).toContain(advice)
+      expect(steps.at(-1).command).toBe(restart)
+    },
+  )
 
   test('identifies the process by its host address if it is not a member', () => {
     const says = { a: { strangers: [{ ...mismatch, host: '10.9.9.9' }] } }

@@ -88,7 +88,7 @@ test.each([
   [['undecided', 'done'], ['job-lost']],
   [['running', 'done', 'failed'], []],
 ])(
-  'the diagnosis of a scheduled job with the outcomes %j gives the verdicts %j',
+  'when the runs of a scheduled job have the outcomes %j, the diagnosis gives the verdicts %j',
   (outcomes, codes) => {
     const runs = outcomes.map((outcome) => ({
       scheduledAt: new Date(dueAt).toISOString(),

@@ -259,7 +259,7 @@ describe('The OpenAPI document', () => {
   )
 
   test.each(tries)(
-    'describes the response that the operation $name gives for $path (status $status)',
+    'matches the actual response of the operation $name to a request for $path (status $status)',
     async ({ name, operation, ...sample }) => {
       const { before, body, headers = {}, path, status } = sample
       const api = apiOf({ list: new FakeMemberlist([memberOf('bob')], [new Uint8Array(16)]) })

@@ -145,7 +145,7 @@ describe('Pipelined requests take effect in order', () => {
     expect(slow).toHaveBeenCalledTimes(2)
   })
 
-  test('and the server stops reading further requests while the first one is blocked', {
+  test('even when the first one is blocked, and the server stops reading further requests in the meantime', {
     tags: 'slow',
   }, async () => {
     const { agent, answer, store } = apiOf()

@@ -71,12 +71,12 @@ describe('The value of --cors-origin', () => {
     [ops, ops],
     [`${ops}/`, ops],
     ['http://127.0.0.1:3000', 'http://127.0.0.1:3000'],
-  ])('%s is accepted', (text, origin) => {
+  ])('is accepted if it is %s', (text, origin) => {
     expect(readOrigin(text)).toBe(origin)
   })
 
   test.each(['*', 'null', 'ops.example.net', 'ftp://a', `${ops}/path`, `${ops}:443`, ''])(
-    '"%s" is refused',
+    'is rejected if it is "%s"',
     (text) => {
       expect(() => readOrigin(text)).toThrow(Refusal)
     },

@@ -4,7 +4,7 @@ import { apiOf } from '../fakes/api.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
 
-describe('While it copies the keys of other members at startup, an agent', () => {
+describe("During its initial copy of the cluster's keys, an agent", () => {
   beforeEach(() => void vi.useFakeTimers())
   afterEach(() => void vi.useRealTimers())
 
@@ -22,7 +22,7 @@ describe('While it copies the keys of other members at startup, an agent', () =>
     return { after, copy }
   }
 
-  test('holds requests until it has joined and caught up, but does not hold them again if its store falls behind later', () => {
+  test('delays requests until it has joined and caught up, but does not delay them again if its store falls behind later', () => {
     const search = { isJoining: true }
     const { after } = started(search)
     expect(after(3_000)).toBe('awaited')
@@ -32,7 +32,7 @@ describe('While it copies the keys of other members at startup, an agent', () =>
     expect(after(1_000, { peers: 3, peersAhead: 1 })).toBe('complete')
   })
 
-  test('holds requests for at most ten seconds, and then marks its data as incomplete until the copy finishes', () => {
+  test('delays requests for at most ten seconds, and then marks its data as incomplete until the copy finishes', () => {
     const { after } = started({}, { peers: 1, peersAhead: 1 })
     expect([after(9_990), after(10), after(60_000)]).toEqual([
       'awaited',
@@ -42,25 +42,25 @@ describe('While it copies the keys of other members at startup, an agent', () =>
     expect(after(250, { peers: 1 })).toBe('complete')
   })
 
-  test('holds requests for 0.9 s if it is a seed without keys, and holds them again if another member connects soon afterwards', () => {
+  test('delays requests for 0.9 s if it is a seed with an empty store, and delays them again if another member connects soon afterwards', () => {
     const { after } = started()
     expect([after(890), after(10)]).toEqual(['awaited', 'complete'])
     expect(after(1_000, { peers: 1, peersAhead: 1 })).toBe('awaited')
   })
 
-  test('does not hold requests again when its first peer joins long after startup', () => {
+  test('does not delay requests again when its first peer joins long after startup', () => {
     const { after } = started()
     after(11_000)
     expect(after(1_000, { peers: 1, peersAhead: 1 })).toBe('complete')
   })
 
-  test('holds reads for 0.9 s and writes for 10 s if it has stored keys and no member answers', () => {
+  test('delays reads for 0.9 s and writes for 10 s if it already has keys of its own and no member answers', () => {
     const { after, copy } = started({ isJoining: true }, { keys: 1 })
     const held = (ms: number) => after(ms) && ['read', 'write'].filter((kind) => copy.holds(kind))
     expect([held(890), held(10), held(9_100)]).toEqual([['read', 'write'], ['write'], []])
   })
 
-  test('marks its data as incomplete if the source member disappears, and as complete once it has copied from another member', () => {
+  test('marks its data as incomplete if the member that it is copying from disappears, and marks it as complete after copying from another member', () => {
     const { after, copy } = started({}, { peers: 1, peersAhead: 1 })
     copy.sourceLost()
     expect(after(60_000, { keys: 1 })).toBe('incomplete')
@@ -71,7 +71,7 @@ describe('While it copies the keys of other members at startup, an agent', () =>
     ['a lone agent with keys', {}, { keys: 1 }, 'complete'],
     ['an agent whose addresses do not answer', { isSeeking: true }, { keys: 1 }, 'incomplete'],
     ['a full store', {}, { peers: 1, peersAhead: 1, full: true }, 'incomplete'],
-  ])('does not hold requests in this situation: %s', (_name, search, counters, state) => {
+  ])('does not delay requests in the case of %s', (_name, search, counters, state) => {
     expect(started(search, counters).copy.state).toBe(state)
   })
 })

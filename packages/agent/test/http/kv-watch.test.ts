@@ -135,7 +135,7 @@ describe('A watch over HTTP', () => {
     expect(api.stderr.text.match(/70 readers of changes of keys/g)).toHaveLength(1)
   })
 
-  test('marks the last event of a snapshot with `last: true` when it resends the state after a reset', async () => {
+  test('sets `last: true` on the final event when it resends the current state after a reset', async () => {
     const api = apiOf()
     const { frame } = await watching(api, '/v1/kv?watch')
     api.store.tell({ type: 'reset', cursor: 'c1', last: true })

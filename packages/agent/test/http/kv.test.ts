@@ -84,7 +84,7 @@ describe('A key', () => {
     },
   )
 
-  test('that does not exist gets 404, but the agent still passes a DELETE for it to the store', async () => {
+  test('that does not exist gets 404 for both GET and DELETE, although the DELETE is still passed on to the store', async () => {
     const api = apiOf()
     for (const method of ['GET', 'DELETE']) {
       const response = await api.call(method, '/v1/kv/none')
@@ -245,7 +245,7 @@ describe('A conditional request', () => {
     }
   })
 
-  test('gets 503 only for keys that have not been copied yet when the store has filled up during its initial copy', async () => {
+  test('gets 503 only if its key has not been copied yet, in a store that filled up during its initial copy', async () => {
     const api = apiOf()
     await put(api, 'held', 'value')
     api.store.counters = { peers: 1, peersAhead: 1, full: true }
@@ -294,7 +294,7 @@ describe('GET /v1/kv', () => {
     },
   )
 
-  test('has no PUT or DELETE at the same path', async () => {
+  test('is the only method at that path, so PUT and DELETE get 405', async () => {
     const api = apiOf()
     for (const method of ['PUT', 'DELETE']) {
       const response = await api.call(method, '/v1/kv')
@@ -304,7 +304,7 @@ describe('GET /v1/kv', () => {
   })
 })
 
-describe('A write that fails', () => {
+describe('The response to a failed write', () => {
   test.each([
     ['ERR_KV_TOO_LARGE', 413],
     ['ERR_KV_FULL', 507],
@@ -312,7 +312,7 @@ describe('A write that fails', () => {
     ['ERR_KV_STORAGE', 507],
     ['ERR_KV_CLOSED', 503],
     ['ERR_KV_UNSUPPORTED', 501],
-  ] as const)('with the store error %s gets status %d and a hint', async (code, status) => {
+  ] as const)('maps the store error %s to status %d, and includes a hint', async (code, status) => {
     const api = apiOf()
     api.store.failure = new KvError(code, 'One clear sentence.')
     const response = await put(api, 'a', 'x')
@@ -327,7 +327,7 @@ describe('A write that fails', () => {
     })
   })
 
-  test('because too few members acknowledged it gets a response that says that the key was written, and which members have it', async () => {
+  test('says that the key was written and which members have it, if too few members acknowledged the write', async () => {
     const api = apiOf()
     const data = { version: 'v7', holders: ['b'] }
     api.store.failure = new KvError('ERR_KV_ACKS', '1 of 2 members answered in time.', data)
@@ -341,7 +341,7 @@ describe('A write that fails', () => {
     })
   })
 
-  test('because the member is leaving gets 503 with Retry-After, on every route that writes', async () => {
+  test('is 503 with Retry-After on every route that writes, if the member is leaving', async () => {
     const api = apiOf()
     await put(api, 'a', 'x')
     await api.agent.leave(1, false)
@@ -358,7 +358,7 @@ describe('A write that fails', () => {
     expect(await (await api.call('GET', '/v1/kv/a')).text()).toBe('x')
   })
 
-  test('because it is over 16 MiB gets its error response before the client has sent the whole body', async () => {
+  test('arrives before the client has sent the whole body, if the body is over 16 MiB', async () => {
     const api = apiOf()
     let sent = 0
     const endless = new ReadableStream({

@@ -6,7 +6,7 @@ import { apiOf } from '../fakes/api.ts'
 
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } })
 
-test('the security log records only ten of a flood of requests with wrong tokens, but still records a request that reveals the gossip keys', async () => {
+test('during a flood of requests with wrong tokens, the security log records only ten of them, but still records a request that reveals the gossip keys', async () => {
   const { call, stderr } = apiOf({ token: 'hunter2' })
   for (let times = 0; times < 15; times++) await call('GET', '/v1/keys?reveal', bearer('hunter3'))
   await call('GET', '/v1/keys?reveal', bearer('hunter2'))

@@ -211,7 +211,7 @@ describe('The HTTP server', () => {
     ['GET /v1/self', 403],
     ['GET /add?key=a', 403],
   ])(
-    'answers %s with status %i when the Host header is missing, even right after a health check without that header',
+    'answers a %s request that has no Host header with status %i, even right after it has accepted a health check without that header',
     async (call, status) => {
       const { port } = (await listen()).bound
       await exchange(port, 'GET /healthz HTTP/1.0\r\n\r\n')

@@ -72,11 +72,11 @@ describe('a message that inspect() has decoded', () => {
     ],
     ['08 00ff', '{"type":"user","payload":"00ff"}'],
     ['08', '{"type":"user","payload":""}'],
-  ])('has the fields of the Go struct in the same order: %s', (hex, json) => {
+  ])('has the same fields as the Go struct, in the same order: %s', (hex, json) => {
     expect(jsonOf(hex)).toBe(json)
   })
 
-  it('has the fields of the Go struct in the same order when it comes from a stream', () => {
+  it('has the same fields as the Go struct, in the same order, if it comes from a stream', () => {
     const node = '81 a44e616d65 a162'
     expect(jsonOf(`06 82 a54e6f646573 01 ac5573657253746174654c656e 02 ${node} beef`, reply)).toBe(
       '{"type":"pushPull","Join":false,"Nodes":[{"Name":"b","Addr":"","Port":0,"Meta":"",' +

@@ -146,7 +146,7 @@ describe('a TCP connection in a capture', () => {
     expect(reading(file)).toEqual(['stream-reply early', 'stream-request ask'])
   })
 
-  it('is reassembled from reordered, duplicate and overlapping segments with wrapping sequence numbers', () => {
+  it('is reassembled even if its segments are reordered, duplicated or overlapping and its sequence numbers wrap around', () => {
     const bytes = samples.words(4_000)
     const start = 0xfffffa00
     const piece = (from: number, to: number) =>
@@ -173,7 +173,7 @@ describe('a TCP connection in a capture', () => {
     expect(reading(file)).toEqual(['stream-request abc'])
   })
 
-  it('without a captured handshake gets its direction from the port numbers, or from which side sent first if the ports are ambiguous', () => {
+  it('has its direction inferred from the port numbers if the handshake was not captured, or from the first sender if the ports are ambiguous too', () => {
     const ask = (ends: typeof there) => tcp(ends, 10, flags.ACK, bytesOf('ask'))
     expect(reading(tcpCapture(ask(back), ask(there)))).toEqual([
       'stream-reply ask',
@@ -185,7 +185,7 @@ describe('a TCP connection in a capture', () => {
     ])
   })
 
-  it('without a handshake starts at the lowest captured sequence number', () => {
+  it('starts at the lowest captured sequence number if the handshake was not captured', () => {
     const file = tcpCapture(
       tcp(there, 2, flags.ACK, bytesOf('cd')),
       tcp(there, 0, flags.ACK, bytesOf('ab')),

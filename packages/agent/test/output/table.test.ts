@@ -26,7 +26,7 @@ describe('Text from the network', () => {
     ['\u200ea\u061c\ufeff', '\\u200ea\\u061c\\ufeff'],
     ['\u{e0041}', '\\u{e0041}'],
     ['grüße 世界 🌍 👩‍👩‍👧', 'grüße 世界 🌍 👩‍👩‍👧'],
-  ])('%j is shown as %j', (text, expected) => {
+  ])('is escaped for display, so that %j is shown as %j', (text, expected) => {
     expect(printable(text)).toBe(expected)
     expect(isPrintable(text)).toBe(text === expected)
   })

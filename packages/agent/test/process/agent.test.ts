@@ -78,7 +78,7 @@ describe('hearsay agent', patience, () => {
   })
 
   test.each(['SIGTERM', 'SIGINT'] as const)(
-    'keeps accepting writes but reports unready when it has received %s and --shutdown-delay is still running',
+    'reports unready after it receives %s, but keeps accepting writes during --shutdown-delay',
     async (signal) => {
       const first = agent('--shutdown-delay', '1h')
       const url = `http://${(await first.event('ready')).http}`

@@ -42,7 +42,9 @@ describe('When the only agent that still holds the data shuts down, it', {
   )
 })
 
-describe('An agent whose only peer has just begun to copy its keys', { timeout: 60_000 }, () => {
+describe("When an agent's only peer has just begun to copy the agent's keys,", {
+  timeout: 60_000,
+}, () => {
   async function copying(count: number, ...flags: string[]) {
     const goes = agent('--name', 'goes')
     const { gossip, http } = await goes.event('ready')
@@ -56,14 +58,14 @@ describe('An agent whose only peer has just begun to copy its keys', { timeout: 
     return { goes, keys, stays, url }
   }
 
-  test('hands all keys to that peer when it is stopped', async () => {
+  test('the agent hands all keys over to that peer if it is told to stop', async () => {
     const { goes, keys, stays } = await copying(100)
     goes.signal('SIGTERM')
     await stays.event('leave')
     expect([await keys(), stays.stderr.includes('went away')]).toEqual([100, false])
   })
 
-  test('causes that peer to warn and mark its store as incomplete if the agent crashes during the copy', async () => {
+  test('the peer warns and marks its own store as incomplete if the agent crashes', async () => {
     // The copy cannot finish, because the newcomer has too little room.
     const { goes, stays, url } = await copying(5, '--kv-max-bytes', '1MiB')
     goes.signal('SIGKILL')

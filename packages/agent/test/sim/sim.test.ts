@@ -32,7 +32,7 @@ const quick = [
 const least = { name: 'mine', nodes: 6, profile: 'local', safetyMs: 20_000, livenessMs: 60_000 }
 
 describe('hearsay sim', () => {
-  test('labels broadcast results as relayed, in both a built-in and a custom scenario', async () => {
+  test('says in its results that broadcasts were relayed, for both a built-in and a custom scenario', async () => {
     const steps = [{ at: 0, do: 'broadcast', who: [0], bytes: 100 }]
     for (const scenario of ['spread', file('broadcast.json', { ...least, steps })]) {
       const line = ['sim', '--scenario', scenario, ...quick, '--runs', '1', '-o', 'table']

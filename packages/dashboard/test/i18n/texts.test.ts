@@ -38,7 +38,7 @@ describe("the dashboard's texts", () => {
     expect(keys.filter((key, index) => keys.indexOf(key) !== index)).toEqual([])
   })
 
-  it('get their placeholders filled in, and keep a placeholder that has no value', () => {
+  it('have their placeholders replaced by the given values, while a placeholder without a value stays as it is', () => {
     expect(fill('{a} of {b} {a} {c}', { a: 1, b: '{a}' })).toBe('1 of {a} 1 {c}')
   })
 })
@@ -50,7 +50,7 @@ describe('languageOf', () => {
     [[undefined, 'EN-gb'], 'en'],
     [['de'], 'en'],
     [[], 'en'],
-  ])('given the preferences %j picks %s', (wishes, expected) => {
+  ])('maps the preferred languages %j to %s', (wishes, expected) => {
     expect(languageOf(wishes)).toBe(expected)
   })
 })

@@ -90,7 +90,7 @@ describe("a member's timeline", () => {
     expect(past.bands('d', now - 60_000, now)).toMatchObject([{ kind: 'heard' }])
   })
 
-  describe('when most members record no history', () => {
+  describe('(when most members record no history)', () => {
     // Only `a` is an agent.
     const sees = { a: {}, b: {}, c: {}, d: {} }
     const kindsOf = (past: Past, member: string): string[] =>

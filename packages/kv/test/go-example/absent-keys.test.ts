@@ -4,7 +4,7 @@ import { openGoExampleStore } from '../../src/go-example/go-example-store.ts'
 import { deleteAbsent } from '../../src/stores/base-store.ts'
 import { FakeList } from './fake-list.ts'
 
-test('The Go example store keeps a value if its key was deleted before it existed, and the delete arrives by packet after the value has arrived by stream', async () => {
+test('When a missing key is deleted and then written, a Go example store keeps the value even if the delete (a packet) arrives after the write (a stream)', async () => {
   const lists = FakeList.connected('one', 'two')
   const packets = []
   lists[0].send = async (_, bytes) => void packets.push(bytes)

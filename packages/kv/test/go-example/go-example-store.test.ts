@@ -189,7 +189,7 @@ describe('When two Go example stores join each other,', () => {
     expect(two.get('b')).toBeUndefined()
   })
 
-  test('the greater value wins for a key that both had, and is gossiped', async () => {
+  test('the greater value wins if both have the same key, and the winning value is gossiped', async () => {
     const { one, oneList } = await cluster('one', 'two')
     const apart = await open()
     await put(one, 'greater here', 'b')
@@ -209,7 +209,7 @@ describe('When two Go example stores join each other,', () => {
     ])
   })
 
-  test('they exchange their contents, which they do not do in a periodic push/pull', async () => {
+  test('they exchange their contents only during the join, and not in later periodic push/pulls', async () => {
     const store = await open()
     await put(store, 'a', '1')
     expect(store.delegate.localState?.(false)).toHaveLength(0)

@@ -105,7 +105,7 @@ test.each([
   ['is suspected', ({ slow }) => (slow.state = 'suspect')],
   ['lets a stream time out', ({ underWay }) => underWay.shift().reject(new Error('Too slow.'))],
 ])(
-  'Spreader keeps accepting writes and counts the missed updates if a member %s',
+  'If a member %s, Spreader keeps accepting writes and counts the updates that this member misses',
   async (_what, stall) => {
     const cluster = start()
     const { spreader, write, receive, missed } = cluster
@@ -120,7 +120,9 @@ test.each([
   },
 )
 
-test('Spreader copies a huge update for only a few members at a time', { tags: 'slow' }, () => {
+test('Spreader sends a huge update to only a few members at a time, to limit the number of copies in memory', {
+  tags: 'slow',
+}, () => {
   const [list] = FakeList.connected(...'abcdefghijkl')
   let copies = 0
   list.sendReliable = () => new Promise(() => copies++)

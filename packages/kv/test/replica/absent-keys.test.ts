@@ -57,7 +57,7 @@ it('deleting an expired key counts towards the limit on deletes of nonexistent k
   expect(flood(one, 'a')).toBe(31)
 })
 
-it('a delete made during a partition by a member that lacks the key takes effect after healing, even if many other missing keys were deleted too', () => {
+it('if a partitioned member deletes a key that it does not have, the delete takes effect once the partition heals, even after many other deletes of missing keys', () => {
   const { world, one, two } = pair()
   world.partition((index) => index)
   one.write('key', Buffer.from('v'))
@@ -69,7 +69,7 @@ it('a delete made during a partition by a member that lacks the key takes effect
   expect([one.read('key'), two.read('key')]).toEqual([undefined, undefined])
 })
 
-it('a delete by a member that lacks the key takes effect immediately on a member whose clock is behind', () => {
+it('if a member deletes a key that it has not received yet, the delete takes effect immediately on a peer whose clock is behind', () => {
   const { world, one, two } = pair()
   one.clockOffsetMs = -900
   one.write('key', Buffer.from('v'))
@@ -78,7 +78,7 @@ it('a delete by a member that lacks the key takes effect immediately on a member
   expect(one.read('key')).toBeUndefined()
 })
 
-it('a write takes effect even if, earlier in the same millisecond, the same member deleted the key before it existed', () => {
+it('if a member deletes a nonexistent key and then writes it in the same millisecond, the write takes effect', () => {
   const { world, one, two } = pair()
   one.write('key', undefined)
   one.write('key', Buffer.from('v'))

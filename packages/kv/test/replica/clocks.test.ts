@@ -44,7 +44,7 @@ describe('Keys with a time to live', () => {
     [HOUR, DAY, 30 * DAY, -DAY].map((aheadMs) => ({ members, aheadMs, hours: aheadMs / HOUR })),
   )
   it.each(cases)(
-    'survive in a cluster of $members when one clock jumps ahead by $hours h and is corrected 12 s later',
+    'survive in a cluster of $members members when one clock jumps ahead by $hours h and is corrected 12 s later',
     { tags: 'slow' },
     ({ members, aheadMs }) => {
       const { world, nodes } = cluster(members)

@@ -39,7 +39,7 @@ describe('Comparing a hash tree leaf that has too many entries for one reply', (
     }
   })
 
-  it('skips the leaf if the peer keeps offering other outdated versions of the same key', () => {
+  it('skips the leaf if the peer answers every request with yet another outdated version of the same key', () => {
     const { world, one, two } = splitPair()
     const [key] = KEYS
     two.write(key, Buffer.from('old'))

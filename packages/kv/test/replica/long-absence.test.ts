@@ -76,7 +76,7 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
   }
 
   it.each([1, KEYS])(
-    'a member that has missed no write keeps the %i keys that the peer has lost',
+    'a member that has missed no write keeps all of its keys when the peer loses %i of them',
     { tags: 'slow' },
     (lost) => {
       const { world, nodes, member, peer } = pair()
@@ -101,7 +101,7 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
   })
 
   it.each(['is idle', 'is busy', 'has a large value'])(
-    'deleted keys stay deleted when an offline member returns and finds only a new member, which copied the store while the peer %s',
+    'a new member that copies the store from that peer (which %s) keeps deleted keys from coming back when the peer crashes and an offline member returns',
     { tags: 'slow' },
     (situation) => {
       const { world, nodes } = cluster(3)
@@ -218,7 +218,7 @@ describe('A member whose clock is set back by a year', () => {
   }
 
   it.each([3, 4])(
-    'can write a key that was deleted long ago without the deleted value replacing the new one (%i members)',
+    'can write a new value to a key that was deleted long ago, and the deleted value does not come back (%i members)',
     { tags: 'slow' },
     (size) => {
       const { world, nodes } = cluster(size)
@@ -235,7 +235,7 @@ describe('A member whose clock is set back by a year', () => {
   )
 
   it.each([1, 2, 3])(
-    'timestamps its writes with the corrected clock if all members’ clocks were ahead and have been corrected (%i members)',
+    'timestamps its writes with the corrected clock if every member’s clock was ahead and has been set back (%i members)',
     (size) => {
       const { world, nodes } = cluster(size)
       for (const node of nodes) node.clockOffsetMs = YEAR_MS
@@ -252,7 +252,7 @@ describe('A member whose clock is set back by a year', () => {
     },
   )
 
-  it('uses the corrected clock at once if both clocks were ahead and the other member has crashed', () => {
+  it('uses the corrected clock at once if its only peer, whose clock was also ahead, has crashed', () => {
     const { world, nodes } = cluster(2)
     for (const node of nodes) node.clockOffsetMs = YEAR_MS
     world.run(20_000)
@@ -287,7 +287,7 @@ it('a replica keeps the newer value if a peer’s disk was rolled back to an old
   expect([nodes.map((node) => node.read('k0')), dropped(member)]).toEqual([['later', 'later'], []])
 })
 
-it('a deleted key stays deleted if a returning member tries to overwrite its stale value while syncing, and its disk rejects the write', () => {
+it('a deleted key stays deleted if a returning member overwrites its stale copy during a sync and its disk then rejects that write', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   const key = `k${KEYS - 1}`
@@ -359,7 +359,7 @@ describe('A deletion whose tombstone was evicted early to free memory', () => {
     return { world, stale, newcomer, expectDeleted }
   }
 
-  it('takes effect on a new member at once, but on a member that missed the deletion only when the deleted value is old enough', () => {
+  it('applies to a new member at once, but a member that missed the deletion keeps the value until that value is old enough', () => {
     const { world, stale, newcomer, expectDeleted } = forgetEarly()
     stale.restart()
     world.run(5_000)
@@ -459,7 +459,7 @@ it('a peer on an older release drops its outdated value even if the newer value 
   expect(peer.read('young')).toBeUndefined()
 })
 
-it('a new write wins against an expired value if the clock of one of two members is set back by 20 s', () => {
+it('in a cluster of two, a new write replaces an expired value even if the writer’s clock has been set back by 20 s', () => {
   const world = new World(5, { tombstoneLifeMs: 86_400_000, maxSkewMs: 5_000 })
   const nodes = world.cluster(2)
   world.run(2_000)
@@ -485,7 +485,7 @@ it('a returning member drops deleted keys while clients write continuously', {
   expect(counts(nodes)).toEqual([100, 100])
 })
 
-it('a partitioned member’s newer write still wins after the other members have restored a lost, older value of the key', {
+it('a write by a partitioned member still wins if the other members have meanwhile lost and restored an older value of the key', {
   tags: 'slow',
 }, () => {
   const { world, nodes } = cluster(3)
@@ -524,7 +524,7 @@ describe('No key is lost or has to be rewritten', () => {
   })
 
   it.each(['this', 'an older'])(
-    'when a peer on %s release restarts with an empty disk, and the new member that is copying from it does not notice',
+    'when a new member is copying from a peer on %s release, and does not notice that the peer restarts with an empty disk',
     { tags: 'slow' },
     (release) => {
       const { world, nodes } = cluster(3, 0, Buffer.alloc(5_000))
@@ -661,7 +661,7 @@ it.each([
   ['no expiry', { expiresAt: 0 }],
   ['the flag of a delete', { expiresAt: 0, isDelete: true, value: undefined }],
 ])(
-  'replicas converge after one of them receives a copy of a write that was forged to have %s',
+  'replicas converge after one of them receives a forged copy of a write that has %s',
   (_name, change) => {
     const world = new World(5, { tombstoneLifeMs: 86_400_000 })
     const nodes = world.cluster(3)

@@ -126,7 +126,7 @@ describe('A write history that tracks the maximum number of writers', () => {
     return history
   }
 
-  it('includes another history’s newer writers when comparing and merging, but ignores writers that it has already evicted', () => {
+  it('takes newer writers from another history into account when it compares or merges, but ignores writers that it has already evicted', () => {
     const [earlier, later] = [historyFrom(1), historyFrom(1)]
     for (let index = 0; index < 10; index++) later.add(idOf(5_000 + index), 1)
     expect(earlier.countMissed(later, new Map(), [])).toBe(10)

@@ -37,7 +37,7 @@ describe('A write to a replica', () => {
     expect(nodes.map((node) => node.read('k'))).toEqual(['v', 'v', 'v', 'v'])
   })
 
-  it('wins on every member if its writer has the highest id among those that wrote the key in the same millisecond', () => {
+  it('wins over other writes to the same key in the same millisecond if its writer has the highest id', () => {
     for (let seed = 0; seed < 5; seed++) {
       const world = new World(seed)
       const nodes = world.cluster(3)
@@ -323,7 +323,7 @@ describe('A full store', () => {
   })
 
   it.each([false, true])(
-    'still receives a missed overwrite that needs no extra space (after refusing a local write: %s)',
+    'still catches up on an overwrite that it missed, if the new value needs no extra space (it has refused a local write: %s)',
     (hasRefused) => {
       const { world, nodes } = cluster(2, { maxBytes: 200_000 })
       const [one, other] = nodes

@@ -77,7 +77,7 @@ describe('The database files on disk', () => {
     expect((await sizesDuring(directory, [{}])).last).toBeLessThan(1e5)
   })
 
-  test('are not compacted merely because of a restart, or because each value was overwritten once', async () => {
+  test('are not compacted if the storage has only been restarted, or if each value has been overwritten only once', async () => {
     const directory = temporaryDirectory()
     const compactRange = vi.spyOn(ClassicLevel.prototype, 'compactRange')
     // Opening turns the log into a table. In the background, that would briefly count both files.
@@ -114,7 +114,7 @@ describe('The database files on disk', () => {
     expect(compactions).toHaveLength(1)
   })
 
-  test('do not fill up with LevelDB’s LOG file, which is cut back when it grows too large', async () => {
+  test('include LevelDB’s LOG file, which is cut back when it grows too large', async () => {
     const directory = temporaryDirectory()
     {
       await using storage = await openSettling(directory)

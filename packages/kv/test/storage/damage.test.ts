@@ -129,7 +129,7 @@ describe('Opening a damaged storage', () => {
   )
 
   test.each([0, 1, 2])(
-    'keeps a table’s other blocks when its sector %i is zeroed',
+    'keeps the other blocks of a table file when sector %i of that file is zeroed',
     { tags: 'slow' },
     async (sector) => {
       const directory = temporaryDirectory()

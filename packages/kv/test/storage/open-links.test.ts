@@ -43,7 +43,7 @@ test('If open files cannot be deleted, as on Windows, a storage still reopens wi
   expect(await contents(storage)).toEqual({ a: '1', b: '1', c: '1' })
 })
 
-test('A storage sees another instance’s writes if they were made while it had briefly closed its database to delete a snapshot at startup', async () => {
+test('When a starting storage briefly closes its database to delete a snapshot, it sees the writes that another instance makes in that gap', async () => {
   const directory = temporaryDirectory()
   await startAndWrite(directory, 'a', 'b')
   afterRemoval = () => {

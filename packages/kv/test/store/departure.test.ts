@@ -76,7 +76,7 @@ describe('When a store leaves while its only peer is still copying its keys,', (
     expect([stays.store.stats().keys, lost, goes.warnings]).toEqual([150, [], []])
   })
 
-  test('the peer reports that it has lost its source if the store leaves before the copy is complete', async () => {
+  test('the peer reports the loss of the member that it was copying from, if the store leaves before the copy is complete', async () => {
     const { stays, lost, leave } = await copying()
     await leave()
     expect(stays.store.stats().keys).toBeLessThan(150)

@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { openNativeStore } from '../../src/stores/native-store.ts'
 import { ChangeLog } from '../../src/watching/change-log.ts'
 
-it('The change log builds a lazily appended change when it is first read, and never again', () => {
+it('The change log builds a lazily appended change only once, when it is first read', () => {
   const log = new ChangeLog('a')
   const value = new Uint8Array(1)
   const build = vi.fn(() => ({ type: 'put', key: 'k', version: 'v', origin: 'o', value }) as const)

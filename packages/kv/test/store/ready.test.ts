@@ -38,7 +38,7 @@ describe.each(stores)('ready() of the %s store', (_, open) => {
     expect(await readiness(cluster, store)).toMatchObject({ outcome: 'alone', ms: 0 })
   })
 
-  it("waits for the cluster's keys on a restarted seed, even if the seed's only join address is its own", async () => {
+  it("waits until a restarted seed has copied the cluster's keys, even if the seed's only join address is its own", async () => {
     const { cluster, start } = virtualHosts()
     const [seed, other] = [await start(1, open()), await start(2, open())]
     await other.join(1)

@@ -119,8 +119,8 @@ describe('store.watch()', () => {
   })
 })
 
-describe('resuming from the cursor of a watch that has not yielded anything yet', () => {
-  it('yields the first change made after the original watch began', async () => {
+describe('a watch that resumes from the cursor of an earlier watch, which had not yielded anything,', () => {
+  it('yields the first change that was made after the earlier watch began', async () => {
     await using store = await openNativeStore()
     await store.put('before', bytes('v'))
     const since = cursorOf(store.watch())
@@ -130,7 +130,7 @@ describe('resuming from the cursor of a watch that has not yielded anything yet'
     }
   })
 
-  it('yields a reset if the original watch would have started with one', async () => {
+  it('yields a reset if the earlier watch would have started with a reset', async () => {
     await using store = await openNativeStore()
     await store.put('a', bytes('v'))
     const since = cursorOf(store.watch({ since: '0' }))

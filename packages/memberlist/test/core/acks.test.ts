@@ -16,7 +16,7 @@ describe('an ack', () => {
     ['another address of the same host', '10.0.0.66', 7_946],
     ['another port, behind a router', at('a'), 7_000],
   ])(
-    "is accepted from %s, since only the ping's receiver knows its sequence number",
+    'is accepted even if it comes from %s, since only the receiver of the ping knows the sequence number',
     (_what, host, port) => {
       const { me, advance } = bench()
       advance(1_000)

@@ -24,26 +24,29 @@ describe('an unknown member', () => {
   it.each([
     ['by packet', false],
     ['in an incoming push/pull', true],
-  ])('must answer a ping first if it started long ago and is announced %s', (_way, byStream) => {
-    const { world, me } = wary()
-    world.node('a', { host: '10.0.0.2', settings: quiet })
-    const [there, gone] = [
-      { name: 'a', host: '10.0.0.2', incarnation: 1 },
-      { name: 'b', host: '10.0.0.3', incarnation: 1 },
-    ]
-    if (byStream) me.merge([there, gone])
-    else me.hear([alive('a', there), alive('b', gone)])
-    expect(me.told()).toEqual([])
-    world.run(10)
-    expect(me.told()).toEqual(['join a'])
-    world.run(60_000)
-    expect(me.told()).toEqual([])
-    expect(me.rejectedFor('unanswered')).toBe(1)
-    expect(me.admission.size).toBe(0)
-    expect(me.core.registry.size).toBe(2)
-  })
+  ])(
+    'must answer a ping before it is admitted, if it started long ago and we learn of it %s',
+    (_way, byStream) => {
+      const { world, me } = wary()
+      world.node('a', { host: '10.0.0.2', settings: quiet })
+      const [there, gone] = [
+        { name: 'a', host: '10.0.0.2', incarnation: 1 },
+        { name: 'b', host: '10.0.0.3', incarnation: 1 },
+      ]
+      if (byStream) me.merge([there, gone])
+      else me.hear([alive('a', there), alive('b', gone)])
+      expect(me.told()).toEqual([])
+      world.run(10)
+      expect(me.told()).toEqual(['join a'])
+      world.run(60_000)
+      expect(me.told()).toEqual([])
+      expect(me.rejectedFor('unanswered')).toBe(1)
+      expect(me.admission.size).toBe(0)
+      expect(me.core.registry.size).toBe(2)
+    },
+  )
 
-  it('must answer a ping first if its incarnation implies that it started in the future', () => {
+  it('must answer a ping before it is admitted, if its incarnation implies a start time in the future', () => {
     const { me } = wary()
     me.hear([alive('a', { incarnation: 200 })])
     expect(me.state('a')).toBe('unknown')

@@ -54,7 +54,7 @@ describe('an alive message about an unknown member', () => {
     ['highest is 0', [1, 0, 2, 0, 0, 0]],
     ['lowest is above its highest', [4, 3, 3, 0, 0, 0]],
     ['lowest is above its highest, with nothing after', [4, 3, 3]],
-  ])('is rejected if it announces a range of protocol versions whose %s', (_what, versions) => {
+  ])('is rejected if its range of protocol versions is invalid (%s)', (_what, versions) => {
     const { me } = solo()
     me.hear([alive('a', { versions })])
     expect(me.state('a')).toBe('unknown')
@@ -173,7 +173,7 @@ describe('an alive message about a known member', () => {
   })
 })
 
-describe('the hook judgeAlive', () => {
+describe('the judgeAlive hook', () => {
   const asked: string[] = []
   const judge = (verdict: 'accept' | 'refuse' | 'later'): Hooks => ({
     judgeAlive: (record, incarnation) => {
@@ -219,7 +219,7 @@ describe('the hook judgeAlive', () => {
     expect(me.core.registry.size).toBe(2)
   })
 
-  it('can asynchronously accept two copies of the same message, and the member is still added only once', () => {
+  it('does not cause a member to be added twice when it asynchronously accepts two copies of the same message', () => {
     const { world, me } = solo({ hooks: { judgeAlive: () => 'later' } })
     const message = alive('a', { incarnation: 5 })
     me.hear([message, message])

@@ -18,7 +18,7 @@ describe('the local health score', () => {
     { deltas: [10, -1], score: 6 },
     { deltas: [10, -20], score: 0 },
   ])(
-    'is $score after the changes $deltas when the maximum multiplier is 8',
+    'equals $score after it is adjusted by $deltas, with a maximum multiplier of 8',
     ({ deltas, score }) => {
       expect(health(8, deltas).score).toBe(score)
     },

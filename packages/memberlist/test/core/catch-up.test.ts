@@ -66,7 +66,7 @@ describe('a member that learns of many new members in a short time', () => {
     expect(new Set(hosts).size).toBe(26)
   })
 
-  it('pauses after a slow push/pull for twice its duration before starting the next one', () => {
+  it('waits twice as long as a slow push/pull took before it starts the next push/pull', () => {
     const { world, joined, answer, times } = newcomer()
     joined(20, 1_500)
     world.run(5_000)

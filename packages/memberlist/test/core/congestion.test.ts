@@ -51,7 +51,7 @@ const nameIn = (message: Message): string | undefined =>
   message.type === 'alive' ? message.node : undefined
 
 describe('the gossip queue', () => {
-  it('is sent to one member per round while congested, and to gossipNodes members while short', () => {
+  it('is sent to one member per round when it is congested, and to gossipNodes members when it is short', () => {
     const congested = crowd(COUNT)
     congested.world.run(200)
     expect(congested.me.sent()).toHaveLength(1)
@@ -72,7 +72,7 @@ describe('the gossip queue', () => {
     ])
   })
 
-  it('triggers an extra push/pull when congested, after a delay of between 1/12 and 1/4 of the usual interval', () => {
+  it('triggers an extra push/pull when it is congested, after waiting 1/12 to 1/4 of the usual push/pull interval', () => {
     const { me, world } = crowd(COUNT)
     world.run(2_500)
     expect(exchanges(me)).toEqual([])
@@ -90,7 +90,7 @@ describe('the gossip queue', () => {
     expect(exchanges(me)).toHaveLength(1)
   })
 
-  it('triggers a push/pull without user state when congested, and does not delay the regular push/pull', () => {
+  it('omits user state from the extra push/pull that its congestion triggers, and does not delay the regular push/pull', () => {
     const { me, world } = crowd(COUNT)
     world.run(200)
     me.core.membership.clear()
@@ -100,7 +100,7 @@ describe('the gossip queue', () => {
     expect(exchanges(me)).toEqual(['members', 'all'])
   })
 
-  it('skips new members learned from a push/pull while congested, unless periodic push/pulls are off', () => {
+  it('does not queue gossip about members that a push/pull introduces during congestion, unless periodic push/pulls are off', () => {
     const { me } = crowd(COUNT)
     const queued = me.core.membership.length
     expect(queued).toBeLessThan(COUNT * 0.7)
@@ -127,7 +127,7 @@ describe('the gossip queue', () => {
   })
 })
 
-describe('receiving a duplicate of an alive message that we have queued for gossip', () => {
+describe('receiving an alive message that is already in our gossip queue', () => {
   it('counts as one of our own transmissions of that message while the queue is congested', () => {
     const bench = crowd(COUNT, ourRules, 0)
     for (let time = 0; time < LIMIT / 2; time++) bench.me.hear([told(197)])
@@ -136,7 +136,7 @@ describe('receiving a duplicate of an alive message that we have queued for goss
     expect(counts.get('member-198')).toBeGreaterThan(0)
   })
 
-  it('does not reduce how often we transmit that message while the queue is short', () => {
+  it('does not reduce how often we transmit that message if the queue is short', () => {
     const bench = crowd(20)
     for (let time = 0; time < LIMIT; time++) bench.me.hear([told(7)])
     const counts = tellings(bench, 60_000)
@@ -144,7 +144,7 @@ describe('receiving a duplicate of an alive message that we have queued for goss
     expect(counts.get('member-8')).toBe(8)
   })
 
-  it('counts as a quarter of the retransmit limit if the duplicate arrives in a push/pull', () => {
+  it("uses up a quarter of that message's retransmit limit if the received copy arrives in a push/pull", () => {
     const bench = crowd(COUNT, ourRules, 0)
     bench.me.merge([entry(197)])
     expect(tellings(bench, 60_000).has('member-197')).toBe(true)
@@ -154,7 +154,7 @@ describe('receiving a duplicate of an alive message that we have queued for goss
     expect(tellings(other, 60_000).has('member-197')).toBe(false)
   })
 
-  it('has no effect if the duplicate has an older incarnation, or if we have queued a suspicion instead', () => {
+  it('has no effect if the received copy has an older incarnation, or if the queued message is a suspicion instead', () => {
     const bench = crowd(COUNT, ourRules, 0)
     bench.me.hear([suspect('member-8', INCARNATION, 'x')])
     for (let time = 0; time < 2 * LIMIT; time++) {

@@ -81,7 +81,7 @@ describe('a dead message that we are verifying by pinging the accused member', (
     expect(me.state('a')).toBe('alive')
   })
 
-  it('makes the failure final at the same time as an unverified message would, even if a suspicion starts during the ping', () => {
+  it('leads to a final failure at the same time as it would without verification, even if the member becomes suspected during the ping', () => {
     const finalAt = ({ events }: WorldNode): number[] =>
       events.flatMap(({ at, event }) =>
         event.type === 'fail' && event.from === 'b' ? [at + event.provisionalMs] : [],
@@ -133,7 +133,7 @@ describe('a dead message', () => {
     expect(verdictAfter(messages).me.told()).toEqual(['fail a by b'])
   })
 
-  it('is applied without a verifying ping once the maximum suspicion timeout has passed since its accuser recovered', () => {
+  it('is applied without a verifying ping if its accuser recovered longer ago than the maximum suspicion timeout', () => {
     expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS).me.told()).toEqual([])
     expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS + 1).me.told()).toEqual(['fail a by b'])
   })

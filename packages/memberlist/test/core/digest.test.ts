@@ -99,7 +99,7 @@ describe('the digest of a member table', () => {
     [8 * limits.digestParts, limits.digestParts],
     [16 * limits.digestParts, 0],
   ])(
-    'is read according to its length, so %d bytes from a peer give %d comparable parts',
+    'that a peer sends with a length of %d bytes has %d parts that can be compared',
     (length, parts) => {
       expect(partsOf(new Uint8Array(length))).toBe(parts)
     },

@@ -182,7 +182,7 @@ describe('an outgoing packet', () => {
       },
     ],
   ])(
-    '%s is nearly full but never exceeds udpBufferSize, including its checksum',
+    'that is sent %s is filled almost to udpBufferSize but never beyond it, counting the checksum',
     (_what, options) => {
       const bench = among(4, options)
       for (let index = 0; index < 300; index++)

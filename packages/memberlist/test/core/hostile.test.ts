@@ -188,8 +188,8 @@ describe('hostile push/pull messages', () => {
   })
 })
 
-describe('a flood', () => {
-  it('of new member names fills the table only up to maxMembers, and those members are later forgotten', {
+describe('a flood of packets', () => {
+  it('with new member names fills the table only up to maxMembers, and those members are later forgotten', {
     tags: 'slow',
   }, () => {
     const { me, world } = known({
@@ -212,7 +212,7 @@ describe('a flood', () => {
     expect(me.core.registry.size).toBe(me.core.members.size)
   })
 
-  it('of suspicions from different members is stored only up to the expected number of confirmations', () => {
+  it('with suspicions from different members makes us store no more than the expected number of confirmations', () => {
     const { me } = known()
     for (let index = 0; index < 6; index++) me.hear([alive(`m${index}`)])
     for (let index = 0; index < 5_000; index++) me.hear([suspect('a', 1, `accuser ${index}`)])
@@ -222,7 +222,7 @@ describe('a flood', () => {
     expect([...me.timers.keys()].filter(({ kind }) => kind === 'suspicion').length).toBeLessThan(5)
   })
 
-  it('of unexpected acks and nacks leaves no state behind', () => {
+  it('with unexpected acks and nacks leaves no state behind', () => {
     const { me } = known()
     const timers = me.timers.size
     for (let index = 0; index < 5_000; index++) me.hear([ack(index, 'x'), nack(index)])
@@ -231,7 +231,7 @@ describe('a flood', () => {
     expect(me.packets).toEqual([])
   })
 
-  it('of pings with forged reply addresses makes us send no more bytes than we received', () => {
+  it('with pings that have forged reply addresses does not make us send more bytes than we received', () => {
     const { me } = known({ hooks: { ackPayload: () => new Uint8Array(500) } })
     me.engine.broadcast(0, new Uint8Array(500), undefined, () => undefined)
     let received = 0
@@ -246,7 +246,7 @@ describe('a flood', () => {
     expect(sent).toBeLessThanOrEqual(received)
   })
 
-  it('of identical packets changes nothing after the first', () => {
+  it('that are all identical changes nothing after the first packet', () => {
     const { me } = known()
     const packet = packetOf([alive('x', { incarnation: 3 }), suspect('x', 3, 'b')], plain())
     me.hearPacket(packet)
