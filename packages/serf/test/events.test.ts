@@ -79,7 +79,7 @@ describe('a burst of user events', () => {
     }
   })
 
-  test('is delivered only for the latest 512 Lamport times when it arrives in reverse order, and the older events are counted as missed', {
+  test('is cut to the latest 512 Lamport times if it arrives in reverse order, and the older events are counted as missed', {
     tags: 'slow',
   }, async () => {
     const [a, b] = await pair()
@@ -136,7 +136,7 @@ describe('a user event that is sent before the member has merged any peer state'
     expect([b.did.dropped, b.engine.events.items()]).toEqual([['unsent-event'], []])
   })
 
-  test('reaches members that join later only if they have set replayEvents', async () => {
+  test('reaches a member that joins later only if that member has set replayEvents', async () => {
     const a = await member('a')
     a.userEvent('old')
     const [b, c] = [await member('b'), await member('c', { replayEvents: true })]
@@ -145,7 +145,7 @@ describe('a user event that is sent before the member has merged any peer state'
     expect([a.heard, b.heard, c.heard]).toEqual([['old'], [], ['old']])
   })
 
-  test('is not counted as missed when it is too old to be replayed to a member that has set replayEvents', async () => {
+  test('is not counted as missed by a member with replayEvents if the event is too old to be replayed', async () => {
     await oldCluster()
     const b = await member('b', { replayEvents: true })
     await join(b, 'a')

@@ -29,7 +29,7 @@ describe('Serf membership', () => {
     )
   })
 
-  test('a member that receives the same leave intent about itself twice refutes it once, by broadcasting a newer join intent', () => {
+  test('a member refutes a duplicated leave intent about itself only once, by broadcasting a newer join intent', () => {
     const { did, hear } = engineOf('a')
     hear(intent('leave', 'a', 9, true))
     hear(intent('leave', 'a', 9, true))
@@ -73,7 +73,7 @@ describe('Serf membership', () => {
 })
 
 describe('user events', () => {
-  test('a member skips events from before it joined, but receives later events that it missed by push/pull, exactly once', () => {
+  test('a member skips events from before it joined, but uses push/pull to catch up on later events, and delivers each only once', () => {
     const [a, b] = [engineOf('a'), engineOf('b')]
     a.engine.outbox.synced(0)
     a.engine.sendEvent(0, 'old', payload, false)
@@ -95,7 +95,7 @@ describe('user events', () => {
 })
 
 describe('queries', () => {
-  test("a member that a query's filters exclude gossips the query once, but does not acknowledge it", () => {
+  test("a member gossips a query once but does not acknowledge it if the query's filters exclude that member", () => {
     const { did, hear } = engineOf('a')
     for (let copy = 0; copy < 2; copy++) hear({ ...query, filters: [{ names: ['c'] }] })
     expect([did.broadcast.length, did.send, did.query]).toEqual([1, [], []])

@@ -46,19 +46,19 @@ async function restartSeed(kind, end) {
   return { ours, again }
 }
 
-describe('a seed that is restarted without a join address', () => {
+describe('restarting a seed without a join address', () => {
   test.each([
     ['Go', 'left', 'stays out'],
     ['Go', 'was forced to leave', 'stays out'],
     ['Go', 'crashed', 'is joined again'],
     ['Node', 'left', 'is joined again'],
     ['Node', 'was forced to leave', 'is joined again'],
-  ])('after it ran as a %s member and %s, then %s', async (kind, end, outcome) => {
+  ])('if the seed ran as a %s member and %s, the restarted seed %s', async (kind, end, outcome) => {
     const { again } = await restartSeed(kind, end)
     expect(again.members).toHaveLength(outcome === 'stays out' ? 1 : 2)
   })
 
-  test("is joined again after it has left, if the application calls join() with the seed's address", async () => {
+  test('if the seed had left, it is joined again when the application calls join() with its address', async () => {
     const { ours, again } = await restartSeed('Go', 'left')
     await again.shutdown()
     await expect(cluster.finish(ours.join([SEED]))).rejects.toMatchObject({ code: 'ERR_JOIN' })

@@ -69,7 +69,7 @@ describe('a join that finds no other member', () => {
     expect(tries).toHaveLength(1)
   })
 
-  it('schedules only one retry, however many attempts end', () => {
+  it('schedules only one retry when several join attempts fail', () => {
     const { world, me, tries } = joining()
     me.engine.joinTried(world.now)
     me.engine.joinTried(world.now)
@@ -82,7 +82,7 @@ it.each([
   ['has ended', false, 1],
   ['still waits for a slow seed', true, 0],
 ])(
-  'when an unsuccessful join %s (stalled: %s), a member makes %i new join attempts if an unknown member pings it',
+  'when an unsuccessful join %s (stalled: %s), a ping from an unknown member triggers %i new join attempts',
   (_, isStalled, joins) => {
     const { world, me } = solo({ settings: { reconnectIntervalMs: 30_000 } })
     const name = new Span()

@@ -67,7 +67,7 @@ describe('the cached list of present members', () => {
     expect(before.map(({ name }) => name)).toEqual(['a', 'b', 'me'])
   })
 
-  it("includes every member even if more changes have occurred than the member table's change log can hold", () => {
+  it("includes every member even if the member table's change log has overflowed", () => {
     const { me, snapshots } = observed()
     snapshots.presentMembers()
     for (let index = 0; index < 1_100; index++) me.hear([alive(`m${index}`)])

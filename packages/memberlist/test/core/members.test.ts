@@ -195,7 +195,7 @@ describe('the member table', () => {
     expect(table.find('c')).toBe(c)
   })
 
-  it('does not confuse a forgotten name with the member that now has its id', () => {
+  it('does not confuse a forgotten member with a new member that reuses its id', () => {
     const table = new Table()
     const gone = table.members.record(table.add('a')).name
     const { id } = gone

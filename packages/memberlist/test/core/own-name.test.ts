@@ -13,7 +13,7 @@ const hostsOf = (nodes: readonly WorldNode[], name: string): string[] =>
   nodes.map((node) => node.core.members.record(node.slot(name)).host)
 
 describe('a process that joins with a name that is already in use', () => {
-  it('learns right after the join which process has the name, and does not disturb the other members', () => {
+  it('learns of the conflict right after joining, and does not disturb the other members', () => {
     const world = new World(1)
     const nodes = world.cluster(names)
     for (const node of nodes) node.told()

@@ -166,11 +166,14 @@ describe('Engine.stalled', () => {
     [1_000, 1],
     [2_500, 3],
     [60_000, 7],
-  ])('reacts to a pause of %d ms by worsening the health score by %d', (pausedMs, worse) => {
-    const { me, world } = bench()
-    me.engine.stalled(world.now, pausedMs)
-    expect(me.health).toBe(worse)
-  })
+  ])(
+    'handles a pause of %d ms by adding a penalty of %d to the health score',
+    (pausedMs, worse) => {
+      const { me, world } = bench()
+      me.engine.stalled(world.now, pausedMs)
+      expect(me.health).toBe(worse)
+    },
+  )
 
   it("lengthens the next probe's timeout, because it worsens the health score", () => {
     const { me, world, advance } = bench()

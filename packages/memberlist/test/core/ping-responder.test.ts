@@ -38,7 +38,7 @@ describe('a ping', () => {
     expect(answers(me)).toEqual([`ack 7 to ${STRANGER}:1234 +`])
   })
 
-  it('without a target name is answered by any member', () => {
+  it('is answered by any member if it names no target', () => {
     const { me } = knowing()
     me.hear([ping(7, '')], STRANGER)
     expect(answers(me)).toHaveLength(1)
@@ -74,7 +74,7 @@ describe('a ping', () => {
     ['only the address', { sourceHost: A }],
     ['only the port', { sourcePort: 7_946 }],
     ['only the name', { sourceNode: 'a' }],
-  ])('is answered at its source address if it includes %s of its sender', (_what, source) => {
+  ])('is answered at its source address if its sender fields contain %s', (_what, source) => {
     const { me } = knowing()
     me.hear([ping(7, 'me', source)], STRANGER, 55)
     expect(answers(me)).toEqual([`ack 7 to ${STRANGER}:55 +`])
@@ -152,7 +152,7 @@ describe('an indirect ping request', () => {
     ])
   })
 
-  it("is acked with the requester's sequence number, and without the target's payload", () => {
+  it("gets an ack that has the requester's sequence number and omits the target's payload", () => {
     const { me } = knowing({}, { gossip: false })
     me.hear([ask()], A)
     me.hear([ack(relayed(me), 'payload')], B)
@@ -226,13 +226,13 @@ describe('an indirect ping request', () => {
     expect(answers(me).at(-1)).toBe(`nack 7 to ${STRANGER}:55`)
   })
 
-  it("makes us ping the target at our own bind port number if the request omits the target's port", () => {
+  it("uses our own bind port as the target's port if it specifies none", () => {
     const { me } = knowing({ port: 7_777 }, { gossip: false })
     me.hear([ask({ port: 0 })], A)
     expect(me.sent()[0].to).toBe(`${B}:7777`)
   })
 
-  it('always makes us ping the target at our own bind port number under protocol version 1', () => {
+  it("always uses our own bind port as the target's port under protocol version 1", () => {
     const { me } = knowing({ port: 7_777, settings: { protocolVersion: 1 } }, { gossip: false })
     me.hear([ask({ port: 1_234 })], A)
     expect(me.sent()[0].to).toBe(`${B}:7777`)
@@ -245,7 +245,7 @@ describe('an indirect ping request', () => {
     expect(me.sent()).toEqual([])
   })
 
-  it('makes us piggyback gossip on the resulting packets only if they go to known members', () => {
+  it('causes a ping and a nack that carry gossip only if their recipients are known members', () => {
     const { me, world } = knowing()
     me.hear([ask()], A)
     world.run(500)

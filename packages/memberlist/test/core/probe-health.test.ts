@@ -123,7 +123,7 @@ describe("the member table's cleanup of dead members", () => {
     expect(me.core.selfRecord.name.text).toBe('me')
   })
 
-  it('does not cause a new member to be suspected if it reuses the slot of a member that was removed in mid-probe', () => {
+  it('does not let a running probe of a removed member raise a suspicion against the new member in the same slot', () => {
     const { me, world, advance } = forgetful()
     advance(1_000)
     expect(pingOf(me).node).toBe('a')

@@ -87,7 +87,7 @@ describe('a probe', () => {
     expect(me.core.members.roundTripMs(me.slot('a'))).toBe(40)
   })
 
-  it('piggybacks gossip on its ping, except when it carries a suspect message', () => {
+  it('piggybacks gossip on its ping, unless the ping already carries a suspect message', () => {
     const { me, advance } = bench({ names: ['a'] })
     me.hear([alive('z', { incarnation: 1, host: '10.0.0.99' }), dead('z', 1, 'b')])
     advance(1_000)
@@ -301,7 +301,7 @@ describe('a probe whose ping could not be sent', () => {
     expect(me.state('a')).toBe('suspect')
   })
 
-  it('does not improve our health if other members reach the target', () => {
+  it('does not improve our health score when an indirect ping succeeds', () => {
     const { me, advance } = bench()
     me.core.changeHealth(3)
     me.unreachable.add('10.0.0.11')

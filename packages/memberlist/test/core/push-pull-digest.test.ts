@@ -74,7 +74,7 @@ describe('a periodic push/pull', () => {
     expect(exchange(me, peer)).toEqual([[], []])
   })
 
-  it('needs no follow-up if only the peer has newer entries', () => {
+  it('needs no second request if only the peer has newer entries', () => {
     const { me, peer } = pair()
     hear([me, peer], ...many)
     hear([peer], alive('new'), alive('node-7', { incarnation: 2 }))
@@ -86,7 +86,7 @@ describe('a periodic push/pull', () => {
     expect([me.state('new'), me.incarnation('node-7')]).toEqual(['alive', 2])
   })
 
-  it('follows up with just the entries that the peer lacks, and gets no members back', () => {
+  it('sends a second request with only the entries that the peer lacks, and gets no entries in reply', () => {
     const { me, peer } = pair()
     hear([me, peer], ...many)
     hear([me], alive('new'), alive('node-7', { incarnation: 2 }), suspect('node-8', 1, 'x'))
@@ -121,7 +121,7 @@ describe('a periodic push/pull', () => {
     expect(exchange(me, peer)).toEqual([[], ['gone', 'me', 'peer'], ['new'], []])
   })
 
-  it('informs a peer that we list it as dead, which makes the peer refute', () => {
+  it('tells the peer if we list it as dead, so that it refutes its death', () => {
     const { me, peer } = pair()
     hear([me], dead('peer', 100, 'x'))
     expect(exchange(me, peer)).toEqual([[], ['me', 'peer'], ['peer'], []])

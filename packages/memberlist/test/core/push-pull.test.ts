@@ -57,7 +57,7 @@ describe("merging a peer's push/pull", () => {
     },
   )
 
-  it('uses the maximum timeout for a suspicion that the merge started, if no other member confirms it', () => {
+  it('starts a suspicion that lasts for the maximum timeout if no other member confirms it', () => {
     const { me, world } = knowing()
     me.merge([entry('a', DEAD)])
     expect(world.runUntil(() => me.state('a') === 'dead', 2 * LONGEST_MS, 1_000)).toBe(LONGEST_MS)
@@ -92,7 +92,7 @@ describe("merging a peer's push/pull", () => {
     expect(me.core.registry.size).toBe(4)
   })
 
-  it("does not count a second peer's entry as a confirmation of the suspicion", () => {
+  it("does not confirm a suspicion when a second peer's push/pull accuses the same member", () => {
     const { me } = knowing()
     me.merge([entry('a', SUSPECT)])
     me.merge([entry('a', DEAD)], { host: '10.0.0.8' })
@@ -108,10 +108,10 @@ describe("merging a peer's push/pull", () => {
   })
 })
 
-describe('a push/pull with incompatible protocol versions', () => {
+describe('the protocol version check', () => {
   const newer = { name: 'z', versions: [3, 9, 7, 0, 0, 0] }
 
-  it('is rejected as a whole, so that no entry is applied', () => {
+  it('rejects an incompatible push/pull as a whole, and applies none of its entries', () => {
     const { me } = knowing()
     const merge = me.merge([entry('a', ALIVE, 6), entry('b', LEFT), newer])
     expect(merge.failure).toBe('version')
@@ -120,12 +120,12 @@ describe('a push/pull with incompatible protocol versions', () => {
     expect(me.incarnation('a')).toBe(5)
   })
 
-  it('is rejected if a single entry has no versions', () => {
+  it('rejects a push/pull if even one entry has no versions', () => {
     const { me } = knowing()
     expect(me.merge([{ name: 'z', versions: [] }]).failure).toBe('version')
   })
 
-  it('is rejected even if the conflict is with a member that we know and the peer does not', () => {
+  it('rejects a push/pull that is incompatible with a member that we know and the peer does not', () => {
     const { me } = knowing()
     me.hear([alive('z', { versions: [2, 2, 2, 0, 0, 0] })])
     expect(me.state('z')).toBe('alive')
@@ -133,7 +133,7 @@ describe('a push/pull with incompatible protocol versions', () => {
     expect(merge.failure).toBe('version')
   })
 
-  it('never results from gossip, because we reject alive messages with incompatible versions', () => {
+  it('rejects gossiped alive messages with incompatible versions, so that later push/pulls still succeed', () => {
     const { me } = knowing()
     for (const versions of [
       [3, 5, 3, 0, 0, 0],
@@ -149,7 +149,7 @@ describe('a push/pull with incompatible protocol versions', () => {
     expect(me.merge([entry('new', ALIVE)]).failure).toBeUndefined()
   })
 
-  it('never results from a member that was gossiped without versions, because we leave that member out of push/pulls', () => {
+  it('does not fail push/pulls after a member was gossiped without versions, because we leave that member out of them', () => {
     const { me } = knowing()
     me.hear([alive('z', { versions: undefined })])
     expect(me.state('z')).toBe('alive')
@@ -162,7 +162,7 @@ describe('a push/pull with incompatible protocol versions', () => {
     expect(other.state('z')).toBe('unknown')
   })
 
-  it('never results from a forged alive message about us, because we refute that message', () => {
+  it('lets us refute a forged alive message that gives us incompatible versions', () => {
     const { me } = knowing()
     const before = me.incarnation()
     me.hear([alive('me', { incarnation: before + 5, versions: [3, 5, 3, 0, 0, 0], host: me.host })])

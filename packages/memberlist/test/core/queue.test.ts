@@ -140,7 +140,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.length).toBe(2)
   })
 
-  it('replaces a message about a member only if the new message has the same name object as its subject, and never replaces a message without a subject', () => {
+  it('replaces a queued message only if the new one has the same subject (names are compared by identity), and never if they have no subject', () => {
     const registry = new Registry(1)
     const name = registry.intern(Buffer.from('a'), 0, 1)
     const queue = new TransmitLimitedQueue(MANY, MANY)
@@ -153,7 +153,7 @@ describe('TransmitLimitedQueue', () => {
     expect(queue.length).toBe(4)
   })
 
-  it('does not replace a message that has finished sending when a new one with the same subject is added', () => {
+  it('does not report a fully sent message as replaced when a new one with the same subject is added', () => {
     const bench = new Bench()
     bench.add('a', 1, 'subject')
     bench.packet({ limit: 1 })
@@ -178,7 +178,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.packet()).toEqual(['d', 'c'])
   })
 
-  it('drops the oldest message when it exceeds its maximum size, whether it was sent or not', () => {
+  it('drops the oldest message, sent or not, when the queue exceeds its maximum size', () => {
     const bench = new Bench(MANY, 100)
     bench.add('a', 40)
     bench.packet()
@@ -188,7 +188,7 @@ describe('TransmitLimitedQueue', () => {
     expect(bench.queue.bytes).toBe(80)
   })
 
-  it('drops a message that alone exceeds its maximum size', () => {
+  it("drops a message that is larger than the queue's maximum size", () => {
     const bench = new Bench(MANY, 100)
     bench.add('a', 101)
     expect(bench.outcomes).toEqual(['a shed'])

@@ -34,7 +34,7 @@ describe('a message that declares the local member suspect or dead', () => {
     },
   )
 
-  it('makes us refute it with its incarnation plus one if its incarnation is higher than ours', () => {
+  it("makes us raise our incarnation to one above the message's if the message's is higher", () => {
     const { me } = refuting()
     me.hear([suspect('me', 250, 'b')])
     expect(me.incarnation()).toBe(251)
@@ -47,7 +47,7 @@ describe('a message that declares the local member suspect or dead', () => {
     expect(me.core.counters.refutations).toBe(1)
   })
 
-  it('makes us gossip our refutation again if we have already refuted it, unless the refutation is still queued', () => {
+  it('makes us gossip our refutation again if it arrives after the refutation has left the queue', () => {
     for (const outdated of [suspect('me', 100, 'c'), dead('me', 99, 'c'), suspect('me', 0, 'c')]) {
       const { me } = refuting()
       const { membership } = me.core

@@ -36,7 +36,7 @@ describe('The registry of interned member names', () => {
     expect(one.text).not.toBe(other.text)
   })
 
-  it('keeps a name until it was released as often as it was retained', () => {
+  it('keeps a name until every reference to it has been released', () => {
     const registry = new Registry(1)
     const name = intern(registry, 'a')
     registry.retain(name)

@@ -15,17 +15,20 @@ describe('a member that restarts', () => {
     ['while it is suspected', 'suspect'],
     ['after it was found dead', 'dead'],
     ['after it was forgotten', 'unknown'],
-  ])('%s is accepted at once, without having to refute its death', (_what, state) => {
-    const world = new World(1)
-    const nodes = world.cluster(names)
-    world.run(1_000)
-    nodes[3].crash()
-    world.runUntil(() => nodes[0].state('n3') === state, 120_000)
-    const again = restart(world, nodes[3])
-    again.join(nodes[0].address)
-    world.runUntil(() => world.agrees(), 3_000)
-    expect(again.core.counters.refutations).toBe(0)
-  })
+  ])(
+    'is accepted at once, without having to refute its death, if it comes back %s',
+    (_what, state) => {
+      const world = new World(1)
+      const nodes = world.cluster(names)
+      world.run(1_000)
+      nodes[3].crash()
+      world.runUntil(() => nodes[0].state('n3') === state, 120_000)
+      const again = restart(world, nodes[3])
+      again.join(nodes[0].address)
+      world.runUntil(() => world.agrees(), 3_000)
+      expect(again.core.counters.refutations).toBe(0)
+    },
+  )
 
   it('has to refute its death first if it starts again at incarnation 1, as Go members do', () => {
     const world = new World(1)
@@ -50,7 +53,7 @@ describe('a member that restarts', () => {
     }
   })
 
-  it('with new metadata is immediately listed with that metadata by the other members', () => {
+  it('is immediately listed with its new metadata by the other members', () => {
     const world = new World(3)
     const nodes = world.cluster(names, { meta: 'old' })
     nodes[3].crash()

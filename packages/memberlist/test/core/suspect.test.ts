@@ -24,7 +24,7 @@ function timeToFailure({ world, me }: ReturnType<typeof solo>): number {
 }
 
 describe('a suspect message about another member', () => {
-  it('marks the member as suspect, emits suspect, and is gossiped with its accuser', () => {
+  it("marks the member as suspect, emits a suspect event, and is gossiped with the accuser's name", () => {
     const { me } = among(3)
     me.hear([suspect('a', 5, 'b')])
     expect(me.state('a')).toBe('suspect')

@@ -225,7 +225,7 @@ describe('when forgetting dead members shrinks the table', () => {
     expect(me.state('m0')).toBe('dead')
   })
 
-  it('a broadcast finishes if it has already been sent as often as the new, lower retransmit limit requires', () => {
+  it('a broadcast finishes if it has already reached the new, lower retransmit limit', () => {
     const { me, world } = solo()
     for (let index = 0; index < 99; index++) me.hear([alive(`m${index}`)])
     me.core.membership.clear()

@@ -71,7 +71,7 @@ const failures = (nodes: readonly WorldNode[]) =>
   nodes.flatMap(({ events }) => events.filter(({ event }) => event.type === 'fail'))
 
 describe('the crash watch, which keeps TCP connections open to notice crashes,', () => {
-  it('connects each member to four peers chosen by hash and to the next peer in name order, even after members join and leave', () => {
+  it('connects each member to four peers chosen by hash and to the peer whose name sorts next, even after members join and leave', () => {
     const ring = new Ring()
     const [a, b] = ring.start('abcdefghijk')
     ring.kill(b)
@@ -131,7 +131,7 @@ describe('the crash watch, which keeps TCP connections open to notice crashes,',
 
 describe('crash detection', () => {
   it.each(['ab', 'abc', 'abcde', 'abcdefghijklmnopqrst'])(
-    'reports a crash as a provisional failure to every member within 0.2 s (one letter per member: %s)',
+    'reports a crash to every member within 0.2 s as a provisional failure (one letter per member: %s)',
     (names) => {
       const ring = new Ring()
       const [victim, ...others] = ring.start(names)
@@ -144,7 +144,7 @@ describe('crash detection', () => {
     },
   )
 
-  it('informs the thirteen survivors within a second when seven members that are adjacent in name order crash', () => {
+  it('informs all 13 survivors within a second when 7 members with consecutive names crash', () => {
     const ring = new Ring()
     const others = ring.start('abcdefghijklmnopqrst')
     for (const victim of others.splice(0, 7)) ring.kill(victim)
@@ -192,18 +192,18 @@ describe('crash detection', () => {
   })
 })
 
-describe('the crash watch reports no failure', () => {
+describe('the crash watch', () => {
   it.each<[string, (ring: Ring, nodes: WorldNode[]) => void]>([
-    ['while packets get through', (ring, [a]) => ring.closePort(a)],
+    ['while its packets still get through', (ring, [a]) => ring.closePort(a)],
     [
-      'while packets get through via a helper',
+      'while its packets still get through via another member',
       (ring, [a, , c, d]) => {
         ring.world.partition([a], [c, d])
         ring.closePort(a)
       },
     ],
     [
-      'of a paused member whose kernel still accepts connections',
+      'if it is paused and its kernel still accepts connections',
       (ring, [a]) => {
         a.pause(3_000)
         ring.answers.set('a', 'failed')
@@ -211,7 +211,7 @@ describe('the crash watch reports no failure', () => {
       },
     ],
     [
-      'while the idle connection stays open',
+      'while the idle connection to it stays open',
       (ring, [a, ...others]) => {
         ring.answers.set('a', 'refused')
         ring.world.partition([a], others)
@@ -225,7 +225,7 @@ describe('the crash watch reports no failure', () => {
       },
     ],
     [
-      'of a member whose packets are tunnelled over TCP',
+      'if its packets are tunnelled over TCP',
       (ring, [a, ...others]) => {
         ring.tunnelled.add('a')
         ring.world.partition([a], others)
@@ -233,13 +233,13 @@ describe('the crash watch reports no failure', () => {
       },
     ],
     [
-      'of a member that has left, even if its leave message was lost',
+      'if it has left, even if its leave message was lost',
       (ring, [a]) => {
         a.engine.leave(ring.world.now, () => undefined)
         ring.kill(a)
       },
     ],
-  ])('%s', (_name, trouble) => {
+  ])('does not report a member as failed %s', (_name, trouble) => {
     const ring = new Ring()
     const nodes = ring.start('abcd')
     trouble(ring, nodes)
@@ -247,7 +247,7 @@ describe('the crash watch reports no failure', () => {
     expect(failures(nodes)).toEqual([])
   })
 
-  it('of a member whose firewall rejects connections, even when its neighbours in name order crash', () => {
+  it('does not report a member as failed if its firewall rejects connections, even when the members whose names sort next to it crash', () => {
     const ring = new Ring()
     const [walled, ...others] = ring.start('abcdefghijkl')
     ring.answers.set('a', 'refused')
@@ -258,7 +258,7 @@ describe('the crash watch reports no failure', () => {
     expect(new Set(failed)).toEqual(new Set('ijkl'))
   })
 
-  it('while an ack is in flight on a slow network', () => {
+  it('does not report a member as failed while its ack is in flight on a slow network', () => {
     const ring = new Ring()
     ring.world.network.change({ delayMs: [150, 160] })
     const nodes = ring.start('ab')

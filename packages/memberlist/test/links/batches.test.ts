@@ -31,7 +31,7 @@ function read(frame) {
 }
 
 describe('a batch frame of link version 3', () => {
-  it('decodes to the groups of messages that were encoded, even if the frame includes only some of the groups', () => {
+  it('decodes to the original groups of messages, even after it has been reduced to a subset of the groups', () => {
     fc.assert(
       fc.property(runs, fc.nat(), (messages, mask) => {
         const encoded = runsFrame(messages)
@@ -78,7 +78,7 @@ describe('a batch frame of link version 3', () => {
     },
   )
 
-  it('is decoded without an exception however it is corrupted', () => {
+  it('never makes the decoder throw, however it is corrupted', () => {
     expect(fuzzTarget(batchTarget, 1, 3_000)).toBeUndefined()
   })
 })

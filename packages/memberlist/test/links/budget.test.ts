@@ -37,7 +37,7 @@ describe('a publisher that has become unreachable', () => {
   })
 })
 
-it("a publisher delivers a topic's messages late, but in order, if it has no memory left to register the subscription", () => {
+it("a publisher that has no memory left to register a subscription delivers that topic's messages late, but in order", () => {
   const network = new Network()
   let used = () => 0
   const subscriptions = {

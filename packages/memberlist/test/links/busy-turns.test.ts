@@ -27,7 +27,7 @@ async function isWrittenAtOnce(turnsMs, { isOlder = false } = {}) {
   return write.mock.calls.length > 0
 }
 
-it('a SocketPipe skips reading its socket before a write if the event loop was slow throughout its handshake', async () => {
+it('a SocketPipe writes without first reading its socket if the event loop was slow throughout its handshake', async () => {
   expect(await isWrittenAtOnce([2_000, 2_000, 2_000])).toBe(true)
 })
 

@@ -50,7 +50,7 @@ it.each([
   [{ deno: '2.10.0+abc' }, undefined],
   [{ node: '20.19.0' }, undefined],
 ])(
-  'outdatedRuntime reports the runtime %j only if it is too old for encrypted links',
+  'outdatedRuntime reports a runtime only if it is too old for encrypted links (runtime: %j)',
   (versions, text) => {
     expect(outdatedRuntime(versions)).toEqual(text && expect.stringContaining(text))
   },

@@ -98,8 +98,12 @@ describe('a link frame', () => {
   it.each<[string, string, unknown]>([
     ['a ping', '0d', { type: 'ping' }],
     ['a goodbye', '0e00', { type: 'bye', reason: 'leaving' }],
-    ['a goodbye at an exit', '0e0001', { type: 'bye', reason: 'leaving', isExiting: true }],
-    ['a goodbye with a reason of a later release', '0e63', { type: 'bye', reason: 'protocol' }],
+    [
+      'a goodbye from an exiting process',
+      '0e0001',
+      { type: 'bye', reason: 'leaving', isExiting: true },
+    ],
+    ['a goodbye with an unknown reason', '0e63', { type: 'bye', reason: 'protocol' }],
     [
       'a topic position',
       '06 05 07 8001 00'.replaceAll(' ', ''),

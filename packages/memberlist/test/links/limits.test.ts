@@ -124,7 +124,7 @@ describe('when a member subscribes to a large number of topics,', () => {
     expect(b.log('t1')).toEqual(['one'])
   })
 
-  it('it warns if they exceed the limit of a peer of link version 1, and each excess subscription either starts when another ends or gets a gap notification', () => {
+  it('it warns if a version 1 peer cannot accept them all, and each excess subscription either starts when a slot becomes free or gets a gap notification', () => {
     const { network, a, b } = linked({ firstVersionSubscriptions: 2 }, 1)
     for (const name of names(4)) b.subscribe(name)
     for (const name of names(4)) a.publish(name, name)
@@ -168,7 +168,7 @@ it('a subscriber with a backlog slows the publisher down, but still gets its mes
   expect(a.settled).toHaveLength(2)
 })
 
-it('a member without peers closes every incoming connection that sends no greeting within a minute', () => {
+it('a member that has no peers closes an incoming connection if no greeting arrives within a minute', () => {
   const network = new Network()
   const alone = network.start('alone')
   const closed = []

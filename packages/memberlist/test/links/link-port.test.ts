@@ -174,7 +174,7 @@ it('a SocketPipe combines several frames into one socket write even if the calle
   expect(write.mock.calls.length).toBeLessThan(20)
 })
 
-describe('the last encrypted frames of an exiting process, which it sends separately from their connection,', () => {
+describe("an exiting process's last encrypted frames, which are delivered outside their connection,", () => {
   /** Frames "two" and "three" stay behind. */
   async function ending() {
     const [a, b] = [await side([one]), await side([one])]
@@ -235,7 +235,7 @@ it('an open link may stay idle for longer than the preamble timeout', async () =
 })
 
 describe('a connecting peer', () => {
-  it('with another key is rejected before the TLS handshake', async () => {
+  it('is rejected before the TLS handshake if it has a different key', async () => {
     const [a, b] = [await side([one]), await side([two])]
     expect(await dial(a, b)).toBeUndefined()
     expect(b.port.counters.strangers).toBe(1)
@@ -252,7 +252,7 @@ describe('a connecting peer', () => {
     expect(b.port.counters.strangers).toBe(1)
   })
 
-  it('with another label is rejected, with or without a key', async () => {
+  it('is rejected if it has a different label, whether or not it has a key', async () => {
     for (const keys of [[one], []]) {
       const [a, b] = [await side(keys, { label: 'a' }), await side(keys, { label: 'b' })]
       const pipe = await dial(a, b)
@@ -261,7 +261,7 @@ describe('a connecting peer', () => {
     }
   })
 
-  it('without a key is rejected by a member that has a key, unless that member accepts plaintext', async () => {
+  it('is rejected if it has no key and the listener has one, unless the listener accepts plaintext', async () => {
     const clear = await side([])
     const strict = await side([one])
     const pipe = await dial(clear, strict)
@@ -274,7 +274,7 @@ describe('a connecting peer', () => {
     expect(await heard).toEqual(['hello'])
   })
 
-  it('succeeds with its second key if the listener does not have its primary key yet', async () => {
+  it("connects with its second key if the listener does not have the peer's primary key yet", async () => {
     const [a, b] = [await side([two, one]), await side([one])]
     expect(await dial(a, b, 0)).toBeUndefined()
     expect(await dial(a, b, 1)).toBeDefined()
@@ -314,7 +314,7 @@ describe('a client without the gossip key', () => {
     expect(stdout).toBe('an ordinary client: trusted\nwe: no link\n')
   })
 
-  it('cannot reconnect with a session ticket from when it had the key', async () => {
+  it('cannot reconnect with a session ticket that it received while it still had the key', async () => {
     const b = await side([one])
     const { psk, identity } = linkSecret(one, new Uint8Array(0)).credentials
     const enter = (options: tls.ConnectionOptions): tls.TLSSocket => {

@@ -39,7 +39,7 @@ describe('a link', () => {
   })
 
   it.each([1, 2])(
-    'to a peer of version %i stays open while a slow network is still delivering its buffered data',
+    'stays open while a slow network is still delivering buffered data to a peer of version %i',
     (version) => {
       const network = new Network()
       network.versions.set('b', version)
@@ -76,7 +76,7 @@ describe('a link', () => {
 })
 
 describe('a peer whose packets are dropped', () => {
-  it('counts as unreachable within 2.5 s and as lost within 4.5 s, is reported as unreachable within 10 s, and recovers once packets get through', {
+  it('counts as unreachable within 2.5 s and as lost within 4.5 s, triggers an "unreachable" report within 10 s, and recovers once packets get through', {
     tags: 'slow',
   }, () => {
     for (const seed of seeds) {
@@ -96,7 +96,7 @@ describe('a peer whose packets are dropped', () => {
     }
   })
 
-  it('is detected as unreachable even if no link to it was ever open, and is still redialled after the request to it has timed out', () => {
+  it('is detected as unreachable even if it never had an open link, and is still redialled after our request has timed out', () => {
     const network = new Network()
     network.walled.add('b')
     const [a] = network.meet('a', 'b')

@@ -7,7 +7,7 @@ import { Network } from './network.ts'
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
 
-it('a long-lived link keeps no memory for topics that were subscribed to and dropped', () => {
+it('a long-lived link keeps no memory for a topic after its subscription has ended', () => {
   const network = new Network(1, { topics: 64, logMs: 1_000 })
   const [a, b] = network.meet('a', 'b')
   a.publish('first', 'connects them')

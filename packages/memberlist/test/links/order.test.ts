@@ -22,7 +22,7 @@ function linked(limits = {}, version = undefined) {
   return { network, a, b, confirm }
 }
 
-describe('a message that is published while a subscription to its topic is still on its way to the publisher', () => {
+describe('a message that is published before a new subscription has reached the publisher', () => {
   function overtaken({ network, a, b }) {
     a.publish('new', '1')
     a.publish('old', '2')

@@ -136,7 +136,7 @@ describe('a request', () => {
     expect(b.cancelled).toEqual(['keep waiting'])
   })
 
-  it("is executed only once if a gap listener sends it in reaction to the target member's restart", () => {
+  it("is executed only once if it is sent from a gap listener that the target member's restart has triggered", () => {
     const { network, a, b } = pair()
     a.subscribe('t')
     b.publish('t', 'one')
@@ -164,7 +164,7 @@ describe('a request', () => {
     expect([answers, a.answers]).toEqual([texts.map((text) => [`${text}, says b`]), []])
   })
 
-  it('does not make the periodic check of all peers run more often, even if its timeout is short', () => {
+  it('does not make the periodic check of all peers more frequent, even if the request has a short timeout', () => {
     const { network, a } = pair()
     a.ask('b', 'one')
     network.run(10_500)

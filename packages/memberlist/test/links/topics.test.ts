@@ -66,7 +66,7 @@ describe('a subscriber', () => {
     expect(b.log('t')).toEqual(['first', '(gap a: missed)', 'kept'])
   })
 
-  it('gets one gap notification when a publisher becomes unreachable, and no second one after reconnecting if it missed nothing', () => {
+  it('gets one gap notification when a publisher becomes unreachable, and no second one if the link recovers with no messages missed', () => {
     const { network, b } = pair()
     network.setCut('a', 'b', true)
     network.run(14_000)
@@ -96,7 +96,7 @@ describe('a subscriber', () => {
 })
 
 describe('a publisher that exits abruptly', () => {
-  it('either delivers its last message or causes a gap notification, even if it exits at any point during a reconnect', {
+  it('either delivers its last message or causes a gap notification, whichever step of a reconnect the exit interrupts', {
     tags: 'slow',
   }, () => {
     for (let delayMs = 0; delayMs < 400; delayMs += 5) {
@@ -157,7 +157,7 @@ describe('a member', () => {
     expect([a, ...others].flatMap(({ unreachable }) => unreachable)).toEqual([])
   })
 
-  it('is reached over a connection that it opens itself if its firewall blocks incoming connections', () => {
+  it('still exchanges messages over an outgoing connection if its firewall blocks incoming ones', () => {
     const network = new Network()
     network.walled.add('b')
     const [a, b] = network.meet('a', 'b')
@@ -208,7 +208,7 @@ describe('a member', () => {
 })
 
 describe('a publisher', () => {
-  it('learns the number of subscribers once its message is written to every link', () => {
+  it('learns how many subscribers a message has once it has written the message to every link', () => {
     const network = new Network()
     const [a, b] = network.meet('a', 'b', 'c')
     b.subscribe('t')
@@ -242,7 +242,7 @@ describe('a publisher', () => {
   })
 })
 
-it("a message that is dropped from the publisher's log before it was sent is reported with zero receivers", () => {
+it('a publisher reports zero receivers for a message that is dropped from its log before being sent', () => {
   const network = new Network(1, { logBytes: 600, waitingBytes: 100 })
   network.logShareBytes = 3_000
   const [a, b] = network.meet('a', 'b')

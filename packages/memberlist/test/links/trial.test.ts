@@ -14,7 +14,7 @@ afterEach(() => {
 })
 
 describe('in randomized link tests, a subscriber', () => {
-  it('either receives every message in order or is promptly notified of a gap while processes crash, leave, restart or block and connections break', () => {
+  it('receives every message in order or a prompt gap notification, despite crashes, leaves, restarts, blocked processes and broken connections', () => {
     for (const seed of seeds(18)) expect([seed, trial(seed).violations]).toEqual([seed, []])
   })
 

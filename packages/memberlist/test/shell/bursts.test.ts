@@ -111,7 +111,7 @@ describe('a burst of sendReliable messages', () => {
     expect(heard).toHaveLength(count)
   })
 
-  it('from a Go sender does not hold up a message from another host', async () => {
+  it('does not hold up a message from another host when the burst comes from a Go sender', async () => {
     await using cluster = new VirtualCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], quiet)
     const heard = sendersAt(a)
@@ -135,7 +135,7 @@ describe('a burst of sendReliable messages', () => {
     expect(codes).toEqual(times(limits.userStreams, () => 'ERR_TIMEOUT'))
   })
 
-  it('may take longer than tcpTimeoutMs while a slow peer keeps reading', async () => {
+  it('may take longer than tcpTimeoutMs as long as a slow peer keeps reading', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 100 })
     await using slow = await barePort(cluster)
@@ -149,7 +149,7 @@ describe('a burst of sendReliable messages', () => {
     expect(sent).toBe(60)
   })
 
-  it('may keep its streams open for longer than tcpTimeoutMs while the peer reads earlier ones', async () => {
+  it('does not time out on a waiting stream as long as the peer keeps reading earlier streams', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 100 })
     await using slow = await barePort(cluster)
@@ -161,7 +161,7 @@ describe('a burst of sendReliable messages', () => {
     expect((await sent).filter(({ status }) => status === 'rejected')).toEqual([])
   })
 
-  it('fails only the message whose stream is stuck, once tcpTimeoutMs has passed, while later messages succeed', async () => {
+  it('fails only the one message whose stream is stuck for tcpTimeoutMs, and delivers the later messages', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 100 })
     await using peer = await barePort(cluster)
@@ -327,7 +327,7 @@ describe('a single sendReliable message', () => {
       ['127.0.0.3', '127.0.0.1', '127.0.0.2'],
       undefined,
     ],
-  ])("that does not include the sender's name %s", async (_what, hosts, sender) => {
+  ])("that omits the sender's name %s", async (_what, hosts, sender) => {
     await using cluster = new VirtualCluster()
     for (const [index, host] of hosts.entries()) {
       const list = await cluster.start(`m${index}`, { ...quiet, at: { host, port: 7_000 + index } })

@@ -91,7 +91,7 @@ describe("the delegate's user state", () => {
     expect(warnings[0]).toMatch(/^callback-failed: The delegate's localState failed: /)
   })
 
-  it('does not undo the join if mergeRemoteState fails', async () => {
+  it('does not make the join fail if mergeRemoteState throws', async () => {
     await using cluster = new VirtualCluster()
     const delegate = {
       mergeRemoteState: () => {

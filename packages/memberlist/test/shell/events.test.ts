@@ -8,7 +8,7 @@ function metaOf(event: MemberlistEvent | undefined): string | undefined {
 }
 
 describe('membership events', () => {
-  it("are emitted in order from a member's join until it is forgotten, each with a snapshot of the member at that time", {
+  it('are emitted in order, from join to forget, and each carries a snapshot of the member at that time', {
     tags: 'slow',
   }, async () => {
     await using cluster = new VirtualCluster()
@@ -110,7 +110,7 @@ describe('membership events', () => {
 })
 
 describe('an event listener', () => {
-  it('that throws causes a warning, and affects neither other listeners nor the engine', async () => {
+  it('causes a warning if it throws, and affects neither other listeners nor the engine', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const warnings: string[] = []
@@ -128,7 +128,7 @@ describe('an event listener', () => {
     expect(a.members).toHaveLength(2)
   })
 
-  it('whose promise rejects causes a warning', async () => {
+  it('causes a warning if its promise rejects', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const warnings: string[] = []
@@ -176,7 +176,7 @@ describe('an event listener', () => {
     expect(calls).toBe(1)
   })
 
-  it('whose promise never settles does not block later events', async () => {
+  it('does not block later events if its promise never settles', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     let calls = 0

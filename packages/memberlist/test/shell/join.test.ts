@@ -31,7 +31,7 @@ function summary({ outcomes }: JoinResult): [string, string | undefined, string 
 }
 
 describe('join()', () => {
-  it("truncates a peer's overlong reason for refusing", async () => {
+  it('truncates the reason that a peer gives for refusing the join if it is too long', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { reconnectIntervalMs: 0 })
     const refusing = await cluster.network.transport({ host: '10.0.0.9', port: 7946 })
@@ -172,7 +172,7 @@ describe('join()', () => {
     expect(a.stats().streams.opened).toBe(0)
   })
 
-  it('succeeds for the first member that starts, although no other address in the shared list answers yet', async () => {
+  it("succeeds if the address list includes the member's own address, even though no other address answers yet", async () => {
     await using cluster = new VirtualCluster()
     const seeds = ['10.0.0.1', '10.0.0.2']
     const a = await cluster.start('a')
@@ -239,7 +239,7 @@ describe('DNS names in join addresses', () => {
     expect(result.outcomes[0].resolved).toEqual({ host: '10.0.0.50', port: 9_000 })
   })
 
-  it('that do not resolve get an error outcome, and do not stop the join', async () => {
+  it('get an error outcome if they do not resolve, and do not stop the join', async () => {
     await using cluster = new VirtualCluster()
     await cluster.start('a')
     const resolver = tableResolver({ seed: ['10.0.0.1'] })
@@ -342,7 +342,7 @@ describe('retrying a join in the background', () => {
   })
 })
 
-describe('joining under a name that another process has', () => {
+describe('joining under a name that another process already uses', () => {
   it("fails with an error that gives that process's address, and succeeds once the process is gone", async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])

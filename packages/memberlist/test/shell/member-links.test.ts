@@ -32,7 +32,7 @@ async function seen(list: Memberlist, name: string): Promise<void> {
 }
 
 describe('MemberLinks', () => {
-  it("release their port if the member's metadata has no room left to advertise it", async () => {
+  it("release their port if the member's metadata is too full to advertise the port", async () => {
     const list = await member('a', { meta: new Uint8Array(512) })
     const probe = await MemberLinks.open(await member('b'))
     const { port } = probe

@@ -25,7 +25,7 @@ describe('a cluster', () => {
     expect((await cluster.finish(a.ping('b'))).payload).toHaveLength(0)
   })
 
-  it('reports a member as failed on all other members if it stops without leaving', async () => {
+  it('lists a member as failed everywhere if that member stops without leaving', async () => {
     await using cluster = new VirtualCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'])
     await c.shutdown()
@@ -313,7 +313,7 @@ describe('leave()', () => {
     expect(a.local.state).toBe('left')
   })
 
-  it('rejects if gossiping times out, although the member has left', async () => {
+  it('rejects if gossiping times out, but still marks the member as left', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { gossipIntervalMs: 0, probeIntervalMs: 0 })
     const error = await failure('ERR_TIMEOUT', cluster.finish(a.leave({ timeoutMs: 50 })))
@@ -321,7 +321,7 @@ describe('leave()', () => {
     expect(a.local.state).toBe('left')
   })
 
-  it('stops waiting when the signal fires, although the member has left', async () => {
+  it('stops waiting when the signal fires, but still marks the member as left', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     await failure('ERR_ABORTED', () => a.leave({ signal: AbortSignal.abort() }))

@@ -48,7 +48,7 @@ describe('a broadcast', () => {
     expect(copies).toBe(lists[0].settings.retransmitMultiplier)
   })
 
-  it('causes at most one warning per interval when it is dropped from a full queue, and the warning counts the dropped broadcasts', async () => {
+  it('is counted in a warning when a full queue drops it, with at most one warning per interval', async () => {
     await using cluster = new VirtualCluster()
     const queueCheckIntervalMs = 5_000
     const [a] = await cluster.startAll(['a', 'b'], {

@@ -42,7 +42,7 @@ it.each([
 )
 
 it.each([{ label: 'b' }, {}])(
-  "findMismatch detects a seed's different label only after that seed has connected to us (our options: %j)",
+  'findMismatch detects that a seed has a different label only after the seed has connected to us (our options: %j)',
   async (ours) => {
     const [seed, list] = [await member({ ...one, label: 'a' }), await member({ ...one, ...ours })]
     const outcome = await failedJoin(list, seed.local)

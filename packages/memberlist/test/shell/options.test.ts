@@ -67,7 +67,7 @@ describe('validating settings in Memberlist.create', () => {
     expect(error.message).toBe('probeTimeoutMs is 500; it must be less than probeIntervalMs (500).')
   })
 
-  it('refuses a delegateProtocolVersion outside its own minimum and maximum', async () => {
+  it('refuses a delegateProtocolVersion outside the configured minimum and maximum', async () => {
     const error = await refusal({ delegateProtocolMin: 2, delegateProtocolMax: 3 })
     expect(error.data).toMatchObject({ name: 'delegateProtocolVersion', value: 0 })
     expect(error.message).toContain('delegateProtocolMin (2) and delegateProtocolMax (3)')

@@ -81,7 +81,7 @@ describe('preferOwnZone', () => {
 
   const about = (share: number) => expect.closeTo(share, share < 5 ? 0 : -0.6)
 
-  it("sends as much gossip to each remote zone as to a single member of its own zone, whatever the remote zone's size", () => {
+  it('gives a whole remote zone, whatever its size, the same share of gossip as one member of the local zone', () => {
     expect(shares([...members('a', 49), ...members('b', 50), ...members('c', 1)])).toEqual({
       a: about(96),
       b: about(2),
@@ -89,7 +89,7 @@ describe('preferOwnZone', () => {
     })
   })
 
-  it('picks remote zones more often as members of its own zone fail, and always picks them once none is left', () => {
+  it('picks remote zones more often as members of the local zone fail, and picks only remote zones if the local zone has no other member', () => {
     const others = [...members('b', 25), ...members('c', 25)]
     expect(shares([...members('a', 50, 'failed'), ...others]).a).toEqual(about(50))
     expect(shares(others)).toEqual({ b: about(50), c: about(50) })

@@ -25,10 +25,10 @@ function open({ host, port }, bytes?: Uint8Array) {
   return { socket, received, ended }
 }
 
-describe('an incoming TCP stream is reset, so that the sender knows that its message was not delivered,', () => {
+describe('a receiver resets an incoming TCP stream to signal that the message was not delivered', () => {
   beforeEach(() => needs('TCP resets'))
 
-  it('if the receiver shuts down', async () => {
+  it('if it shuts down', async () => {
     await using list = await Memberlist.create({ bind })
     const { ended } = open(list.bound, UNFINISHED)
     await expect.poll(() => list.stats().streams.bytesReceived).toBe(UNFINISHED.length)
@@ -36,7 +36,7 @@ describe('an incoming TCP stream is reset, so that the sender knows that its mes
     expect(await ended).toBe('ECONNRESET')
   })
 
-  it('if the stream arrives while the receiver is closing its crash watch connections during shutdown', async () => {
+  it('if the stream arrives during shutdown, while the crash watch connections are being closed', async () => {
     await using list = await Memberlist.create({ bind })
     const { ended } = open(list.bound)
     vi.spyOn(list['node'].watches, 'end').mockReturnValue(ended)
@@ -44,7 +44,7 @@ describe('an incoming TCP stream is reset, so that the sender knows that its mes
     expect(await ended).toBe('ECONNRESET')
   })
 
-  it('if the receiver times out while waiting for the message', async () => {
+  it('if it times out while waiting for the message', async () => {
     await using list = await Memberlist.create({ bind, tcpTimeoutMs: 20 })
     expect(await open(list.bound, UNFINISHED).ended).toBe('ECONNRESET')
   })
@@ -66,7 +66,7 @@ describe('a receiver that shuts down', () => {
     await expect(sender.sendReliable(list.bound, Uint8Array.of(1))).resolves.toBeUndefined()
   })
 
-  it('tells a peer that is watching it for crashes to stop, and closes that connection without a reset', async () => {
+  it('tells a peer to stop watching it for crashes, and closes that connection without a reset', async () => {
     await using list = await Memberlist.create({ name: 'watched', bind })
     const { socket, received, ended } = open(list.bound, encodeWatch(Buffer.from('watched')))
     await once(socket, 'data')

@@ -31,7 +31,7 @@ async function crash(cluster: VirtualCluster, gone: Memberlist, others: Memberli
 }
 
 describe('a retried join', () => {
-  it('is refused by the merge delegates on every attempt if they refused the first one', async () => {
+  it('keeps being refused by the merge delegates that refused the first attempt', async () => {
     await using cluster = new VirtualCluster()
     const shop = await cluster.startAll(['shop-1', 'shop-2'], {
       ...hasty,
@@ -62,7 +62,7 @@ describe('reconnecting to the address of a failed member', () => {
     ['an ordinary member', 2, ['billing-1', 'billing-2']],
     ['the seed', 0, ['billing-1', 'billing-2']],
   ])(
-    'does not merge two clusters if the member was %s (index %i) and the unrelated cluster %j now uses its address',
+    'does not merge the clusters if the failed member was %s (index %i) and an unrelated cluster, %j, now uses its address',
     async (_, index, strangers) => {
       await using cluster = new VirtualCluster()
       const [here, there] = [[], []]
@@ -101,7 +101,7 @@ describe('reconnecting to the address of a failed member', () => {
     expect(names(rest[0])).toEqual(['a', 'b', 'heir', 'other'])
   })
 
-  it('does not bring the member back if it has restarted in another cluster that the merge delegate refuses', async () => {
+  it('does not bring the member back if it now belongs to another cluster and the merge delegate refuses that cluster', async () => {
     await using cluster = new VirtualCluster()
     const of = (owner: string) => ({
       ...hasty,
@@ -127,7 +127,7 @@ describe('reconnecting to the address of a failed member', () => {
   })
 })
 
-describe('seeds that are re-created under new names', () => {
+describe('a member whose seeds are re-created under new names', () => {
   async function recreate(cluster: VirtualCluster, options: MemberlistOptions, extra: string[]) {
     const seeds = await cluster.startAll(['old-1', 'old-2', 'old-3'], options)
     const addresses = seeds.map(addressOf)
@@ -157,13 +157,13 @@ describe('seeds that are re-created under new names', () => {
     return workers[0]
   }
 
-  it('are joined if each of them is at one of our join addresses', async () => {
+  it('joins the new seeds if each of them is at one of its join addresses', async () => {
     await using cluster = new VirtualCluster()
     const worker = await recreate(cluster, hasty, [])
     await cluster.until(() => worker.members.length === 5, 5_000)
   })
 
-  it('are treated as another cluster if they know a member whose address is not one of our join addresses', async () => {
+  it('treats the new seeds as another cluster if they know a member that is not at one of its join addresses', async () => {
     await using cluster = new VirtualCluster()
     const worker = await recreate(cluster, hasty, ['c'])
     const warning = await cluster.finish(new Promise((resolve) => worker.on('warning', resolve)))
@@ -171,7 +171,7 @@ describe('seeds that are re-created under new names', () => {
     expect(names(worker)).toEqual(['a', 'b'])
   })
 
-  it('are joined if they have our label, whichever other members they know', async () => {
+  it('joins the new seeds if they have its label, no matter which other members they know', async () => {
     await using cluster = new VirtualCluster()
     const worker = await recreate(cluster, { ...hasty, label: 'shop' }, ['c'])
     await cluster.until(() => worker.members.length === 6, 5_000)

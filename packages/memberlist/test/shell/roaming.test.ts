@@ -9,7 +9,7 @@ it.each([
   ['its former address', '10.0.0.5'],
   ['a new address', '10.0.0.6'],
 ])(
-  "a member that tracks its machine's address moves to %s when the network returns, even if it joins a member on another host before the move",
+  "a member that tracks its machine's address switches to %s when the network returns, even if it has just joined a member on another host",
   async (_which, address) => {
     const interfaces = vi.spyOn(os, 'networkInterfaces')
     const connect = (...addresses: string[]): void => {

@@ -55,7 +55,7 @@ describe("a member that restarts with its peers' saved addresses", () => {
   })
 
   it.each([[['x']], [['x', 'y']]])(
-    'never joins the unrelated members %j at a saved address, not even when it searches for members',
+    'does not join the unrelated members %j that now use a saved address, even when it searches for members',
     { tags: 'slow' },
     async (others) => {
       await using cluster = new VirtualCluster()
@@ -71,7 +71,7 @@ describe("a member that restarts with its peers' saved addresses", () => {
     ['renamed', ['x']],
     ['a', ['c', 'x']],
   ])(
-    'uses only its join address if that one answers: under the name %s, it does not join the members %j at a saved address',
+    'ignores the saved addresses if its join address answers (own name: %s, members at a saved address: %j)',
     { tags: 'slow' },
     async (name, others) => {
       await using cluster = new VirtualCluster()
@@ -90,7 +90,7 @@ describe("a member that restarts with its peers' saved addresses", () => {
   })
 })
 
-describe('a member that starts with a copy of the peer addresses that member "a" saved', () => {
+describe('a member that starts with a copy of the peer addresses saved by member "a"', () => {
   async function running(cluster) {
     const b = await atAddressOfB(cluster, ['b'])
     const a = await cluster.start('a', { at: place(0) })
@@ -99,7 +99,7 @@ describe('a member that starts with a copy of the peer addresses that member "a"
   }
 
   it.each(['copy', 'a'])(
-    'stays out of the cluster if "a" was running when it started, even after "a" has left (own name: %s)',
+    'stays out of the cluster if it finds "a" still running at startup, and does not join when "a" later leaves (own name: %s)',
     async (name) => {
       await using cluster = new VirtualCluster()
       const { a, b } = await running(cluster)

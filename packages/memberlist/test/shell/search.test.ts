@@ -35,7 +35,7 @@ describe.each([{}, { label: 'shop' }])('a search for members, with the options %
   )
 
   it.each([[['x']], [['x', 'y']], [['b', 'x']], [['c', 'b']], [['b', 'c', 'x']]])(
-    'does not join the different cluster %j that now uses the addresses of two former peers',
+    'does not join an unrelated cluster, %j, that has taken over the addresses of two former peers',
     { tags: 'slow' },
     async (heirs) => {
       await using cluster = new VirtualCluster()
@@ -65,7 +65,7 @@ describe('a search for members', () => {
     expect(names(a)).toEqual(['a'])
   })
 
-  it('resolves the DNS name of a join address again if it has never resolved before', async () => {
+  it('retries the DNS lookup of a join address that has never resolved', async () => {
     await using cluster = new VirtualCluster()
     let hosts: string[] = []
     const resolver = { addresses: async () => hosts, services: async () => [] }
@@ -92,7 +92,7 @@ describe('a search for members', () => {
     ['b', ['a', 'b']],
     ['x', ['x']],
   ])(
-    'joins the process at the address of the crashed member "b" only if it is also named "b" (actual name: %s)',
+    'joins a new process at the address of the crashed member "b" only if that process is also named "b" (actual name: %s)',
     async (name, expected) => {
       await using cluster = new VirtualCluster()
       const options = { ...passive, crashWatch: false, probeIntervalMs: 60_000 }
@@ -145,7 +145,7 @@ describe('reconnecting to the address of the former member "b"', () => {
   )
 })
 
-it('a member does not join another cluster that has taken over an address which discovery still lists', async () => {
+it('a member does not join another cluster that has taken over an address, even if discovery still lists that address', async () => {
   await using cluster = new VirtualCluster()
   const [seed, a] = await cluster.startAll(['seed', 'a', 'b'], passive)
   a.internal.addSeeds(await a.internal.resolve([addressOf(seed)]), 60_000)

@@ -24,7 +24,7 @@ describe.each([
     { how: 'crashed', end: kill, downMs: 100, name: 'seed', others: ['a', 'b'], withinMs: 2_500 },
     { how: 'crashed', end: kill, downMs: 12_000, name: 'seed', others: ['a'], withinMs: 1_000 },
   ])(
-    'rejoins the cluster within $withinMs ms as $name when it starts $downMs ms after it $how',
+    'is back in the cluster within $withinMs ms (named $name, restarted $downMs ms after it $how)',
     async (given) => {
       await using cluster = new VirtualCluster()
       const [seed] = await cluster.startAll(['seed', ...given.others], rare)
@@ -61,7 +61,7 @@ describe('a seed that restarts before its failure is detected', () => {
     expect(names(again)).toEqual(['a', 'b', 'seed'])
   })
 
-  it('finds the other members although a new member has joined it first', async () => {
+  it('finds the existing members even if a new member joins the seed first', async () => {
     await using cluster = new VirtualCluster()
     const { at } = await crashed(cluster)
     const again = await cluster.start('seed', { ...unwatched, at })
@@ -139,14 +139,14 @@ describe('a seed that has left but keeps running', () => {
     return { calls, again: await start() }
   }
 
-  it('is dialled less and less often if it is a Go program, and is found after a restart', async () => {
+  it('is dialled less and less often if it is a Go program, but is still found after it restarts', async () => {
     await using cluster = new VirtualCluster()
     const { calls, again } = await leftSeed(cluster, true)
     expect(calls).toBeLessThan(8)
     await cluster.until(() => again.members.length === 2, 20_000)
   })
 
-  it('is found within a second after a restart if it runs hearsay', async () => {
+  it('is found within a second of restarting if it runs hearsay', async () => {
     await using cluster = new VirtualCluster()
     const { again } = await leftSeed(cluster, false)
     await cluster.until(() => again.members.length === 2, 1_000)

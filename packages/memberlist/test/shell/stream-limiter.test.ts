@@ -131,7 +131,7 @@ describe('when it limits the memory of streams, the stream limiter', () => {
     expect(gone()).toEqual([flood[0]])
   })
 
-  it("makes a new stream wait for memory while its host's other streams make progress, and evicts one of those streams when it stalls", () => {
+  it('makes a new stream wait for memory while other streams from the same host make progress, and evicts one of those if it stalls', () => {
     const { limiter, clock, enter, gone } = party()
     const [stuck, busy] = [enter('a'), enter('a')]
     for (const each of [stuck, busy]) limiter.reserve(each, full / 2)

@@ -105,7 +105,7 @@ describe('A member that advertises an IPv6 address on a machine without IPv6', (
     [{ port: 7000 }, ['::', '0.0.0.0']],
     [{ host: '0.0.0.0' }, ['0.0.0.0']],
     [{ host: '::' }, ['::', 'ERR_BIND']],
-  ])('responds to the `bind` option %j with the bind attempts %j', async (bind, hosts) => {
+  ])('handles the `bind` option %j by trying the addresses in %j', async (bind, hosts) => {
     expect(await hostsTried(bind)).toEqual(hosts)
   })
 })

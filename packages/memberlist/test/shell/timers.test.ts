@@ -69,7 +69,7 @@ describe("a member's timers", () => {
     expect(bench.log).toEqual(['gossip', 'probe'])
   })
 
-  it('wait until the sockets have been read if they are late, and only then fire', async () => {
+  it('fire only after the sockets have been read if they are overdue', async () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 100)
     bench.stall(300)
@@ -78,7 +78,7 @@ describe("a member's timers", () => {
     expect(bench.log).toEqual(['drain', 'probe'])
   })
 
-  it('report a process pause and then fire, if they are overdue by more than the threshold', async () => {
+  it('report a process pause before firing if they are overdue by more than the threshold', async () => {
     const bench = new Bench()
     bench.timers.set(PROBE, 100)
     bench.stall(3_100)

@@ -52,7 +52,7 @@ describe('with UDP blocked', () => {
   })
 })
 
-describe('advertising an unreachable address', () => {
+describe('an unreachable advertised address', () => {
   const wrong = (host) => ({ ...options, advertise: { host } })
 
   it.each([
@@ -60,7 +60,7 @@ describe('advertising an unreachable address', () => {
     ['the seed', wrong('10.9.9.1'), options, ['a']],
     ['both', wrong('10.9.9.1'), wrong('10.9.9.2'), ['b']],
   ])(
-    'causes a warning within 10 s when %s did it, and the warning mentions HEARSAY_ADVERTISE',
+    'causes a warning that mentions HEARSAY_ADVERTISE within 10 s (misconfigured: %s)',
     { tags: 'slow' },
     async (_, seed, joiner, expected) => {
       await using cluster = new VirtualCluster()

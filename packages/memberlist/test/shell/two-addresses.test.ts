@@ -56,7 +56,7 @@ describe('a member that restarts on another address of the same machine', () => 
   })
 })
 
-it('a member can join a peer that knows it under an outdated address from an earlier ping', async () => {
+it('a member can join a peer that has learned an outdated address for it from an earlier ping', async () => {
   await using cluster = new VirtualCluster()
   const { network } = cluster
   const secretKey = new Uint8Array(32)

@@ -41,7 +41,7 @@ async function pair() {
 }
 
 describe('a connection that watches a member for crashes', () => {
-  it('reports the member as provisionally failed when its sockets close, without suspecting it first', async () => {
+  it("reports a provisional failure, with no prior suspicion, when the watched member's sockets close", async () => {
     const { one, other } = await pair()
     const event = new Promise((resolve) => one.list.on('fail', resolve).on('suspect', resolve))
     await other.transport.close()

@@ -24,7 +24,7 @@ describe('the allow list', () => {
     ['fd00::/8', 'fe00::1', false],
     ['::ffff:10.0.0.0/104', '10.2.3.4', true],
     ['::ffff:10.0.0.0/104', '11.2.3.4', false],
-  ])('that contains the network %s answers has(%s) with %s', (network, host, expected) => {
+  ])('with only the network %s makes has(%s) return %s', (network, host, expected) => {
     expect(new Networks([network]).has(host)).toBe(expected)
   })
 

@@ -123,7 +123,7 @@ describe('the system resolver', () => {
     expect((await resolve('db.example')).endpoints).toEqual([{ host: '10.0.0.1', port: 7946 }])
   })
 
-  it("tries the operating system's lookup when the name server does not respond, long before the query times out", {
+  it("falls back to the operating system's lookup long before an unanswered DNS query times out", {
     timeout: 10_000,
   }, async () => {
     const silent = createSocket('udp4').bind(0, '127.0.0.1')

@@ -111,7 +111,7 @@ it('a packet that is sent just before closing still arrives', async () => {
   expect(String((await recorder.received(1))[0].bytes)).toBe('bye')
 })
 
-it("a large message that is sent as a packet arrives with the sender's advertised address, even if it is highly compressible", async () => {
+it("a large, highly compressible packet arrives and carries the sender's advertised address", async () => {
   const alice = await Memberlist.create({
     ...dskitSettings,
     transport: await open(),

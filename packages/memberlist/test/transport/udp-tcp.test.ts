@@ -279,7 +279,7 @@ it.each([
   ['darwin', 1_000_000, 1_000_000],
   ['linux', 212_992, undefined],
 ])(
-  'on %s, the transport finds a UDP send buffer of %d bytes and requests the size %s',
+  'on %s, if the UDP send buffer holds %d bytes, the transport requests this size: %s',
   async (platform, before, after) => {
     onTestFinished(() => void vi.restoreAllMocks())
     vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)

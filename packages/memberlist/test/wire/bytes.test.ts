@@ -32,7 +32,7 @@ it('each array that ByteWriter.take() returns decodes correctly, whatever is wri
   )
 })
 
-it('a small array from ByteWriter.take() does not keep the memory of an earlier large array alive', () => {
+it('a small array from ByteWriter.take() does not prevent an earlier large array from being garbage collected', () => {
   const writer = new ByteWriter(64)
   writer.raw(new Uint8Array(10_000)).byte(1).take()
   expect(writer.byte(2).take().buffer.byteLength).toBe(64)

@@ -77,7 +77,7 @@ describe('CompoundCursor', () => {
     expect(cursor.failure).toBe('truncated')
   })
 
-  it('yields no leftover parts of the previous compound message after a reset fails', () => {
+  it('yields no parts of the previous compound message after a failed reset', () => {
     const cursor = new CompoundCursor()
     cursor.reset(compound([Uint8Array.of(1)]), 0, 4)
     expect(cursor.reset(new Uint8Array(0), 0, 0)).toBe(false)

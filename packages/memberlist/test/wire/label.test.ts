@@ -44,12 +44,9 @@ describe('a label', () => {
     ['\xf4\x03ab', '', 'truncated'],
     ['', 'abc', 'empty'],
     ['', '', 'empty'],
-  ])(
-    'is rejected if the received bytes are %j and the expected label is %j',
-    (packet, label, reason) => {
-      expect(check(packet, label)).toBe(reason)
-    },
-  )
+  ])('is rejected if we receive the bytes %j but expect the label %j', (packet, label, reason) => {
+    expect(check(packet, label)).toBe(reason)
+  })
 
   it('must be absent if a proxy in front of us removes labels', () => {
     expect(check('\x00rest', 'abc', true)).toBe(0)

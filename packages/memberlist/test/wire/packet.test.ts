@@ -211,7 +211,7 @@ describe('the packet size limit', () => {
     )
   })
 
-  it('is fully used if the messages fill the available room', () => {
+  it('can be reached exactly if the messages fill the available room', () => {
     for (const [settings, slack] of [
       [security(), 0],
       [security({ label }), 0],

@@ -12,7 +12,7 @@ function reading(...bytes: readonly number[]): Reader {
 
 describe('a msgpack integer', () => {
   it.each([0, 1, 127, 128, 255, 256, 65_535, 65_536, 2 ** 32, Number.MAX_SAFE_INTEGER])(
-    'with the value %d is read correctly from every encoding that can hold it',
+    'is read correctly from every encoding that can hold the value %d',
     (value) => {
       const reader = new Reader()
       for (const form of integerForms(value)) {
@@ -34,8 +34,8 @@ describe('a msgpack integer', () => {
   })
 })
 
-describe("a msgpack reader's failure", () => {
-  it('keeps the reason and offset of the first error, and makes every later read fail', () => {
+describe('a msgpack reader that has hit an error', () => {
+  it('keeps the reason and offset of the first error, and fails every later read', () => {
     const reader = reading(0x01, 0xc1, 0x02, 0x03)
     expect(reader.readUnsigned(0xff)).toBe(1)
     expect(reader.readUnsigned(0xff)).toBe(0)
@@ -55,7 +55,7 @@ describe("a msgpack reader's failure", () => {
     expect(reader.position).toBe(reader.end)
   })
 
-  it('is cleared by a reset', () => {
+  it('works again after a reset', () => {
     const reader = reading(0xc1)
     reader.skip()
     reader.reset(Uint8Array.of(5))

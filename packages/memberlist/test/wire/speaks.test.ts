@@ -14,7 +14,7 @@ describe('the list of supported protocols that a member appends to its metadata'
     expect(hex(joinMeta(bytes('61'), { map: false, links }))).toBe('61051222f2' + '04f5686c')
   })
 
-  it('says how the member uses its lease store, and includes the tag that identifies the store only if there is room', () => {
+  it("says how the member uses its lease store, and includes the store's identifying tag only if there is room", () => {
     const links = { port: 8946, lowest: 1, highest: 2, storeUse: 3, storeTag: 0xabcd }
     expect(hex(joinMeta(bytes('61'), { map: false, links }, 11))).toBe('61abcd3c1222f206f5686c')
     expect(hex(joinMeta(bytes('61'), { map: false, links }, 10))).toBe('61341222f204f5686c')

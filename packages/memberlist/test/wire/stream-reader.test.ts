@@ -220,7 +220,7 @@ describe('a stream is rejected', () => {
     expect([failure, errReply, message]).toEqual([reason, reply, undefined])
   })
 
-  it('if it is a reply that cannot be decrypted, and no error is sent back', () => {
+  it('without an error reply if it is itself a reply and cannot be decrypted', () => {
     const bytes = seal(ackMessage(), securityOf({ keyring: new Keyring([keyOf(200)]) }), 'reply')
     const { failure, errReply } = read(bytes, keyed, 'reply')
     expect([failure, errReply]).toEqual(['undecryptable', undefined])

@@ -12,7 +12,7 @@ describe('decoding a member name from bytes to text', () => {
     ['\udcc0\udc80', [0xc0, 0x80]],
     ['\udced\udca0\udc80', [0xed, 0xa0, 0x80]],
     ['\udcf4\udc90\udc80\udc80', [0xf4, 0x90, 0x80, 0x80]],
-  ])("gives %j for that name's bytes", (text, bytes) => {
+  ])('turns the bytes into the text %j', (text, bytes) => {
     expect(textFromBytes(Uint8Array.from(bytes))).toBe(text)
   })
 

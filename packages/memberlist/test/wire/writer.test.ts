@@ -79,7 +79,7 @@ describe('a writer', () => {
     expect(written((writer) => writer.raw(source, 60))).toBe(hex(source.subarray(60)))
   })
 
-  it('returns a view that the next message overwrites, and a copy that it does not', () => {
+  it('returns views that the next message overwrites, and copies that stay intact', () => {
     const writer = new Writer()
     writer.u8(1)
     const view = writer.view()

@@ -98,7 +98,7 @@ const broken: Partial<Record<CheckerName, () => string[]>> = {
 
 describe("the simulator's checkers", () => {
   it.each(checkerNames)(
-    "report a violation from %s, and from no other checker, when that checker's invariant is broken",
+    'report a violation only from the checker %s when its invariant is broken',
     { tags: 'slow' },
     (name) => {
       expect(broken[name]?.()).toEqual([name])
@@ -116,7 +116,7 @@ describe("the simulator's checkers", () => {
   })
 })
 
-it('the checkers copy member tables equally often in a long and in a short simulation without faults', () => {
+it('the checkers copy member tables no more often in a long fault-free simulation than in a short one', () => {
   const members = vi.spyOn(Engine.prototype, 'members')
   onTestFinished(() => members.mockRestore())
   const copiesIn = (livenessMs: number) => {

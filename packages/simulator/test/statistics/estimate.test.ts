@@ -123,7 +123,7 @@ describe('The estimate of a percentile', () => {
     [20, 6, 15],
     [100, 40, 61],
   ])(
-    'gives the median of %d values a confidence interval from rank %d to rank %d',
+    'has, for the median of %d values, a confidence interval from rank %d to rank %d',
     (count, low, high) => {
       expect(percentileEstimate(upTo(count), 0.5)).toMatchObject({ low, high })
     },

@@ -37,7 +37,7 @@ describe('the virtual network', () => {
     expect(lost(network({ loss: 0.2 }))).toBeCloseTo(0.2, 1)
   })
 
-  it('loses packets in bursts when burst loss is configured, and the loss rate matches the share of time that the bursts last', () => {
+  it('loses packets in bursts if so configured, at an overall rate that matches the fraction of time spent in bursts', () => {
     const burst = { meanGoodMs: 900, meanBadMs: 100, loss: 1 }
     const world = network({ burst })
     let count = 0

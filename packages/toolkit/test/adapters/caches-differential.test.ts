@@ -99,7 +99,7 @@ it.each([
   },
 )
 
-it('cacheable deletes a key in the other processes if its value cannot be sent unchanged', async () => {
+it("cacheable makes the other processes delete a key if serialization would alter the key's value", async () => {
   const { network, members } = await virtualCluster(2)
   const [one, other] = members.map((cluster) => inStep(new Cacheable(), { cluster }))
   const seen = []

@@ -59,7 +59,7 @@ describe('bentocache', () => {
     await expect.poll(() => read(one, other)).toEqual([4, 4])
   })
 
-  it('clears all of its memory when a message may have been missed', async () => {
+  it('clears its in-memory cache when it may have missed a message', async () => {
     const cache = make('shop')
     const namespace = cache.namespace('prices')
     await cache.delete({ key: 'any' })
@@ -83,7 +83,7 @@ describe('bentocache', () => {
       rmSync(directory, { recursive: true })
     })
 
-    it('clears its memory when a message may have been missed', async () => {
+    it('clears its in-memory cache when it may have missed a message', async () => {
       await open().set({ key, value: 1 })
       const reader = open()
       expect(await reader.get({ key })).toBe(1)
@@ -93,7 +93,7 @@ describe('bentocache', () => {
       expect(await reader.get({ key })).toBe(2)
     })
 
-    it('clears its memory when it has missed the first message about a namespace', async () => {
+    it('clears its in-memory cache when it has missed the first message about a namespace', async () => {
       await change(1)
       const reader = open()
       expect(await reader.get({ key })).toBe(1)
@@ -117,7 +117,7 @@ describe('cacheable', () => {
     await expect.poll(() => values(one, other, stranger)).toEqual([undefined, undefined, 9])
   })
 
-  it('clears its memory when a message may have been missed', async () => {
+  it('clears its in-memory cache when it may have missed a message', async () => {
     const cache = make('shop')
     await cache.set('price', 1)
     miss('cacheable')

@@ -56,7 +56,7 @@ it('HearsayEventTarget delivers an event from GraphQL Yoga to the subscribers of
   ])
 })
 
-it('GraphQL subscribers get a payload synchronously on the publishing server, and as it was when published on other servers', async () => {
+it('GraphQL subscribers on the publishing server get a payload synchronously, and those on other servers do not see later changes to it', async () => {
   const [one, other] = [new HearsayPubSub(), new HearsayPubSub()]
   const [target, otherTarget] = [new HearsayEventTarget(), new HearsayEventTarget()]
   const here: string[] = []

@@ -44,7 +44,7 @@ describe('node-cron during a shutdown', () => {
     expect(warnings).toEqual([expect.stringContaining('The job "report" is still running')])
   })
 
-  it('runs a job that is due during the shutdown delay (`delayMs`) only if no other process claims it', {
+  it('runs a job that becomes due during the shutdown delay (`delayMs`), but only if no other process claims it', {
     tags: 'slow',
   }, async () => {
     const { network, members } = await virtualCluster(2)

@@ -102,7 +102,7 @@ it("the `hearsay limit` command identifies Fastify's rate limits by their store 
   expect(await status('/login')).toBe(200)
 })
 
-it("the `hearsay limit` command finds a client's NestJS throttler counts on all routes by the client's address, even after a deploy", {
+it("the `hearsay limit` command uses a client's address to find its NestJS throttler counts on all routes, even after a deploy", {
   tags: 'slow',
 }, async () => {
   class Base {

@@ -72,7 +72,7 @@ it("the throttler storage behaves like Nest's built-in storage while replicas ar
   expect(blocked).toBeGreaterThan(5)
 }, 300_000)
 
-it('the NestJS throttler keeps a client blocked during a rolling deploy under load, while its hit count moves between processes', async () => {
+it("the NestJS throttler keeps a client blocked while a rolling deploy under load moves the client's hit count between processes", async () => {
   await using network = createTestNetwork({ latencyMs: 5 })
   const [stays, ...others] = await replicas(network, 3)
   const keys = Array.from({ length: 20 }, (_, index) => `key ${index}`)

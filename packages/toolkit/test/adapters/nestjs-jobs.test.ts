@@ -82,7 +82,7 @@ describe('the name of a NestJS job', () => {
     return [...byInstance.values()].flatMap((names) => [...names.values()])
   }
 
-  it("consists of the instance's class name and the method name, and is not registered for a subclass that overrides the method", async () => {
+  it("is the instance's class name plus the method name, and a subclass that overrides the method registers no job", async () => {
     const Reports = await declare('Reports')
     class Daily extends Reports {}
     class Manual extends Reports {

@@ -70,7 +70,7 @@ it.each([
   },
 )
 
-it('Next.js processes revalidate all tags when the shared tag log drops the records of exited processes to stay bounded', {
+it('Next.js processes revalidate all tags when the shared tag log is full and drops the records of exited processes', {
   tags: 'slow',
 }, async () => {
   const { world, all, join } = await start(1)

@@ -61,7 +61,7 @@ it.each<[string, (recovery: Recovery, clock: { now: number }) => unknown]>([
   expect(recovery.restore('pid', offset)).toBeUndefined()
 })
 
-it('a Socket.IO client can recover its session on a new server if it was excluded from the broadcasts that the server lacks, but not if it missed one', () => {
+it('a Socket.IO client can recover its session on a new server only if none of the broadcasts that this server lacks was meant for the client', () => {
   let now = 1_000_000
   const old = new Recovery('a', 120_000, () => now, newShare())
   const room = { rooms: new Set(['room']) }

@@ -68,7 +68,7 @@ describe('Socket.IO servers of one cluster', () => {
     }
   })
 
-  it('deliver a 3 MB message in order with the messages around it', async () => {
+  it('deliver a 3 MB message without reordering it relative to earlier and later messages', async () => {
     const order: number[] = []
     clients[2].on('size', (text: string) => order.push(text.length))
     for (const length of [1, 3_000_000, 2]) servers[0].emit('size', 'x'.repeat(length))

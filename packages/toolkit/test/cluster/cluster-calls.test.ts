@@ -244,7 +244,7 @@ describe('a cluster', () => {
     expect(await one.ask({ owner: 'document' }, 'greet', 'hi')).toBe('HI one')
   })
 
-  it("moves a singleton away from a paused process, and that process sees the singleton's signal aborted as soon as it resumes", async () => {
+  it("moves a singleton away from a paused process, and aborts the singleton's signal there as soon as the process resumes", async () => {
     const runs = []
     for (const process of [await deployment.join(), await deployment.join()]) {
       process.cluster.singleton('job', ({ signal }) => {
@@ -261,7 +261,7 @@ describe('a cluster', () => {
     expect(await deployment.during(firstLook)).toEqual([2, true])
   })
 
-  it('of twelve processes delivers all messages from two publishers while a third process is killed and a fourth is paused', async () => {
+  it('delivers all messages from two publishers while one of its twelve processes is killed and another is paused', async () => {
     const all = await Promise.all(Array.from({ length: 12 }, () => deployment.join()))
     const [killed, one, two, paused] = all
     const heard = all.slice(1).map(({ cluster }) => {

@@ -249,7 +249,7 @@ describe.concurrent('a process that stalls, exits or crashes', () => {
   )
 
   it.for(keys)(
-    'causes a `leave` event after any orderly exit, and causes a `fail` event and a message gap only after a crash (%s)',
+    'causes a `leave` event if it exits in an orderly way, but a `fail` event and a message gap if it crashes (%s)',
     // A goodbye has a time limit, which could be missed if eighteen processes ended at once.
     { concurrent: false },
     async ([, key], { machine }) => {

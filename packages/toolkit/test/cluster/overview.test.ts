@@ -84,7 +84,7 @@ describe('overview() of a singleton whose function throws', () => {
     return after
   }
 
-  it('reports the same number of failed starts in every process, and resets it once the function keeps running', async () => {
+  it('reports the same number of failed starts in every process, and resets that number once the function runs without throwing', async () => {
     let starts = 0
     const after = await running((_sleep, lease) => {
       if (++starts <= 4) throw new Error('The index is missing.')
@@ -320,7 +320,7 @@ describe('the run history of scheduled jobs', () => {
     ])
   })
 
-  it('stays bounded when new job names keep appearing, and still lets a process run a job after leaving the cluster', async () => {
+  it('stays bounded when new job names keep appearing, and does not stop a process that has left the cluster from running a job', async () => {
     const {
       members: [a],
     } = await virtualCluster(1)

@@ -48,7 +48,7 @@ it('after the database refuses a login, the circuit breaker delays all calls, in
   expect(await call()).toBe('answer')
 })
 
-it('the circuit breaker sends only one call at a time while the database is unreachable, and notices quickly when it is back', async () => {
+it('the circuit breaker sends only one call at a time while the database is unreachable, and quickly notices when the database recovers', async () => {
   const { engine, flood, call } = failing(away)
   expect(await flood(5_000, 20)).toEqual([away])
   expect(engine.calls).toBeLessThan(80)

@@ -40,8 +40,8 @@ function releasedTransaction(answerMs: number) {
   return { use: () => run('UPDATE orders'), warnOnce }
 }
 
-describe('after its lease is released, a fenced PostgreSQL transaction', () => {
-  it('stops its heartbeats and warns once it has been unused for eight times leaseMs', async () => {
+describe('a fenced PostgreSQL transaction whose lease has been released', () => {
+  it('stops its heartbeats and logs a warning after being unused for 8 × leaseMs', async () => {
     const { warnOnce } = releasedTransaction(2)
     await vi.advanceTimersByTimeAsync(8 * LEASE_MS)
     expect(warnOnce).not.toHaveBeenCalled()

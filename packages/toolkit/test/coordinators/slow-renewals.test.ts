@@ -23,7 +23,7 @@ async function warningsAfter(durationsMs: number[], { turnMs = 1, fails = false 
   return warn.mock.calls.flat()
 }
 
-it('SlowRenewals warns when three lease renewals in a row take over half of their timeout', async () => {
+it('SlowRenewals warns when three lease renewals in a row each use more than half of their timeout', async () => {
   expect(await warningsAfter([1_400, 1_400, 1_400])).toEqual([
     expect.stringMatching(/^MySQL keeps taking over 1333 ms .* At 2667 ms.*`leaseMs`/),
   ])

@@ -46,7 +46,7 @@ it.each([
   [{ suspicionMultiplier: 6 }, '', 0],
   [undefined, 'suspicionMultiplier=6', 0],
 ])(
-  'a process with the `settings` option %j and HEARSAY_SET=%s uses only one of the two, and logs %i warnings',
+  'given the `settings` option %j and HEARSAY_SET=%s, a process uses only one of the two and logs %i warnings',
   (settings, text, count) => {
     const logger = recorder()
     const read = clusterSettings({ app: 'shop', settings, logger }, { HEARSAY_SET: text })

@@ -82,7 +82,7 @@ describe('the search for peers', () => {
     expect(host.logger.warn).toHaveBeenCalledTimes(1)
   })
 
-  it('waits one second for an address that the `join` function passes to suggest(), and does not warn if that address does not answer', async () => {
+  it('waits one second for an address that the `join` function has suggested with suggest(), and does not warn if it gets no answer', async () => {
     const { search, host } = searching({
       join: ({ suggest }) => {
         suggest(['slow'])
@@ -128,7 +128,7 @@ describe('the search for peers', () => {
     ['a registry', { withdraw: () => undefined }, true],
     ['a list', {}, false],
   ])(
-    'suggests setting HEARSAY_ADVERTISE for an unresponsive address only if the address came from a registry: %s',
+    'suggests setting HEARSAY_ADVERTISE only if an unresponsive address came from a registry (source: %s)',
     (_, more, isNamed) => {
       const source = { description: 'it', lookup: async () => [], ...more }
       const outcomes = [{ address: '10.0.0.2:7946', result: 'failed', problem: 'No answer.' }]
@@ -160,7 +160,7 @@ describe('a process that listens on a fallback port instead of the default port'
     ['10.0.0.2', 'joined'],
     ['10.0.0.2:7946', 'refused'],
   ])(
-    'is found only through an address without an explicit port, so joining %s gives "%s"',
+    'is found only if the join address has no explicit port (joining %s gives "%s")',
     async (address, result) => {
       const network = new MemoryNetwork()
       const start = async (host, port) =>
@@ -234,7 +234,7 @@ describe('the discovery settings', () => {
     { RAILWAY_REPLICA_ID: '1', RAILWAY_PRIVATE_DOMAIN: 'peers' },
     { RENDER: 'true', RENDER_DISCOVERY_SERVICE: 'peers' },
   ])(
-    "use the hosting platform's DNS name if there is a gossip key, and warn if there is none: %j",
+    "use the hosting platform's DNS name if a gossip key is set, and warn if the key is missing: %j",
     (environment) => {
       expect(settings({ key }, environment).discovery.addresses).toEqual(['peers'])
       expect(sourcesOf(settings({}, environment))[0].warning).toContain('HEARSAY_KEY')

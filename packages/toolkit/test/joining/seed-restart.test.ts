@@ -81,7 +81,7 @@ describe('In a cluster of two processes where `join` lists only the first (the s
     expect(newSeed.cluster.map('m').get('k')).toBe('real')
   })
 
-  test('a leaving seed hands its state over to the other process after that process has restarted without a join address, even if a round trip takes 250 ms', {
+  test('a leaving seed hands its state over to a peer that has restarted without a join address, even if a round trip takes 250 ms', {
     tags: 'slow',
   }, async () => {
     await using deployment = new Deployment(1, 125)
@@ -142,7 +142,7 @@ describe("When a cluster's last process leaves while a new process runs at a for
     ['stranger', 'theirs'],
     ['second', 'ours'],
   ])(
-    'the new process, if it is named "%s" and has no peers, ends up with the map value "%s"',
+    'a new process that is named "%s" and has no peers ends up with the map value "%s"',
     { tags: 'slow' },
     async (name, value) => {
       await using deployment = new Deployment(1)
