@@ -41,7 +41,7 @@ it.for(variants(LAST_RELEASE, '0.6', '0.4'))(
       })
     }
     expect(await Promise.all([doctor(current, old), doctor(older, withNotice)])).toEqual([
-      [0, 'All 2 members are alive.'],
+      [0, 'All 2 members are heard.'],
       [0, 'All 2 members are heard.'],
     ])
   },

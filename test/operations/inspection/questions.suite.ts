@@ -123,7 +123,7 @@ it("the inspection commands find the processes through PostgreSQL, behind a fire
   const { code, text } = await hearsay('doctor', '-o', 'table')
   expect(code).toBe(0)
   expect(text.trim().split('\n').sort()).toEqual([
-    'All 2 members are alive.',
+    'All 2 members are heard.',
     expect.stringMatching(/^Cluster ".+", joined at \S+:7946\.$/),
   ])
   const stranger = await shellOn({ host: hosts[0], env: { ...env, HEARSAY_LABEL: 'blog' } })(

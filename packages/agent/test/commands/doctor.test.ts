@@ -30,7 +30,7 @@ describe('hearsay doctor', () => {
     const { askOnTerminal } = await listening({ list: new FakeMemberlist([memberOf('amy')]) })
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
     expect(exitCode).toBe(0)
-    expect(stdout).toBe('All 2 members are alive. 1 of them sent no diagnostic report.\n')
+    expect(stdout).toBe('All 2 members are heard. 1 of them sent no diagnostic report.\n')
   })
 
   test('exits with 0 if it finds only a notice, which it prints first on a terminal and omits from the JSON output', async () => {

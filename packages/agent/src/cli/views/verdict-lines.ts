@@ -47,7 +47,7 @@ export function noVerdictLine({ members, notices = [], sees }: ViewJson): string
   }
   const silent = members.length - observers.length
   const others = silent === 0 ? '' : ` ${silent} of them sent no diagnostic report.`
-  return `All ${members.length} members are alive.${others}`
+  return `All ${members.length} members are heard.${others}`
 }
 
 /**
